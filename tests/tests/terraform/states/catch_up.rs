@@ -164,3 +164,76 @@ fn a_move_does_not_bring_back_an_object_that_pravo_has_replaced() {
         .exits(1)
         .says(&["that pravo has replaced"]);
 }
+
+#[test]
+fn an_entry_is_taken_with_its_provider_even_before_the_code_arrives() {
+    let Some(project) = taken_over("a") else {
+        return;
+    };
+    project.pravo(APPLY).exits(0);
+    project.sandbox.write(
+        "alias.tf",
+        "provider \"terraform\" { alias = \"elsewhere\" }",
+    );
+    project.edit("main.tf", "{}", "{ provider = terraform.elsewhere }");
+    project.terraform("apply -auto-approve");
+    project.sandbox.write("main.tf", blocks("a"));
+    project.prints(IMPORT, &["terraform_data.a has been imported"]);
+    project.prints("state show terraform_data.a --json", &["elsewhere"]);
+}
+
+#[test]
+fn a_deposed_object_that_terraform_has_destroyed_is_dropped() {
+    let Some(project) = taken_over("a") else {
+        return;
+    };
+    let mut state = project.state("terraform.tfstate");
+    let objects = state["resources"][0]["instances"].as_array_mut().unwrap();
+    objects.push(objects[0].clone());
+    objects[1]["deposed"] = "00000001".into();
+    objects[1]["attributes"]["id"] = "old".into();
+    state["serial"] = 10.into();
+    project
+        .sandbox
+        .write("terraform.tfstate", state.to_string());
+    project.pravo(IMPORT).exits(0).says(&["1 to destroy"]);
+    project.terraform("apply -auto-approve");
+    project.pravo(IMPORT).exits(0);
+    project.prints("plan", &["No changes"]);
+}
+
+#[test]
+fn it_stops_where_both_have_changed_an_object_in_different_ways() {
+    let Some(project) = taken_over("a alike") else {
+        return;
+    };
+    project.edit("main.tf", "{}", "{ input = 1 }");
+    project.pravo(APPLY).exits(0);
+    project.terraform("apply -auto-approve -target=terraform_data.alike");
+    project.pravo(IMPORT).exits(0);
+    project.prints("plan", &["No changes"]);
+
+    project.edit("main.tf", "= 1", "= 2");
+    project.terraform("apply -auto-approve");
+    project
+        .pravo(IMPORT)
+        .exits(1)
+        .says(&["both Terraform and pravo have changed terraform_data.a\n"]);
+    project.pravo("state rm terraform_data.a").exits(0);
+    project.pravo(IMPORT).exits(0);
+    project.prints("plan", &["No changes"]);
+}
+
+#[test]
+fn an_update_does_not_hand_a_forgotten_object_to_the_next_plan() {
+    let Some(project) = taken_over("a b") else {
+        return;
+    };
+    project.pravo("state rm terraform_data.b").exits(0);
+    project.terraform("taint terraform_data.b");
+    project.sandbox.write("main.tf", blocks("a"));
+    project
+        .pravo(IMPORT)
+        .exits(1)
+        .says(&["terraform_data.b is not declared"]);
+}

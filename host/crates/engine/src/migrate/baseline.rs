@@ -1,7 +1,7 @@
 //! What the other program's state held at the last import. The next import compares both states
 //! with it, to tell who has changed what.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_model::Address;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
@@ -10,9 +10,12 @@ use serde::{Deserialize, Serialize};
 use super::ForeignRecord;
 use super::object_key::{Digest, ObjectKey};
 use crate::records::Record;
+use crate::records::ledger::Ledger;
+
+pub(super) type Records = BTreeMap<Address, Record>;
 
 /// Holds hashes and addresses, but no attribute.
-#[derive(Debug, Serialize, Deserialize)]
+#[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Baseline {
     /// The last transaction before that import.
     transaction: u64,
@@ -26,6 +29,15 @@ pub(super) struct Entry {
     pub address: Address,
     pub object: ObjectKey,
     contents: Digest,
+    /// Covers the rest of the entry, such as its provider. Releases up to 0.4 did not store it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    details: Option<Digest>,
+    /// The provider that the record had at the import, which stands in for missing `details`.
+    #[serde(skip)]
+    provider: Option<Address>,
+    /// Whether pravo has done more than refresh or move the record since it took the entry.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_changed_record: bool,
 }
 
 impl Baseline {
@@ -36,51 +48,74 @@ impl Baseline {
         })
     }
 
-    /// The stored baseline with the addresses that its records have now. There is none if an
+    /// The stored baseline with what has happened to its records since. There is none if an
     /// earlier release did the import, or if the moves since have been pruned from the history.
-    pub fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
-        let Some(Self {
-            transaction,
-            mut entries,
-        }) = AnnotationKey::TerraformBaseline.read_json(state)?
+    pub fn read(state: &dyn StateView, records: &Records) -> Result<Option<Self>, StateError> {
+        let Some(mut baseline): Option<Self> = AnnotationKey::TerraformBaseline.read_json(state)?
         else {
             return Ok(None);
         };
-        let import = transaction.saturating_add(1);
-        if state
-            .transactions()?
-            .first()
-            .is_none_or(|oldest| oldest.id > import)
-        {
+        let import = TransactionId(baseline.transaction.saturating_add(1));
+        let runs = state.transactions()?;
+        if runs.first().is_none_or(|oldest| oldest.id > import.0) {
             return Ok(None);
         }
-        let now = Self::empty(state)?;
-        let moves: HashMap<_, _> = state
-            .moves(TransactionId(import), TransactionId(now.transaction))?
-            .into_iter()
-            .collect();
-        for entry in entries.values_mut() {
-            if let Some(address) = moves.get(&entry.address) {
-                entry.address = address.clone();
+        let now = TransactionId(runs.last().map_or(0, |last| last.id));
+        let moves_after = |id| state.moves(id, now).map(HashMap::<_, _>::from_iter);
+        let mut applied = HashSet::new();
+        for run in runs.iter().filter(|run| run.id > import.0) {
+            let id = TransactionId(run.id);
+            if let Some(changed) = Ledger::read(state, id)?.and_then(Ledger::into_changed_objects) {
+                let mut moves = moves_after(id)?;
+                applied.extend(changed.map(|then| moves.remove(&then).unwrap_or(then)));
+            } else if run.ended.is_none() || [run.added, run.changed, run.destroyed] != [0; 3] {
+                let written = state.history(TransactionId(run.id - 1), id)?;
+                applied.extend(written.into_iter().map(|entry| entry.address));
             }
         }
-        Ok(Some(Self { entries, ..now }))
+        let moves = moves_after(import)?;
+        for entry in baseline.entries.values_mut() {
+            let address = moves.get(&entry.address).unwrap_or(&entry.address);
+            if let Some(is) = records.get(address) {
+                let was = state.record_at(address, import)?;
+                let has_other_status =
+                    was.as_ref().map(|was| was.head.status) != Some(is.head.status);
+                entry.provider = was.map(|was| was.instance);
+                entry.has_changed_record |= applied.contains(address)
+                    || has_other_status
+                    || entry.provider.as_ref() != Some(&is.instance);
+            }
+            entry.address = address.clone();
+        }
+        Ok(Some(baseline))
     }
 
-    pub fn add(&mut self, foreign: &ForeignRecord, record: &Record, address: &Address) {
+    pub fn add(
+        &mut self,
+        foreign: &ForeignRecord,
+        provider: Option<&Address>,
+        record: &Record,
+        address: &Address,
+    ) {
         let entry = Entry {
             address: address.clone(),
             object: ObjectKey::of(record),
             contents: contents(foreign),
+            details: Some(details(foreign, provider)),
+            provider: None,
+            has_changed_record: false,
         };
         self.entries.insert(foreign.name.clone(), entry);
     }
 
     /// The entry for a record, if the other program has not changed it since.
-    pub fn unchanged(&self, foreign: &ForeignRecord) -> Option<&Entry> {
-        self.entries
-            .get(&foreign.name)
-            .filter(|entry| entry.contents == contents(foreign))
+    pub fn unchanged(&self, foreign: &ForeignRecord, provider: Option<&Address>) -> Option<Entry> {
+        let mut entry = self.entries.get(&foreign.name)?.clone();
+        let has_details = match entry.details.replace(details(foreign, provider)) {
+            None => entry.provider.is_none() || entry.provider.as_ref() == provider,
+            stored => stored == entry.details,
+        };
+        (has_details && entry.contents == contents(foreign)).then_some(entry)
     }
 
     pub fn addresses(&self) -> HashSet<&Address> {
@@ -104,17 +139,35 @@ fn contents(foreign: &ForeignRecord) -> Digest {
     }))
 }
 
+fn details(foreign: &ForeignRecord, provider: Option<&Address>) -> Digest {
+    let details = foreign.objects.as_ref().ok().map(|entry| {
+        let deposed = entry.deposed.iter().map(|old| &old.object);
+        let objects = Vec::from_iter(entry.current.iter().chain(deposed).map(|one| {
+            let marks = BTreeSet::from_iter(&one.sensitive);
+            (&one.attributes, one.schema_version, &one.private, marks)
+        }));
+        (objects, entry.create_before_destroy, &entry.dependencies)
+    });
+    Digest::of([&*serde_json::to_vec(&(provider, details)).unwrap_or_default()])
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
 
     #[test]
     fn format_1_is_read_and_written() {
-        let fixture =
-            include_str!("../../../../../tests/fixtures/format-1.terraform-baseline").trim_end();
-        let baseline: Baseline = serde_json::from_str(fixture).unwrap();
-        let id = Digest::of([b"terraform_data".as_slice(), &[0], b"one"]);
-        assert_eq!(baseline.entries["terraform_data.a"].object.identity(), &id);
-        assert_eq!(serde_json::to_string(&baseline).unwrap(), fixture);
+        for fixture in [
+            include_str!("../../../../../tests/fixtures/format-1.terraform-baseline"),
+            include_str!("../../../../../tests/fixtures/format-1-details.terraform-baseline"),
+        ] {
+            let baseline: Baseline = serde_json::from_str(fixture).unwrap();
+            let id = Digest::of([b"terraform_data".as_slice(), &[0], b"one"]);
+            assert_eq!(baseline.entries["terraform_data.a"].object.identity(), &id);
+            assert_eq!(
+                serde_json::to_string(&baseline).unwrap(),
+                fixture.trim_end()
+            );
+        }
     }
 }

@@ -1,33 +1,52 @@
-//! Imports a later version of a state that has been imported before.
+//! Imports a later version of a state that is not synced. The [`Baseline`] tells who has changed what, and the
+//! [rule](super::rule) decides.
 //!
-//! This is a three-way merge with the [`Baseline`]. What only one program has changed stays as that
-//! program left it. Where the states disagree about which object belongs at an address, or where a
-//! wrong guess would let the next plan destroy an object, the user has to decide.
+//! The two states may have been apart for long, so this also stops wherever the next plan would destroy an
+//! object that either program may have moved or forgotten.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
-use futures::StreamExt as _;
+use futures::{StreamExt as _, stream};
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Change, StateView, Status};
+use pravo_model::state::{Change, IntentAction, StateView};
 
-use super::baseline::{Baseline, Entry};
+use super::baseline::{Baseline, Entry, Records};
 use super::edges::Edges;
 use super::object_key::{Digest, ObjectKey};
 use super::placement::Placement;
+use super::rule::{Ours, Theirs, Winner, interruptions, settled_deletions, unread, winner};
 use super::{Fate, ForeignProviders, ForeignRecord, Migration, PARALLELISM, convert};
 use crate::engine::Engine;
 use crate::providers::pool::Pool;
-use crate::records::{LastRead, Load as _, Record};
+use crate::records::{Load as _, Record};
 use crate::run::failure::Failure;
 
+/// What Terraform has changed at one of pravo's addresses.
+#[derive(Default)]
+struct Difference<'a> {
+    name: &'a str,
+    before: Option<&'a Entry>,
+    after: Option<Record>,
+}
+
+struct Merge<'a> {
+    records: Records,
+    interrupted: HashMap<Address, IntentAction>,
+    /// The addresses whose records the next plan keeps, there or after a move.
+    declared: HashSet<&'a Address>,
+    has_baseline: bool,
+    was_exported: bool,
+    conflicts: Vec<Diagnostic>,
+}
+
 impl Engine<'_> {
-    /// Merges what the other program has done since the last import. Writes nothing.
+    /// Takes what the other program has done since the last import. Writes nothing.
     ///
-    /// If the state `was_exported`, that program may also have let go of objects that pravo
-    /// created.
+    /// If the state `was_exported`, that program has seen pravo's changes, and may have let go of objects
+    /// that pravo created.
     #[doc(hidden)]
     pub async fn catch_up(
         &self,
@@ -39,309 +58,213 @@ impl Engine<'_> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement =
             Placement::find(self.front_end, &pool, state, foreign, Some(providers)).await?;
-        let (baseline, mut edges) = (Baseline::read(state)?, Edges::new(&placement));
-        let mut merge = Merge::new(state, &placement, baseline.as_ref())?;
-
-        let mut fates = vec![Fate::Unplaced; foreign.len()];
-        let mut changed = Vec::new();
+        let (records, bodies) = (state.load_all()?.into_iter(), placement.bodies.values());
+        let records = records.map(|one| (one.address.clone(), one)).collect();
+        let baseline = Baseline::read(state, &records)?;
+        let mut merge = Merge {
+            records,
+            interrupted: interruptions(state)?,
+            declared: bodies
+                .flat_map(|body| placement.earlier_addresses(body).chain([&body.address]))
+                .collect(),
+            has_baseline: baseline.is_some(),
+            was_exported,
+            conflicts: Vec::new(),
+        };
+        let (baseline, mut next) = (baseline.unwrap_or_default(), Baseline::empty(state)?);
+        let (mut fates, mut changed) = (vec![Fate::Unplaced; foreign.len()], Vec::new());
         for (one, fate) in foreign.iter().zip(&mut fates) {
-            if let Some(entry) = baseline
-                .as_ref()
-                .and_then(|baseline| baseline.unchanged(one))
-            {
-                merge.next.entries.insert(one.name.clone(), entry.clone());
+            let provider = providers.get(&one.name).map(|provider| &provider.instance);
+            if let Some(entry) = baseline.unchanged(one, provider) {
                 *fate = Fate::Present(entry.address.clone());
+                next.entries.insert(one.name.clone(), entry);
             } else if one.kind == Kind::Resource {
-                changed.push((one, fate));
+                let conversion = convert(&pool, &placement, one);
+                changed.push(async move { (one, provider, fate, conversion.await) });
             }
         }
-        let conversions: Vec<_> = changed
-            .iter()
-            .map(|(one, _)| convert(&pool, &placement, one))
-            .collect();
-        let converted: Vec<_> = futures::stream::iter(conversions)
-            .buffered(PARALLELISM)
-            .collect()
-            .await;
-
-        let (mut added, mut diagnostics) = (Vec::new(), Vec::new());
-        for ((one, fate), converted) in changed.into_iter().zip(converted) {
-            let (_, mut record, warnings) = match converted {
-                Ok(converted) => converted,
-                Err(refusal) => {
-                    *fate = refusal;
-                    continue;
-                }
+        let mut differences = BTreeMap::<_, Difference<'_>>::new();
+        for (name, entry) in &baseline.entries {
+            if !next.entries.contains_key(name) {
+                let difference = differences.entry(entry.address.clone()).or_default();
+                (difference.name, difference.before) = (name, Some(entry));
+            }
+        }
+        let (mut migration, mut edges) = (Migration::default(), Edges::new(&placement));
+        let changed: Vec<_> = stream::iter(changed).buffered(PARALLELISM).collect().await;
+        for (one, provider, fate, converted) in changed {
+            let Ok((_, mut record, warnings)) = converted.map_err(|refusal| *fate = refusal) else {
+                continue;
             };
-            diagnostics.extend(warnings);
+            migration.diagnostics.extend(warnings);
             edges.add(one, &mut record.head.dependencies);
-            match merge.same_in_baseline(one, &record) {
-                Some(entry) => *fate = merge.update(one, record, &entry.address),
-                None => added.push((one, record, fate)),
+            // An object that pravo has moved stays at its new address.
+            if let Some(entry) = baseline.entries.get(&one.name)
+                && entry.object.is_same_object(&ObjectKey::of(&record))
+            {
+                record.address = entry.address.clone();
+            }
+            next.add(one, provider, &record, &record.address);
+            *fate = Fate::Imported(record.address.clone());
+            let difference = differences.entry(record.address.clone()).or_default();
+            difference.name = &one.name;
+            if let Some(moved) = difference.after.replace(record) {
+                let why = format!("pravo has moved another object to {}", moved.address);
+                merge.conflict(&why, "move that elsewhere with pravo state mv");
             }
         }
-        // A move or a replacement is a removal and an addition, so the removals make room first.
-        merge.remove_departed();
-        for (one, record, fate) in added {
-            *fate = merge.add(one, record);
-        }
-        merge.check_undeclared(was_exported);
-        if was_exported {
-            merge.distrust_own();
-        }
 
-        let mut migration = merge.finish()?;
-        if !migration.changes.is_empty() {
+        let taken = merge.decide(&differences, &next.addresses());
+        if !merge.conflicts.is_empty() {
+            return Err(Failure::new(merge.conflicts, SourceMap::new()));
+        }
+        if !taken.is_empty() {
             migration.locations = placement.locations(&pool, state)?;
         }
-        migration.changes.extend(placement.changed_instances(&pool));
+        let (arrived, changes) = (arrivals(&differences), &mut migration.changes);
+        for (address, difference) in differences.into_iter().filter(|one| taken.contains(&one.0)) {
+            match (difference.after, merge.records.remove(&address)) {
+                (Some(theirs), _) => changes.push(Change::Put(theirs.into())),
+                (None, Some(ours)) => {
+                    if !arrived.contains(ObjectKey::of(&ours).identity()) {
+                        migration.forgotten.push(address.clone());
+                    }
+                    changes.push(Change::Remove(address));
+                }
+                (None, None) => {}
+            }
+        }
+        changes.extend(settled_deletions(state, &migration.forgotten)?);
+        let kept = merge.records.into_values();
+        changes.extend(kept.map(|one| Change::Head(one.address, unread(one.head.into()).into())));
+        changes.extend(placement.changed_instances(&pool));
         Ok(Migration {
             fates,
-            diagnostics,
+            baseline: Some(next.annotation()),
             sources: placement.sources.clone(),
             ..migration
         })
     }
 }
 
-struct Merge<'a> {
-    baseline: Option<&'a Baseline>,
-    /// The baseline after this import.
-    next: Baseline,
-    /// pravo's resources, with the changes so far.
-    records: BTreeMap<Address, Record>,
-    /// The addresses whose records the next plan keeps, there or after a move.
-    declared: HashSet<&'a Address>,
-    /// The addresses with a change whose outcome is not known.
-    unsettled: BTreeSet<Address>,
-    /// The addresses whose records have been written or removed.
-    written: BTreeSet<Address>,
-    /// The objects whose records have been removed, with their addresses.
-    removed: Vec<(Address, Digest)>,
-    /// The objects that have left their address in both states.
-    left_both: HashSet<&'a Digest>,
-    /// The addresses that the other program has vacated, where pravo seems to have another object.
-    vacated: HashSet<&'a Address>,
-    /// The objects that have been added or updated.
-    added: HashSet<Digest>,
-    conflicts: Vec<Diagnostic>,
-}
-
-impl<'a> Merge<'a> {
-    fn new(
-        state: &dyn StateView,
-        placement: &'a Placement<'_>,
-        baseline: Option<&'a Baseline>,
-    ) -> Result<Self, Failure> {
-        let records: BTreeMap<_, _> = state
-            .load_all()?
-            .into_iter()
-            .filter(|record| record.head.kind == Kind::Resource)
-            .map(|record| (record.address.clone(), record))
+impl Merge<'_> {
+    /// The addresses at which Terraform's version is taken. `theirs` are those at which it has an entry.
+    fn decide(
+        &mut self,
+        differences: &BTreeMap<Address, Difference<'_>>,
+        theirs: &HashSet<&Address>,
+    ) -> BTreeSet<Address> {
+        // The objects that pravo no longer has where Terraform had them.
+        let entries = differences.values().filter_map(|one| one.before);
+        let gone: HashMap<_, _> = entries
+            .filter(|entry| !self.holds(&entry.address, &entry.object))
+            .map(|entry| (entry.object.identity(), &entry.address))
             .collect();
-        let uncertain = records
-            .values()
-            .filter(|record| record.head.status == Status::Uncertain)
-            .map(|record| record.address.clone());
-        let interrupted = state.intents()?.into_iter().map(|intent| intent.address);
-        Ok(Self {
-            baseline,
-            next: Baseline::empty(state)?,
-            declared: placement
-                .bodies
-                .values()
-                .flat_map(|body| placement.earlier_addresses(body).chain([&body.address]))
-                .collect(),
-            unsettled: uncertain.chain(interrupted).collect(),
-            records,
-            written: BTreeSet::new(),
-            removed: Vec::new(),
-            left_both: HashSet::new(),
-            vacated: HashSet::new(),
-            added: HashSet::new(),
-            conflicts: Vec::new(),
-        })
-    }
-
-    fn same_in_baseline(&self, foreign: &ForeignRecord, record: &Record) -> Option<&'a Entry> {
-        self.baseline?
-            .entries
-            .get(&foreign.name)
-            .filter(|entry| entry.object.is_same_object(&ObjectKey::of(record)))
+        let mut taken = BTreeSet::new();
+        for (address, difference) in differences {
+            let (name, after) = (difference.name, difference.after.as_ref());
+            let (entry, record) = self.compare(address, difference);
+            let keep_theirs = format!("to keep Terraform's, run pravo state rm '{address}'");
+            let keep_ours = format!("to keep pravo's, run terraform state rm '{name}'");
+            let winner = winner(entry, record, self.interrupted.get(address).copied());
+            let from = after.and_then(|after| gone.get(ObjectKey::of(after).identity()));
+            match (winner, entry, from) {
+                (Winner::Pravo, ..) => {}
+                (Winner::Conflict, Theirs::OtherObject, _) if matches!(record, Ours::NewObject) => {
+                    let why = format!("Terraform and pravo have different objects for {name}");
+                    let help = format!("{keep_theirs}; {keep_ours}. Neither destroys an object");
+                    self.conflict(&why, &help);
+                }
+                (Winner::Conflict, ..) => self.conflict(
+                    &format!("both Terraform and pravo have changed {name}"),
+                    &format!("{keep_theirs}, which destroys nothing, and import again"),
+                ),
+                (_, Theirs::OtherObject, Some(from)) if self.records.contains_key(*from) => {
+                    let why = format!("Terraform has an object at {name} that pravo has replaced");
+                    self.conflict(&why, &keep_ours);
+                }
+                (_, Theirs::OtherObject, from)
+                    if !self.declared.contains(address)
+                        && (from.is_some() || !self.has_baseline) =>
+                {
+                    self.conflict(
+                        &format!(
+                            "{name} is not declared, and pravo may have moved or forgotten it"
+                        ),
+                        &format!("check the code and the variables; {keep_ours}"),
+                    );
+                }
+                (Winner::Terraform, ..) => _ = taken.insert(address.clone()),
+            }
+        }
+        let arrived = arrivals(differences);
+        for (address, record) in &self.records {
+            let is_doubtful = |object: ObjectKey| {
+                self.was_exported
+                    || !self.has_baseline
+                    || differences.contains_key(address)
+                    || gone.contains_key(object.identity())
+                    || arrived.contains(object.identity())
+            };
+            let is_kept = self.declared.contains(address) || theirs.contains(address);
+            if record.head.kind == Kind::Resource
+                && !is_kept
+                && !taken.contains(address)
+                && is_doubtful(ObjectKey::of(record))
+            {
+                self.conflicts.push(conflict(
+                    &format!(
+                        "{address} is not declared, and Terraform may have moved or forgotten it"
+                    ),
+                    &format!(
+                        "check the variables; to forget it, run pravo state rm '{address}'; to \
+                         destroy it, keep its block until after the import"
+                    ),
+                ));
+            }
+        }
+        taken
     }
 
     fn holds(&self, address: &Address, object: &ObjectKey) -> bool {
-        self.records
-            .get(address)
-            .is_some_and(|ours| ObjectKey::of(ours).is_same_object(object))
+        let record = self.records.get(address);
+        record.is_some_and(|ours| ObjectKey::of(ours).is_same_object(object))
     }
 
-    /// Takes the other program's version of an object, unless pravo has replaced, destroyed or
-    /// forgotten it. Either version may be the later one, so the next plan reads the object.
-    fn update(&mut self, foreign: &ForeignRecord, theirs: Record, address: &Address) -> Fate {
-        self.next.add(foreign, &theirs, address);
-        let is_held = self.holds(address, &ObjectKey::of(&theirs));
-        let Some(ours) = self.records.get_mut(address).filter(|_| is_held) else {
-            return Fate::Present(address.clone());
+    fn compare(&self, address: &Address, difference: &Difference<'_>) -> (Theirs, Ours) {
+        let contents = |one: &Record| {
+            let deposed = BTreeSet::from_iter(one.deposed.iter().map(|old| old.key.clone()));
+            let attributes = ObjectKey::of(one).attributes;
+            (attributes, one.head.status, deposed, one.instance.clone())
         };
-        self.added.insert(ObjectKey::of(&theirs).identity().clone());
-        ours.deposed
-            .retain(|old| theirs.deposed.iter().all(|other| other.key != old.key));
-        ours.deposed.extend(theirs.deposed);
-        ours.object = theirs.object;
-        ours.head.status = theirs.head.status;
-        ours.head.has_deposed = !ours.deposed.is_empty();
-        ours.head.fingerprint = None;
-        ours.head.last_read = LastRead::Never;
-        self.written.insert(address.clone());
-        Fate::Imported(address.clone())
-    }
-
-    /// Removes the records of the objects that are no longer at their address in the other state.
-    fn remove_departed(&mut self) {
-        for (
-            name,
-            Entry {
-                address, object, ..
-            },
-        ) in self
-            .baseline
-            .into_iter()
-            .flat_map(|baseline| &baseline.entries)
-        {
-            if self.next.entries.contains_key(name) {
-                continue;
-            }
-            if self.holds(address, object) {
-                self.records.remove(address);
-                self.written.insert(address.clone());
-                self.removed
-                    .push((address.clone(), object.identity().clone()));
-            } else {
-                self.left_both.insert(object.identity());
-                self.vacated.insert(address);
-            }
-        }
-    }
-
-    /// Adds an object that is new at its address in the other state.
-    fn add(&mut self, foreign: &ForeignRecord, theirs: Record) -> Fate {
-        let (address, object, name) = (
-            theirs.address.clone(),
-            ObjectKey::of(&theirs),
-            &foreign.name,
-        );
-        if self.holds(&address, &object) {
-            return self.update(foreign, theirs, &address);
-        }
-
-        if self.records.contains_key(&address) {
-            self.conflict(
-                format!("Terraform and pravo have different objects for {name}"),
-                format!(
-                    "to keep Terraform's, run pravo state rm '{address}'; to keep pravo's, run \
-                     terraform state rm '{name}'. Neither destroys the other object"
-                ),
-            );
-        } else if self.left_both.contains(object.identity()) {
-            self.conflict(
-                format!(
-                    "Terraform has moved an object to {name} that pravo has replaced, destroyed \
-                     or forgotten"
-                ),
-                format!("to go on with what pravo has, run terraform state rm '{name}'"),
-            );
-        } else if self.baseline.is_none() && !self.declared.contains(&address) {
-            self.conflict(
-                format!("{name} is not declared, and pravo may have moved or forgotten it"),
-                format!(
-                    "check the variables; if it is out of date, run terraform state rm '{name}'"
-                ),
-            );
-        }
-        self.next.add(foreign, &theirs, &address);
-        self.added.insert(object.identity().clone());
-        self.written.insert(address.clone());
-        self.records.insert(address.clone(), theirs);
-        Fate::Imported(address)
-    }
-
-    /// The next plan destroys what is not declared. That must not hit an object which the other
-    /// program may have moved or let go.
-    fn check_undeclared(&mut self, was_exported: bool) {
-        let theirs = self.next.addresses();
-        let doubtful: Vec<Address> = self
-            .records
-            .iter()
-            .filter(|(address, _)| !self.declared.contains(address) && !theirs.contains(address))
-            .filter(|(address, record)| {
-                let object = ObjectKey::of(record);
-                was_exported
-                    || self.baseline.is_none()
-                    || self.vacated.contains(address)
-                    || self.left_both.contains(object.identity())
-                    || self.added.contains(object.identity())
-            })
-            .map(|(address, _)| address.clone())
-            .collect();
-        for address in doubtful {
-            self.conflict(
-                format!("{address} is not declared, and Terraform may have moved or forgotten it"),
-                format!(
-                    "check the variables; to forget it, run pravo state rm '{address}'; to \
-                     destroy it, keep its block until after the import"
-                ),
-            );
-        }
-    }
-
-    /// Has the next plan read the objects that only pravo has. After an export, the other program may
-    /// have destroyed them.
-    fn distrust_own(&mut self) {
-        let theirs = self.next.addresses();
-        for (address, record) in &mut self.records {
-            if !theirs.contains(address) && !self.unsettled.contains(address) {
-                (record.head.fingerprint, record.head.last_read) = (None, LastRead::Never);
-                self.written.insert(address.clone());
-            }
-        }
-    }
-
-    fn conflict(&mut self, summary: String, help: String) {
-        let error = Diagnostic::error(
-            "tfstate.conflict",
-            format!("nothing was imported: {summary}"),
-        );
-        self.conflicts.push(error.with_help(help));
-    }
-
-    fn finish(mut self) -> Result<Migration, Failure> {
-        for address in &self.written & &self.unsettled {
-            self.conflict(
-                format!("Terraform has changed {address}, where an apply of pravo was interrupted"),
-                format!("check the object; pravo state rm '{address}' drops what pravo knows"),
-            );
-        }
-        if !self.conflicts.is_empty() {
-            return Err(Failure::new(self.conflicts, SourceMap::new()));
-        }
-        let forgotten = self
-            .removed
-            .into_iter()
-            .filter(|(address, object)| {
-                !self.records.contains_key(address) && !self.added.contains(object)
-            })
-            .map(|(address, _)| address)
-            .collect();
-        let change = |address| match self.records.remove(&address) {
-            Some(record) => Change::Put(record.into()),
-            None => Change::Remove(address),
+        let record = self.records.get(address);
+        let theirs = match &difference.after {
+            None => Theirs::Removed,
+            Some(after) if record.map(contents) == Some(contents(after)) => Theirs::Equivalent,
+            Some(after) if self.holds(address, &ObjectKey::of(after)) => Theirs::SameObject,
+            Some(_) => Theirs::OtherObject,
         };
-        Ok(Migration {
-            changes: self.written.into_iter().map(change).collect(),
-            forgotten,
-            baseline: Some(self.next.annotation()),
-            ..Migration::default()
-        })
+        let before = difference.before;
+        let ours = match before.filter(|entry| self.holds(address, &entry.object)) {
+            Some(entry) if entry.has_changed_record && !self.was_exported => Ours::Updated,
+            Some(_) => Ours::Unchanged,
+            None if record.is_some() => Ours::NewObject,
+            None => Ours::Removed,
+        };
+        (theirs, ours)
     }
+
+    fn conflict(&mut self, why: &str, help: &str) {
+        self.conflicts.push(conflict(why, help));
+    }
+}
+
+/// The objects in the entries that are new or have changed.
+fn arrivals(differences: &BTreeMap<Address, Difference<'_>>) -> HashSet<Digest> {
+    let records = differences.values().flat_map(|one| &one.after);
+    HashSet::from_iter(records.map(|record| ObjectKey::of(record).identity().clone()))
+}
+
+fn conflict(why: &str, help: &str) -> Diagnostic {
+    Diagnostic::error("tfstate.conflict", format!("nothing was imported: {why}")).with_help(help)
 }

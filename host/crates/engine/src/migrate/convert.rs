@@ -1,9 +1,10 @@
 //! Converts foreign objects into records.
 
 use pravo_diag::Diagnostic;
+use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Kind;
 use pravo_model::state::{self, Status, TransactionId};
-use pravo_model::{Path, PathStep, Value};
+use pravo_model::{Address, Dependencies, Path, PathStep, Value};
 
 use super::placement::Place;
 use super::{ForeignRecord, Objects};
@@ -15,22 +16,19 @@ use crate::providers::subject::Subject;
 use crate::records::CurrentObject;
 use crate::records::{Deposed, Handle, Head, LastRead, Object, Record};
 
-/// A record with the objects exactly as the other program wrote them.
-pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
-    let Place {
-        address,
-        body,
-        instance: known,
-    } = place;
-    let marked = |mut object: Object| {
-        object.sensitive.extend(
-            body.into_iter()
-                .flat_map(|body| body.sensitive.iter().cloned()),
-        );
-        object
-    };
+/// A record with the objects exactly as the other program wrote them, and without dependencies.
+pub(super) fn verbatim(
+    address: Address,
+    foreign: &ForeignRecord,
+    objects: &Objects,
+    (binding, instance): (ProviderBinding, Address),
+) -> Record {
+    let deposed = objects.deposed.iter().map(|old| Deposed {
+        key: old.key.clone(),
+        object: unlocated(&old.object),
+    });
     Record {
-        address: address.clone(),
+        address,
         type_name: foreign.type_name.clone(),
         head: Head {
             fingerprint: None,
@@ -42,31 +40,35 @@ pub(super) fn verbatim(place: Place<'_>, foreign: &ForeignRecord, objects: &Obje
             },
             kind: foreign.kind,
             has_deposed: !objects.deposed.is_empty(),
-            dependencies: body
-                .map_or_else(
-                    || known.instance.dependencies.clone(),
-                    |body| known.dependencies(body),
-                )
-                .without(address),
+            dependencies: Dependencies::default(),
         },
-        binding: (*known.binding).clone(),
-        instance: known.instance.address.clone(),
-        object: objects.current.as_ref().map(unlocated).map(marked),
-        deposed: objects
-            .deposed
-            .iter()
-            .map(|old| Deposed {
-                key: old.key.clone(),
-                object: unlocated(&old.object),
-            })
-            .collect(),
-        create_before_destroy: body.is_some_and(|body| body.meta.create_before_destroy)
-            || objects.create_before_destroy,
+        binding,
+        instance,
+        object: objects.current.as_ref().map(unlocated),
+        deposed: deposed.collect(),
+        create_before_destroy: objects.create_before_destroy,
         transaction: TransactionId(0),
     }
 }
 
-pub(super) fn unlocated(foreign: &state::Object) -> Object {
+/// The same, with what the specification says about its place.
+pub(super) fn placed(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
+    let known = place.instance;
+    let provider = ((*known.binding).clone(), known.instance.address.clone());
+    let mut record = verbatim(place.address.clone(), foreign, objects, provider);
+    let mut dependencies = known.instance.dependencies.clone();
+    if let Some(body) = place.body {
+        dependencies = known.dependencies(body);
+        record.create_before_destroy |= body.meta.create_before_destroy;
+        if let Some(object) = &mut record.object {
+            object.sensitive.extend(body.sensitive.iter().cloned());
+        }
+    }
+    record.head.dependencies = dependencies.without(place.address);
+    record
+}
+
+fn unlocated(foreign: &state::Object) -> Object {
     Object {
         attributes: foreign.attributes.clone(),
         schema_version: foreign.schema_version,

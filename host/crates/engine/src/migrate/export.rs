@@ -55,7 +55,7 @@ pub fn baseline<'a>(
     let mut baseline = Baseline::empty(state)?;
     for (foreign, record) in written {
         let record = records::Record::try_from(record)?;
-        baseline.add(foreign, &record, &record.address);
+        baseline.add(foreign, Some(&record.instance), &record, &record.address);
     }
     Ok(baseline.annotation())
 }

@@ -4,14 +4,12 @@
 //! have no fingerprints, so the next plan has their providers upgrade and compare them.
 
 use pravo_model::provider::ProviderBinding;
-use pravo_model::state::{self, Status, TransactionId};
-use pravo_model::{Address, Dependencies};
+use pravo_model::{Address, Dependencies, state};
 
-use super::convert::unlocated;
+use super::convert::verbatim;
 use super::edges::Edges;
 use super::placement::Placement;
 use super::{ForeignProvider, ForeignRecord, Objects};
-use crate::records::{Deposed, Head, LastRead, Record};
 
 /// Converts the records of one foreign state.
 #[doc(hidden)]
@@ -41,35 +39,12 @@ impl<'f> Mirror<'f> {
         objects: &Objects,
         provider: ForeignProvider,
     ) -> state::Record {
-        let deposed = objects.deposed.iter().map(|old| Deposed {
-            key: old.key.clone(),
-            object: unlocated(&old.object),
-        });
-        let record = Record {
-            address,
-            type_name: foreign.type_name.clone(),
-            head: Head {
-                fingerprint: None,
-                last_read: LastRead::Never,
-                status: if objects.tainted {
-                    Status::Tainted
-                } else {
-                    Status::Ready
-                },
-                kind: foreign.kind,
-                has_deposed: !objects.deposed.is_empty(),
-                dependencies: self.dependencies(foreign),
-            },
-            binding: ProviderBinding {
-                package: provider.package,
-                allow: String::new(),
-            },
-            instance: provider.instance,
-            object: objects.current.as_ref().map(unlocated),
-            deposed: deposed.collect(),
-            create_before_destroy: objects.create_before_destroy,
-            transaction: TransactionId(0),
+        let binding = ProviderBinding {
+            package: provider.package,
+            allow: String::new(),
         };
+        let mut record = verbatim(address, foreign, objects, (binding, provider.instance));
+        record.head.dependencies = self.dependencies(foreign);
         record.into()
     }
 }

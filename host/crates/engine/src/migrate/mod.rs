@@ -17,6 +17,8 @@ mod export;
 mod mirror;
 mod object_key;
 mod placement;
+#[doc(hidden)]
+pub mod rule;
 
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
@@ -175,7 +177,8 @@ impl Engine<'_> {
                             Some(Fate::Present(address)) => address,
                             _ => place.address,
                         };
-                        baseline.add(one, &record, address);
+                        let provider = providers.and_then(|all| all.get(&one.name));
+                        baseline.add(one, provider.map(|one| &one.instance), &record, address);
                     }
                     fate.unwrap_or_else(|| {
                         edges.add(one, &mut record.head.dependencies);
@@ -216,7 +219,7 @@ async fn convert<'p>(
     match convert::upgraded(
         pool,
         place.instance,
-        convert::verbatim(place, foreign, objects),
+        convert::placed(place, foreign, objects),
         &mut diagnostics,
     )
     .await

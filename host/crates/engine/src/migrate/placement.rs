@@ -232,15 +232,15 @@ impl<'f> Placement<'f> {
             ));
         }
         let body = self.resources_for(foreign, address).last();
-        let instance = match (body, providers.get(&foreign.name)) {
-            (Some(body), _) => self.instances.get(body.instance),
-            (None, _) if foreign.kind != Kind::Resource => return Err(Fate::Unplaced),
-            (None, Some(provider)) => self
-                .instances
-                .at(&provider.instance)
-                .filter(|known| known.binding.package == provider.package),
-            (None, None) => None,
-        };
+        if body.is_none() && foreign.kind != Kind::Resource {
+            return Err(Fate::Unplaced);
+        }
+        // The code may be older or newer than the entry, which says where the object is.
+        let recorded = providers.get(&foreign.name).and_then(|provider| {
+            let known = self.instances.at(&provider.instance);
+            known.filter(|known| known.binding.package == provider.package)
+        });
+        let instance = recorded.or_else(|| self.instances.get(body?.instance));
         let missing = || {
             let provider = providers
                 .get(&foreign.name)
@@ -326,7 +326,7 @@ impl<'f> Placement<'f> {
         })?;
         Some((
             resource.clone(),
-            convert::verbatim(place, foreign, foreign.objects.as_ref().ok()?),
+            convert::placed(place, foreign, foreign.objects.as_ref().ok()?),
         ))
     }
 }

@@ -41,7 +41,7 @@ pub(crate) struct Head {
 /// When a record was last known to match its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum LastRead {
-    /// It is not known to have been read in its location, as for one from another program's state.
+    /// It is not known to have been read in its location, or not since another program has run.
     Never,
     /// Another change may have affected the object, or the record comes from a backup. The next
     /// plan reads it regardless of its refresh age.

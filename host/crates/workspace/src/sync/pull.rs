@@ -7,12 +7,11 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_engine::StoredOutputs;
+use pravo_engine::migrate::rule::{self, Ours, Theirs, Winner};
 use pravo_engine::migrate::{ForeignRecord, Mirror};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{
-    Annotation, AnnotationKey, Change, IntentAction, Record, StateView, Status,
-};
+use pravo_model::state::{Annotation, AnnotationKey, Change, Record, StateView};
 use pravo_terraform::memory::{Memory, Remembered};
 use pravo_terraform::tree::Tree;
 
@@ -20,6 +19,7 @@ use super::base::{self, Agreed, Base, Digest, Records, are_equivalent, digests};
 use super::snapshot::Snapshot;
 use crate::Error;
 use crate::tfstate::format::document::{Document, Instance};
+use crate::tfstate::format::origin::Origin;
 use crate::tfstate::format::{Tfstate, address, outputs};
 
 pub(super) const CONFLICT: &str = "tfstate.conflict";
@@ -40,44 +40,23 @@ impl Pulled {
     }
 }
 
-/// Whose version stays at an address whose entry has changed.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-enum Winner {
-    Terraform,
-    Pravo,
-    Conflict,
-}
-
-/// `interrupted` is a change whose outcome is not known.
-fn winner(
-    base: &Base,
-    address: &Address,
-    entry: Option<&Instance>,
-    record: Option<&Record>,
-    interrupted: Option<IntentAction>,
-) -> Winner {
-    let is_new = |record| {
-        base.entries
-            .get(address)
-            .is_none_or(|old| old.object != Digest::of_object(record))
+/// What the two programs have done at an address whose entry has changed.
+fn compare(base: &Base, entry: Option<&Instance>, record: Option<&Record>) -> (Theirs, Ours) {
+    let object = record.map(Digest::of_object);
+    let theirs = match (entry, record) {
+        (None, _) => Theirs::Removed,
+        (Some(entry), Some(record)) if are_equivalent(entry, record) => Theirs::Equivalent,
+        _ if entry.map(Digest::of_entry_object) == object => Theirs::SameObject,
+        _ => Theirs::OtherObject,
     };
-    match (entry, record, interrupted) {
-        (_, Some(record), _) if record.head.kind == Kind::Data => Winner::Terraform,
-        (_, _, None) if base.has_record(address, record) => Winner::Terraform,
-        (Some(entry), Some(record), _) if are_equivalent(entry, record) => Winner::Terraform,
-        (None, _, Some(IntentAction::Delete)) => Winner::Terraform,
-        (Some(_), _, Some(_)) => Winner::Conflict,
-        // Nothing is lost: the next plan reads the object, and finds out whether it is gone.
-        (_, None, _) => Winner::Terraform,
-        (None, Some(record), _) if is_new(record) => Winner::Pravo,
-        // Terraform knows the object that pravo has created, so its version is the later one.
-        (Some(entry), Some(record), None)
-            if is_new(record) && Digest::of_entry_object(entry) == Digest::of_object(record) =>
-        {
-            Winner::Terraform
+    let ours = record.map_or(Ours::Removed, |record| {
+        match base.entries.get(&record.address) {
+            Some(old) if old.record == Digest::of_record(record) => Ours::Unchanged,
+            Some(old) if Some(&old.object) == object.as_ref() => Ours::Updated,
+            _ => Ours::NewObject,
         }
-        _ => Winner::Conflict,
-    }
+    });
+    (theirs, ours)
 }
 
 /// Updates the snapshot's base, and returns the changes that go with that.
@@ -89,7 +68,10 @@ pub(super) fn pull(
     let (mut pulled, records) = (Pulled::default(), base::records(view)?);
     let taken = merge(snapshot, &records, view)?;
     pulled.annotations.extend(pull_outputs(snapshot, view)?);
-    if taken.is_empty() {
+    // Even if all entries are the same, Terraform may have replaced an object.
+    let has_run = !snapshot.is_unrecorded_write(view)?
+        && (!taken.is_empty() || snapshot.origin != Origin::read(view)?);
+    if taken.is_empty() && !has_run {
         return Ok(pulled);
     }
     let tfstate = snapshot.tfstate()?;
@@ -140,6 +122,10 @@ pub(super) fn pull(
         .iter()
         .filter(|(address, _)| !taken.contains(*address))
     {
+        let mut head = record.head.clone();
+        if has_run {
+            head = rule::unread(head);
+        }
         if let Some(one) = foreign.get(address)
             && one
                 .objects
@@ -147,8 +133,9 @@ pub(super) fn pull(
                 .flat_map(|objects| &objects.dependencies)
                 .any(|block| grown.contains(block))
         {
-            let mut head = record.head.clone();
             (head.dependencies, head.fingerprint) = (mirror.dependencies(one), None);
+        }
+        if head != record.head {
             pulled
                 .changes
                 .push(Change::Head(address.clone(), head.into()));
@@ -162,13 +149,11 @@ pub(super) fn pull(
     pulled
         .changes
         .extend(outdated.map(|(address, _)| Change::RemoveInstance(address)));
-    let settled = view.abandoned()?.into_iter().filter(|intent| {
-        intent.action == IntentAction::Delete && pulled.forgotten.contains(&intent.address)
-    });
-    pulled
-        .changes
-        .extend(settled.map(|intent| Change::Close(intent.address, intent.deposed)));
-    pulled.annotations.extend(memory(&tfstate, view)?);
+    let settled = rule::settled_deletions(view, &pulled.forgotten)?;
+    pulled.changes.extend(settled);
+    if !taken.is_empty() {
+        pulled.annotations.extend(memory(&tfstate, view)?);
+    }
     Ok(pulled)
 }
 
@@ -180,19 +165,7 @@ fn merge(
 ) -> Result<BTreeSet<Address>, Error> {
     let is_own_write = snapshot.is_unrecorded_write(view)?;
     let Snapshot { base, document, .. } = snapshot;
-    let uncertain = view
-        .heads()?
-        .into_iter()
-        .filter(|(_, head)| head.status == Status::Uncertain);
-    let mut interrupted: HashMap<_, _> = uncertain
-        .map(|(address, _)| (address, IntentAction::Create))
-        .collect();
-    interrupted.extend(
-        view.abandoned()?
-            .into_iter()
-            .map(|intent| (intent.address, intent.action)),
-    );
-
+    let interrupted = rule::interruptions(view)?;
     let (mut taken, mut conflicts) = (BTreeSet::new(), BTreeSet::new());
     for address in BTreeSet::from_iter(base.entries.keys().chain(document.entries.keys()).cloned())
     {
@@ -202,14 +175,11 @@ fn merge(
         }
         let winner = if is_own_write && !base.has_record(&address, record) {
             Winner::Pravo
+        } else if record.is_some_and(|record| record.head.kind == Kind::Data) {
+            Winner::Terraform
         } else {
-            winner(
-                base,
-                &address,
-                entry,
-                record,
-                interrupted.get(&address).copied(),
-            )
+            let (theirs, ours) = compare(base, entry, record);
+            rule::winner(theirs, ours, interrupted.get(&address).copied())
         };
         match (winner, entry) {
             (Winner::Terraform, _) => _ = taken.insert(address),

@@ -9,7 +9,7 @@ use pravo_model::state::{StateError, StateView};
 use super::facts::{LoadedRecord, RecordNow};
 use super::later_runs::LaterRuns;
 use crate::plan::{Content, Need};
-use crate::records::{Load, Record};
+use crate::records::{LastRead, Load, Record};
 
 /// How the loaded records have fared.
 #[derive(Default)]
@@ -78,8 +78,8 @@ pub(super) fn compare<'c>(
             continue;
         }
         // Only a read that came after the other runs may clear a mark.
-        let is_superseded =
-            !has_stamp || was_rewritten || !has_head || now.head.is_marked() && later.is_some();
+        let is_due = now.head.is_marked() || now.head.last_read == LastRead::Never;
+        let is_superseded = !has_stamp || was_rewritten || !has_head || is_due && later.is_some();
         if is_superseded {
             compared.superseded.insert(address);
             // The plan has used the refreshed values, if it has any.

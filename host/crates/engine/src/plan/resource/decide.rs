@@ -251,7 +251,9 @@ impl Rules<'_> {
             Refresh::Off => false,
             Refresh::All => true,
             Refresh::Expired => expired,
-            Refresh::Aged => expired && (reached || own_age.is_some()),
+            Refresh::Aged => {
+                expired && (reached || own_age.is_some() || last_read == LastRead::Never)
+            }
         }
     }
 }

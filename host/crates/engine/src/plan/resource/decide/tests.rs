@@ -1,7 +1,7 @@
 use pravo_diag::{FileId, Span};
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::{InstanceId, Kind, Meta};
-use pravo_model::state::{IntentAction, TransactionId};
+use pravo_model::state::{IntentAction, Timestamp, TransactionId};
 use pravo_model::{Dependencies, Value};
 
 use super::*;
@@ -34,7 +34,7 @@ fn record() -> Record {
         type_name: "thing".into(),
         head: Head {
             fingerprint: APPLIED,
-            last_read: LastRead::Never,
+            last_read: LastRead::At(Timestamp(1000)),
             status: Status::Ready,
             kind: Kind::Resource,
             has_deposed: false,
