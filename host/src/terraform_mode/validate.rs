@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_diag::{Diagnostic, Severity, SourceMap, Span};
+use pravo_terraform::mount::INCOMPATIBLE;
 use pravo_terraform::tree::is_project;
 use pravo_workspace::{Error, Loader};
 use serde_json::{Value as Json, json};
@@ -42,11 +43,20 @@ impl Validate {
                 return Ok(Default::default());
             }
         }
-        if self.is_json {
-            loader.for_validation().load()?.validate().await
+        let (mut found, sources) = if self.is_json {
+            loader.for_validation().load()?.validate().await?
         } else {
-            loader.validate(false).await
+            loader.validate(false).await?
+        };
+        // Once it is merged, such code stops the colleagues who share the state.
+        let refused = Vec::from_iter(found.iter_mut().filter(|one| one.code == INCOMPATIBLE));
+        if refused.is_empty() || !loader.is_shared_with_terraform()? {
+            return Ok((found, sources));
         }
+        for diagnostic in refused {
+            diagnostic.severity = Severity::Error;
+        }
+        Err(Error::new(found, sources))
     }
 }
 

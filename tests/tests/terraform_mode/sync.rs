@@ -3,9 +3,11 @@
 mod adoption;
 mod choice;
 mod colleagues;
+mod compatibility;
 mod files;
 mod missing;
 mod recovery;
+mod refresh;
 mod saved;
 mod team;
 mod twin;

@@ -82,7 +82,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     );
     (options.provider_dirs, options.platforms) =
         (arguments.provider_dirs.clone(), arguments.platforms.clone());
-    options.prune = arguments.prune;
+    (options.prune, options.check) = (arguments.prune, arguments.check);
     options.keeps_terraform_lock = arguments.keep_terraform_lock;
     let mut installation = resolve(context, loader, arguments, &options).await?;
     let (before, lock) = (

@@ -10,6 +10,7 @@ mod registry;
 #[expect(dead_code, reason = "the tests of the registry crate use the rest")]
 #[path = "../../../../host/crates/registry/tests/registry/server.rs"]
 mod server;
+mod synced;
 
 use std::fs;
 use std::path::PathBuf;

@@ -73,6 +73,12 @@ impl<'r> Call<'r> {
         pin.source == self.source.name && self.accepts(pin.version.as_ref())
     }
 
+    /// The keys of the calls that lead to this one.
+    pub fn callers(&self) -> impl Iterator<Item = &str> {
+        let dots = self.key.match_indices('.');
+        dots.filter_map(|(at, _)| self.key.get(..at))
+    }
+
     /// The pin of this very call, even if it no longer fits.
     pub fn pin_in<'p>(&self, pins: &'p [LockedTree]) -> Option<&'p LockedTree> {
         pins.iter().find(|pin| pin.calls.contains(self.key))

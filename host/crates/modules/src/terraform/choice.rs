@@ -2,9 +2,11 @@
 //!
 //! A call keeps its pin while that fits. Otherwise it gets what Terraform has installed for it,
 //! what another call of the same source has, or the newest version, in that order. An upgrade goes
-//! straight to the newest version.
+//! straight to the newest version, and a [synced] root follows Terraform instead of the pins.
 
-use std::collections::BTreeSet;
+mod synced;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -17,7 +19,7 @@ use super::call::Call;
 use super::directory::Directory;
 use super::download::{Downloader, Fetched, Order, UNSUPPORTED};
 use super::git::LineEndings;
-use super::installer::InstallOptions;
+use super::installer::{InstallOptions, Selection};
 use super::listing::Listing;
 use super::mirror::Mirrored;
 use super::printable;
@@ -37,6 +39,9 @@ pub(super) struct Files {
     pub download: Option<Arc<TempDir>>,
 }
 
+/// What the sources without versions have now, by their names.
+pub(super) type Latest = BTreeMap<String, (TempDir, Fetched)>;
+
 pub(super) struct Choice<'c> {
     pub options: &'c InstallOptions,
     pub call: &'c Call<'c>,
@@ -44,6 +49,7 @@ pub(super) struct Choice<'c> {
     pub directory: &'c Directory,
     /// What other calls have got in this run.
     pub packages: &'c [Files],
+    pub latest: &'c mut Latest,
 }
 
 impl InstallOptions {
@@ -60,8 +66,8 @@ impl InstallOptions {
 }
 
 impl<'c> Choice<'c> {
-    pub fn make(mut self) -> Result<Files, Diagnostic> {
-        if self.options.upgrade {
+    pub fn make(&mut self) -> Result<Files, Diagnostic> {
+        if self.options.selection == Selection::Newest {
             return match (self.newest(), self.of_terraform()) {
                 (Err(error), Some(mirrored)) if error.code == UNSUPPORTED => self
                     .adopt(mirrored)
@@ -187,6 +193,7 @@ impl<'c> Choice<'c> {
                 listing,
                 commit: pin.commit.clone(),
                 directory: pin.directory.clone(),
+                may_change: false,
             },
         ))
     }
@@ -250,20 +257,6 @@ impl<'c> Choice<'c> {
         version: Option<&LooseVersion>,
         pin: Option<&LockedTree>,
     ) -> Result<Files, Diagnostic> {
-        let (call, review) = (self.call, self.options.review.as_ref());
-        review.map_or(Ok(()), |review| review.check_source(call))?;
-        if !matches!(
-            call.source.package,
-            Package::Directory(_) | Package::Unsupported(_)
-        ) {
-            let version = version
-                .map(|version| format!(" {version}"))
-                .unwrap_or_default();
-            (self.options.progress)(&printable(format!(
-                "Downloading {}{version} for {}",
-                call.source.name, call.key
-            )));
-        }
         let (staging, fetched) = self.fetch(version, pin)?;
         let fetched = match pin {
             Some(pin) => matching(fetched, pin)?,
@@ -282,6 +275,20 @@ impl<'c> Choice<'c> {
         version: Option<&LooseVersion>,
         pin: Option<&LockedTree>,
     ) -> Result<(TempDir, Fetched), Diagnostic> {
+        let (call, review) = (self.call, self.options.review.as_ref());
+        review.map_or(Ok(()), |review| review.check_source(call))?;
+        if !matches!(
+            call.source.package,
+            Package::Directory(_) | Package::Unsupported(_)
+        ) {
+            let version = version
+                .map(|version| format!(" {version}"))
+                .unwrap_or_default();
+            (self.options.progress)(&printable(format!(
+                "Downloading {}{version} for {}",
+                call.source.name, call.key
+            )));
+        }
         let mut fetch_with = |line_endings| {
             let staging = self.directory.stage()?;
             let fetched = self.downloader.fetch(&Order {
@@ -318,6 +325,7 @@ impl<'c> Choice<'c> {
             listing,
             commit,
             directory,
+            ..
         }: Fetched,
     ) -> Files {
         let (source, version) = (self.call.source.name.clone(), version.cloned());
@@ -360,6 +368,7 @@ fn matching(
         listing,
         commit,
         directory,
+        may_change,
     }: Fetched,
     pin: &LockedTree,
 ) -> Result<Fetched, Diagnostic> {
@@ -404,5 +413,6 @@ fn matching(
         listing,
         commit: pin.commit.clone(),
         directory,
+        may_change,
     })
 }

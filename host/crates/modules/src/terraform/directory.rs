@@ -66,6 +66,12 @@ pub(super) struct Record {
     /// the file.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub pravo_hash: Option<ContentHash>,
+    /// The commit of that pin.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub pravo_commit: Option<String>,
+    /// Whether `init --check` has installed that pin where Terraform would take something else.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub pravo_outdated: bool,
 }
 
 #[derive(Default, Serialize, Deserialize)]
@@ -119,6 +125,12 @@ impl Directory {
         self.packages
             .get(call.key)
             .filter(|mirrored| mirrored.serves(call))
+    }
+
+    pub fn is_outdated(&self, key: &str) -> bool {
+        self.records
+            .get(key)
+            .is_some_and(|record| record.pravo_outdated)
     }
 
     /// All directories that have the package of a call in an acceptable version.

@@ -46,12 +46,15 @@ pub(super) struct Order<'o> {
 }
 
 /// The files of a package, wherever they are.
+#[derive(Clone)]
 pub(super) struct Fetched {
     pub top: PathBuf,
     pub listing: Listing,
     pub commit: Option<String>,
     /// The subdirectory that the registry names.
     pub directory: String,
+    /// Whether the download has shown that its source is meant to change, as a branch or a directory is.
+    pub may_change: bool,
 }
 
 impl Downloader {
@@ -139,22 +142,22 @@ impl Downloader {
         redirections: usize,
     ) -> Result<Fetched, Diagnostic> {
         let failed = |reason: String| failure(source, &reason);
-        let (top, commit) = match &source.package {
-            Package::Git(repository) => (
-                order.staging,
-                Some(self.check_out(order, source, repository)?),
-            ),
+        let (top, commit, may_change) = match &source.package {
+            Package::Git(repository) => {
+                let (commit, is_branch) = self.check_out(order, source, repository)?;
+                (order.staging, Some(commit), is_branch)
+            }
             Package::Archive(archive) => {
                 archive
                     .unpack(&self.open(archive, order.staging)?, order.staging)
                     .map_err(failed)?;
-                (order.staging, None)
+                (order.staging, None, false)
             }
             Package::Directory(directory) if order.staging.starts_with(directory) => {
                 return Err(failed("it contains the root".to_owned())
                     .with_help("call the module by a relative path"));
             }
-            Package::Directory(directory) => (directory.as_path(), None),
+            Package::Directory(directory) => (directory.as_path(), None, true),
             Package::Redirection(url) if redirections < MAX_REDIRECTIONS => {
                 let target = foreign_source(&self.client()?.redirection(url)?, &source.name)?;
                 let whole = self.fetch_package(order, &target, redirections + 1)?;
@@ -178,6 +181,7 @@ impl Downloader {
             listing: Listing::of_download(top, &source.subdirectory).map_err(failed)?,
             commit,
             directory: String::new(),
+            may_change,
         })
     }
 
@@ -186,7 +190,7 @@ impl Downloader {
         order: &Order<'_>,
         source: &Source,
         repository: &Repository,
-    ) -> Result<String, Diagnostic> {
+    ) -> Result<(String, bool), Diagnostic> {
         order.review.map_or(Ok(()), Review::check_git)?;
         let is_reviewed = order
             .review

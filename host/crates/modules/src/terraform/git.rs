@@ -352,8 +352,8 @@ impl<'g> Git<'g> {
         }
     }
 
-    /// Fills the empty directory, and returns the commit. A branch stays at the `pinned` commit,
-    /// whereas a tag is always looked up.
+    /// Fills the empty directory, and returns the commit and whether it is on a branch. A branch stays
+    /// at the `pinned` commit, whereas a tag is always looked up.
     ///
     /// The submodules and large files of a commit can be on any host, so they are fetched only if
     /// it `is_reviewed`.
@@ -362,10 +362,10 @@ impl<'g> Git<'g> {
         repository: &Repository,
         pinned: Option<&str>,
         is_reviewed: bool,
-    ) -> Result<String, String> {
+    ) -> Result<(String, bool), String> {
         let check_out = || {
             self.init_for(repository, ObjectFormat::Sha1)?;
-            let object = self.resolve(
+            let (object, is_branch) = self.resolve(
                 repository.reference.as_deref(),
                 pinned.filter(|commit| is_commit(commit)),
             )?;
@@ -390,10 +390,9 @@ impl<'g> Git<'g> {
                     .envs(skip_large_files),
             )?;
             if has_submodules {
-                self.update_submodules().map(|()| commit)
-            } else {
-                Ok(commit)
+                self.update_submodules()?;
             }
+            Ok((commit, is_branch))
         };
         check_out().map_err(|message| repository.redact(message))
     }
@@ -423,12 +422,16 @@ impl<'g> Git<'g> {
             .unwrap_or(ObjectFormat::Sha1))
     }
 
-    /// The object that a reference stands for.
-    fn resolve(&self, reference: Option<&str>, pinned: Option<&str>) -> Result<String, String> {
+    /// The object that a reference stands for, and whether that is a branch.
+    fn resolve(
+        &self,
+        reference: Option<&str>,
+        pinned: Option<&str>,
+    ) -> Result<(String, bool), String> {
         let name = reference.unwrap_or("HEAD");
         // No branch or tag must be able to stand in for a commit.
         if is_commit(name) && matches!(name.len(), 40 | 64) {
-            return Ok(name.to_owned());
+            return Ok((name.to_owned(), false));
         }
         let branch = name.strip_prefix("origin/").unwrap_or(name);
         let listed = self.run(&["ls-remote", "--", "origin", name, branch])?;
@@ -444,19 +447,19 @@ impl<'g> Git<'g> {
             format!("refs/heads/{name}"),
             format!("refs/heads/{branch}"),
         ];
-        let object = match candidates
+        let (object, is_branch) = match candidates
             .iter()
             .find_map(|candidate| objects.get_key_value(candidate.as_str()))
         {
-            Some((name, object)) if name.starts_with("refs/tags/") => Some(*object),
-            Some((_, object)) => pinned.or(Some(object)),
-            None if is_commit(name) => Some(name),
+            Some((name, object)) if name.starts_with("refs/tags/") => (Some(*object), false),
+            Some((_, object)) => (pinned.or(Some(object)), true),
+            None if is_commit(name) => (Some(name), false),
             // A branch that has been merged may be gone.
-            None => pinned,
+            None => (pinned, true),
         };
         object
             .filter(|object| is_commit(object))
-            .map(str::to_owned)
+            .map(|object| (object.to_owned(), is_branch))
             .ok_or_else(|| format!("it has no branch or tag {}", printable(name)))
     }
 

@@ -11,9 +11,10 @@ use pravo_registry::terraform_modules::{LockedTree, LooseVersion, Stamps};
 use pravo_terraform::tree::{Download, Downloads, Request};
 
 use super::call::{Call, at_call};
-use super::choice::{Choice, Files};
+use super::choice::{Choice, Files, Latest};
 use super::directory::{Directory, Location, Record};
 use super::download::Downloader;
+use super::printable;
 use super::review::Review;
 use super::source::Package;
 use crate::{file_error, lock};
@@ -23,14 +24,26 @@ const MAX_CALLS: usize = 5000;
 /// The size limit of all copies that one command makes.
 const MAX_COPIED: u64 = 20 << 30;
 
+/// Which version a call gets.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Selection {
+    /// Its pin, while that fits.
+    Pinned,
+    /// The newest acceptable one.
+    Newest,
+    /// The one that Terraform would use in this checkout.
+    LikeTerraform,
+    /// Its pin, which is marked as outdated if Terraform would use another one.
+    Checked,
+}
+
 #[derive(Clone)]
 pub struct InstallOptions {
     pub environment: Environment,
     pub stamps: Stamps,
     /// The pins of the lock file.
     pub pins: Vec<LockedTree>,
-    /// Whether to download the newest acceptable versions instead.
-    pub upgrade: bool,
+    pub selection: Selection,
     /// Limits the downloads of a pull request.
     pub review: Option<Review>,
     /// Is told about each download.
@@ -51,10 +64,20 @@ struct State {
     installed: BTreeMap<String, Files>,
     /// The first copy of each pin.
     packages: Vec<Files>,
+    latest: Latest,
+    /// The keys of the calls that had no copy to keep. Terraform does not keep what those call either.
+    renewed: BTreeSet<String>,
     copied: u64,
     /// Nothing is installed after a failure. If a server is down, each further call would wait for
     /// it again.
     failure: Option<Diagnostic>,
+}
+
+#[derive(Clone, Copy)]
+struct Placing {
+    /// Whether a copy that Terraform has installed gives way to other files.
+    replaces_terraforms: bool,
+    is_outdated: bool,
 }
 
 impl Installer {
@@ -72,7 +95,7 @@ impl Installer {
     pub fn for_target(&self, pins: &[LockedTree]) -> Self {
         let options = InstallOptions {
             pins: pins.to_vec(),
-            upgrade: false,
+            selection: Selection::Pinned,
             ..self.options.clone()
         };
         Self::with_packages(
@@ -89,6 +112,8 @@ impl Installer {
             directory: None,
             installed: BTreeMap::new(),
             packages,
+            latest: Latest::new(),
+            renewed: BTreeSet::new(),
             copied: 0,
             failure: None,
         };
@@ -118,6 +143,7 @@ impl Installer {
     /// Writes `modules.json`, and the lists of files to the root's cache.
     pub fn store(&self) -> Result<(), Diagnostic> {
         let mut state = lock(&self.state);
+        state.latest.clear();
         state.directory.as_mut().map_or(Ok(()), Directory::save)?;
         let stored = state
             .packages
@@ -132,6 +158,8 @@ impl Installer {
             directory,
             installed,
             packages,
+            latest,
+            renewed,
             copied,
             ..
         } = state;
@@ -148,19 +176,35 @@ impl Installer {
             .take()
             .map_or_else(|| Directory::open(&self.location), Ok)?;
         let directory = directory.insert(opened);
-        let files = Choice {
+        let kept = directory.own(call).filter(|_| {
+            !directory.is_outdated(call.key) && !call.callers().any(|key| renewed.contains(key))
+        });
+        renewed.extend(kept.is_none().then(|| call.key.to_owned()));
+        let mut choice = Choice {
             options: &self.options,
             call,
             downloader,
             directory,
             packages,
-        }
-        .make()?;
+            latest,
+        };
+        let selection = self.options.selection;
+        let (files, is_outdated) = match selection {
+            Selection::Pinned | Selection::Newest => (choice.make()?, false),
+            Selection::LikeTerraform => (choice.like_terraform(kept)?, false),
+            Selection::Checked => choice.checked(kept)?,
+        };
+        let placing = Placing {
+            replaces_terraforms: selection == Selection::Newest
+                || selection == Selection::LikeTerraform && kept.is_none(),
+            is_outdated,
+        };
         let files = Files {
-            top: self.place(call, &files, directory, copied)?,
+            top: self.place(call, &files, placing, directory, copied)?,
             download: None,
             ..files
         };
+        self.announce(call, &files.pin, is_outdated);
         if packages.iter().all(|known| known.pin != files.pin) {
             packages.push(files.clone());
         }
@@ -168,11 +212,36 @@ impl Installer {
         Ok(files)
     }
 
+    /// Tells the user where Terraform's choice is not the pin.
+    fn announce(&self, call: &Call<'_>, chosen: &LockedTree, is_outdated: bool) {
+        let (options, key) = (&self.options, call.key);
+        if is_outdated {
+            (options.progress)(&format!(
+                "Note: the pin of the module {key} is outdated. A saved plan can be applied, but a new one \
+                 needs init without --check."
+            ));
+        } else if options.selection == Selection::LikeTerraform
+            && let Some(pin) = call.pin_in(&options.pins)
+            && call.fits(pin)
+            && !pin.is_same(chosen)
+        {
+            let [old, new] = [pin, chosen].map(|pin| match (&pin.version, &pin.commit) {
+                (Some(version), _) => printable(version),
+                (None, Some(commit)) => format!("the commit {:.12}", printable(commit)),
+                (None, None) => format!("the hash {:.12}", pin.hash.hex()),
+            });
+            (options.progress)(&format!(
+                "Note: the pin of the module {key} moves from {old} to {new}, which Terraform would use here."
+            ));
+        }
+    }
+
     /// Makes the call's directory have the files, and returns it.
     fn place(
         &self,
         call: &Call<'_>,
         files: &Files,
+        placing: Placing,
         directory: &mut Directory,
         copied: &mut u64,
     ) -> Result<PathBuf, Diagnostic> {
@@ -189,7 +258,7 @@ impl Installer {
             // The new commit of a branch may only have removed files.
             Some(own)
                 if is_terraforms
-                    && self.options.upgrade
+                    && placing.replaces_terraforms
                     && self.options.listing_from(own, pin).is_none() =>
             {
                 Some(String::new())
@@ -199,7 +268,7 @@ impl Installer {
         match difference {
             None if is_terraforms => return Ok(top),
             None => {}
-            Some(difference) if is_terraforms && !self.options.upgrade => {
+            Some(difference) if is_terraforms && !placing.replaces_terraforms => {
                 return Err(self.conflict(call, pin, &difference));
             }
             Some(_) => *copied += self.copy(call, files, directory)?,
@@ -217,6 +286,8 @@ impl Installer {
             version,
             dir,
             pravo_hash: Some(pin.hash),
+            pravo_commit: pin.commit.clone(),
+            pravo_outdated: placing.is_outdated,
         });
         Ok(top)
     }
@@ -303,10 +374,7 @@ impl fmt::Debug for Installer {
 
 /// Code from another machine must not name the files of this one.
 fn check_caller(call: &Call<'_>, installed: &BTreeMap<String, Files>) -> Result<(), Diagnostic> {
-    let mut callers = call
-        .key
-        .match_indices('.')
-        .filter_map(|(at, _)| installed.get(call.key.get(..at)?));
+    let mut callers = call.callers().filter_map(|key| installed.get(key));
     match callers.find(|caller| call.source.is_local() && !caller.is_local) {
         Some(caller) => Err(Diagnostic::error(
             "module.source",

@@ -1,5 +1,6 @@
 //! A module that is in `.terraform/modules` already.
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
@@ -23,6 +24,7 @@ pub(super) struct Mirrored {
     directory: String,
     /// The pin that pravo has installed there.
     hash: Option<ContentHash>,
+    commit: Option<String>,
 }
 
 impl Mirrored {
@@ -55,6 +57,7 @@ impl Mirrored {
             version,
             directory,
             hash: record.pravo_hash,
+            commit: record.pravo_commit.clone(),
         })
     }
 
@@ -69,6 +72,18 @@ impl Mirrored {
         self.version == pin.version
             && self.directory == pin.directory
             && self.hash.is_none_or(|hash| hash == pin.hash)
+    }
+
+    /// The pin that pravo has installed it for, which `pravo.lock` may not have.
+    pub fn pin(&self, call: &Call<'_>) -> Option<LockedTree> {
+        Some(LockedTree {
+            source: call.source.name.clone(),
+            version: self.version.clone(),
+            commit: self.commit.clone(),
+            directory: self.directory.clone(),
+            hash: self.hash?,
+            calls: BTreeSet::new(),
+        })
     }
 
     /// Whether Terraform has installed it, or has used it since pravo has.
@@ -103,6 +118,7 @@ impl Mirrored {
             listing,
             commit: checkout.and_then(|checkout| checkout.commit),
             directory: self.directory.clone(),
+            may_change: false,
         })
     }
 }

@@ -13,7 +13,7 @@
 //! | What does a `source` mean? | `source`, `call` |
 //! | What does the hash in `pravo.lock` cover, and how is a directory checked against it? | `listing` |
 //! | What is checked before a plan reads a module? | `verifier` |
-//! | Which version is chosen, and when is it downloaded? | `choice` |
+//! | Which version is chosen, and when is it downloaded? | `choice`, and `choice::synced` in a synced root |
 //! | What is taken from `.terraform/modules`, and what is written there? | `mirror`, `installer`, `directory` |
 //! | How is a module downloaded? | `download`, `git`, `archive` |
 //! | What may a pull request download? | `review` |
@@ -35,9 +35,9 @@ use std::fmt::Display;
 
 use pravo_model::text::one_line;
 
-pub use self::installer::{InstallOptions, Installer};
+pub use self::installer::{InstallOptions, Installer, Selection};
 pub use self::review::Review;
-pub use self::verifier::Verifier;
+pub use self::verifier::{Verifier, require_current};
 
 /// The size limit of one module, both packed and unpacked.
 const MAX_BYTES: u64 = 500 << 20;

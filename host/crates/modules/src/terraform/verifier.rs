@@ -9,7 +9,7 @@ use pravo_diag::Diagnostic;
 use pravo_files::Environment;
 use pravo_registry::terraform_modules::{LockedTree, Stamps};
 use pravo_registry::{ContentHash, LockFile};
-use pravo_terraform::tree::{Download, Downloads, Request};
+use pravo_terraform::tree::{Download, Downloads, Request, Tree};
 
 use super::call::{Call, at_call};
 use super::directory::{Directory, Location};
@@ -131,6 +131,23 @@ impl Verifier {
             })?;
         call.locate(location, pin, &listing)
     }
+}
+
+/// Fails if a project calls a module whose pin `init --check` has found outdated.
+pub fn require_current(
+    project: &Tree,
+    root: &Path,
+    environment: &Environment,
+) -> Result<(), Diagnostic> {
+    let directory = Directory::open(&Location::new(root, environment))?;
+    let mut keys = project.all().into_iter().map(|(calls, _)| calls.join("."));
+    let Some(key) = keys.find(|key| directory.is_outdated(key)) else {
+        return Ok(());
+    };
+    let summary = format!("the pin of the module {key} is outdated");
+    Err(Diagnostic::error("init.needed", summary)
+        .with_detail("Terraform would not install this version, so a plan could undo what colleagues have applied.")
+        .with_help("run pravo init without --check, and commit pravo.lock"))
 }
 
 impl Downloads for Verifier {

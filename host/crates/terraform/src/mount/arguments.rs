@@ -13,6 +13,7 @@ use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting, fill_blocks}
 use pravo_model::{self as model, Entries, Path, PathStep};
 
 use self::schema::{Member, Members};
+use super::compatibility::refused;
 use super::evaluation::Names;
 use super::expansion::object;
 use crate::config::Arguments;
@@ -288,6 +289,11 @@ impl<'a> Names<'a> {
                 .filter(|_| &*block.kind.text == "dynamic");
             let Label { text: name, span } = generated.unwrap_or(&block.kind);
             members.blocks(name, *span)?;
+            if self.mount.setup.is_validation && members.needs_equals_sign(name) {
+                let what = format!("a block for the attribute `{name}`");
+                let warning = refused(&what, *span, &format!("write `{name} = …`"));
+                self.calls.warnings.borrow_mut().push(warning);
+            }
             let (blocks, marks) = match generated {
                 Some(_) => self.generate(name, block)?,
                 None => {

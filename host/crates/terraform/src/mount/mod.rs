@@ -33,6 +33,7 @@
 mod arguments;
 mod attributes;
 mod command;
+mod compatibility;
 mod conditions;
 mod create_first;
 mod declared_values;
@@ -73,6 +74,8 @@ use pravo_model::specification::{
 use pravo_model::{Address, Dependencies, Path, RefreshAge};
 
 pub use self::arguments::block_labels;
+#[doc(hidden)]
+pub use self::compatibility::INCOMPATIBLE;
 use self::create_first::CreateFirst;
 use self::expansion::Repeats;
 use self::explain::Origin;
@@ -354,7 +357,8 @@ impl Mount {
                 Err(Stop::Invalid(error)) => self.report(self.in_context(id, error), turn),
             }
         }
-        if has_progressed && self.is_done() && self.setup.is_validation {
+        if self.setup.is_validation && self.is_done() && !self.validation.has_ended {
+            (self.validation.has_ended, has_progressed) = (true, true);
             self.check_references(turn);
         }
         if has_progressed && self.is_done() && self.setup.purpose.demand == Demand::All {

@@ -10,6 +10,7 @@ use pravo_hcl::value::{Entries, Marks, Name, Value};
 use pravo_model::specification::Demand;
 use pravo_model::{Dependencies, Segment};
 
+use super::compatibility::refused;
 use super::declared_values::typed_instances;
 use super::evaluation::Names;
 use super::expansion::{Repeat, combined};
@@ -234,6 +235,15 @@ impl Mount {
         })?;
         self.check_choice(module, &variable, (&value, span))?;
         if let Some(given) = &given {
+            if self.setup.is_validation
+                && module != ModuleId::TOP
+                && !variable.ephemeral
+                && given.all_marks().ephemeral
+            {
+                let what = format!("an ephemeral value for var.{name}");
+                let help = "add `ephemeral = true` to that variable";
+                self.report(refused(&what, span.unwrap_or(variable.span), help), turn);
+            }
             self.warn_if_deprecated(module, &variable, (given, span), turn);
             self.trace_variable((id, module), name, (given, &value), turn);
         }
@@ -394,6 +404,11 @@ impl Mount {
                 .typed_output(output, &written)
                 .map(|value| (written, value))
         })?;
+        if (self.setup.is_validation || module == ModuleId::TOP)
+            && let Some(warning) = self.undeclared_marks(module, output, value.all_marks(), &read)
+        {
+            self.report(warning, turn);
+        }
         self.trace_output((id, module), output, (&written, &value), turn);
         if module == ModuleId::TOP {
             self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));

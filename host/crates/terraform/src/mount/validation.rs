@@ -20,6 +20,7 @@ use pravo_model::front_end::{Event, Purpose};
 use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Answer, Demand, Kind};
 
+use super::compatibility::{INCOMPATIBLE, constant_conditions, unknown_backend};
 use super::evaluation::Names;
 use super::expansion::Repeat;
 use super::graph::{Item, NodeId, Step};
@@ -37,8 +38,10 @@ pub(super) struct Validation {
     pub(super) is_standalone: bool,
     /// The directories of the modules that have been started.
     pub(super) started: HashSet<String>,
-    /// Where errors have been found.
-    reported: HashSet<Span>,
+    /// Whether the checks that follow the evaluation have been made.
+    pub(super) has_ended: bool,
+    /// Where mistakes have been found, and whether only Terraform refuses them.
+    reported: HashSet<(Span, bool)>,
 }
 
 /// The mistakes in a module and in all that it calls. This needs only the schemas, and reads no file.
@@ -103,24 +106,38 @@ pub fn mistakes(
 }
 
 impl Mount {
-    /// Warns about the wrong references that the evaluation has not reached.
+    /// Warns about the wrong references that the evaluation has not reached, and about the blocks that
+    /// Terraform refuses.
     pub(super) fn check_references(&mut self, turn: &mut Turn<'_>) {
         let (top, mut seen) = (Arc::clone(&self.setup.tree), HashSet::new());
+        let mut refused = Vec::from_iter(unknown_backend(&top.module));
         for (_, tree) in top.all() {
             if seen.insert(&tree.path) {
                 let module = &tree.module;
+                refused.extend(constant_conditions(module));
                 for error in check_all_references(module, &|one| self.check_attributes(module, one))
                 {
                     self.report(tolerated(error), turn);
                 }
             }
         }
+        for warning in refused {
+            self.report(warning, turn);
+        }
     }
 
     /// A validation reports each place in the code once, however often its module is called.
     pub(super) fn report(&mut self, error: Diagnostic, turn: &mut Turn<'_>) {
+        let is_incompatible = error.code == INCOMPATIBLE;
+        if is_incompatible && !self.checks_compatibility() {
+            return;
+        }
         let place = error.labels.first().filter(|_| self.setup.is_validation);
-        if place.is_none_or(|place| self.validation.reported.insert(place.span)) {
+        if place.is_none_or(|place| {
+            self.validation
+                .reported
+                .insert((place.span, is_incompatible))
+        }) {
             if error.is_error() {
                 turn.errors.push(error);
             } else {

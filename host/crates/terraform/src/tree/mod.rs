@@ -222,7 +222,7 @@ impl Tree {
 
     /// This module and those below it, each with the calls that lead to it. A caller comes before
     /// what it calls.
-    pub(crate) fn all(&self) -> Vec<(Vec<Name>, &Self)> {
+    pub fn all(&self) -> Vec<(Vec<Name>, &Self)> {
         let (mut all, mut pending) = (Vec::new(), vec![(Vec::new(), self)]);
         while let Some((calls, tree)) = pending.pop() {
             pending.extend(tree.children.iter().rev().map(|(name, child)| {

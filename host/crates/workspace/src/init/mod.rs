@@ -45,6 +45,9 @@ pub struct InitOptions {
     pub prune: bool,
     /// Fails instead of changing `.terraform.lock.hcl`.
     pub keeps_terraform_lock: bool,
+    /// Keeps the pins of modules even in a synced root.
+    #[doc(hidden)]
+    pub check: bool,
 }
 
 /// The providers and modules that a root needs. Only Terraform's modules have been installed yet,
@@ -71,7 +74,7 @@ impl Installation {
     pub async fn resolve(loader: &Loader, options: &InitOptions) -> Result<Self, Error> {
         let previous = LockFile::read(loader.directory())?;
         let lock = previous.clone().unwrap_or_default();
-        let modules = Modules::new(loader, &lock, options.upgrade);
+        let modules = Modules::new(loader, &lock, options)?;
         let root = modules.fetch(loader, &lock)?;
         let lock = crate::sync::with_choice(loader, &root, lock)?;
         let mut found = resolution::resolve(&modules.loader(loader), options, &root, lock).await?;
@@ -244,7 +247,11 @@ async fn unapproved_schema(
 #[doc(hidden)]
 pub fn install_modules(loader: &Loader, upgrade: bool) -> Result<(), Error> {
     let before = LockFile::read(loader.directory())?.unwrap_or_default();
-    let modules = Modules::new(loader, &before, upgrade);
+    let options = InitOptions {
+        upgrade,
+        ..InitOptions::default()
+    };
+    let modules = Modules::new(loader, &before, &options)?;
     modules.fetch(loader, &before)?;
     modules.of_cue.store()?;
     let mut resolution = Resolution::unchanged(before.clone());

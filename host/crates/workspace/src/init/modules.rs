@@ -3,12 +3,13 @@
 
 use std::sync::Arc;
 
-use pravo_modules::terraform::{InstallOptions, Installer};
+use pravo_modules::terraform::{InstallOptions, Installer, Selection};
 use pravo_modules::{Fetcher, Pins};
 use pravo_registry::LockFile;
 use pravo_specification::Root;
 use pravo_specification::load::Package;
 
+use super::InitOptions;
 use crate::base::blocking::blocking;
 use crate::loader::modules::with_reader;
 use crate::trust::{Guard, OUTSIDE};
@@ -21,8 +22,23 @@ pub(super) struct Modules {
 }
 
 impl Modules {
-    /// With `upgrade`, the registries are asked even about the CUE modules that are cached.
-    pub(super) fn new(loader: &Loader, previous: &LockFile, upgrade: bool) -> Self {
+    /// In an upgrade, the registries are asked even about the CUE modules that are cached.
+    pub(super) fn new(
+        loader: &Loader,
+        previous: &LockFile,
+        init: &InitOptions,
+    ) -> Result<Self, Error> {
+        // Without pins, the answer is not worth a request for the state.
+        let is_synced = || match previous.terraform_modules() {
+            [] => loader.for_validation().is_shared_with_terraform(),
+            _ => loader.is_shared_with_terraform(),
+        };
+        let selection = match init {
+            InitOptions { upgrade: true, .. } => Selection::Newest,
+            _ if !loader.trust().is_reviewed() || !is_synced()? => Selection::Pinned,
+            InitOptions { check: true, .. } => Selection::Checked,
+            _ => Selection::LikeTerraform,
+        };
         let (reporter, environment) = (loader.reporter.clone(), loader.environment().clone());
         let options = InstallOptions {
             environment: if loader.guard().is_some() {
@@ -32,14 +48,14 @@ impl Modules {
             },
             stamps: loader.stamps(),
             pins: previous.terraform_modules().to_vec(),
-            upgrade,
+            selection,
             review: loader.guard().map(Guard::review_of_downloads),
             progress: Arc::new(move |line| reporter.note(line)),
         };
-        Self {
-            of_cue: Arc::new(loader.new_fetcher().checking_tags(upgrade)),
+        Ok(Self {
+            of_cue: Arc::new(loader.new_fetcher().checking_tags(init.upgrade)),
             of_terraform: Arc::new(Installer::new(loader.directory(), options)),
-        }
+        })
     }
 
     /// A loader that reads the root with these modules.

@@ -86,9 +86,7 @@ pub(super) fn keep_terraform_in_step(
     if !found.is_ahead_of_terraform() || !loader.trust().is_reviewed() {
         return Ok(());
     }
-    // `init` also works without access to the state.
-    let is_synced = crate::sync::is_requested(loader)? == Some(true)
-        || (!loader.purpose.is_stateless() && loader.syncs_tfstate().unwrap_or(false));
+    let is_synced = loader.is_shared_with_terraform()?;
     if is_synced && options.keeps_terraform_lock {
         let summary = "pravo needs other versions of providers than those in .terraform.lock.hcl, which is read-only";
         return Err(Error::of(pravo_diag::Diagnostic::error("init.needed", summary).with_help(

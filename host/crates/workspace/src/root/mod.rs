@@ -224,7 +224,10 @@ impl LoadedRoot {
     }
 
     /// The warnings for a plan that has succeeded, which therefore has not run into these mistakes.
-    pub(crate) fn mistakes_as_warnings(&self) -> impl Iterator<Item = Diagnostic> {
+    pub(crate) fn mistakes_as_warnings(
+        &self,
+        is_wanted: impl FnMut(&Diagnostic) -> bool,
+    ) -> impl Iterator<Item = Diagnostic> {
         // A test run has already failed if there are any.
         let mistakes = self
             .root
@@ -234,6 +237,7 @@ impl LoadedRoot {
         mistakes
             .into_iter()
             .flatten()
+            .filter(is_wanted)
             .take(MOST_WARNINGS)
             .map(|mistake| Diagnostic {
                 severity: Severity::Warning,

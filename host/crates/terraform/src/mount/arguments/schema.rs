@@ -1,7 +1,7 @@
 //! What a schema allows to be written in a block.
 //!
-//! An attribute that holds objects may be written as blocks too. Terraform allows that for its old
-//! SDK, and the bundled providers have such attributes where their originals have blocks.
+//! An attribute that holds objects may be written as blocks too. Terraform allows that only for the
+//! lists and sets of objects that its old SDK declares.
 
 use std::collections::BTreeMap;
 
@@ -117,6 +117,19 @@ impl<'s> Members<'s> {
                 .map(|nested| usize::from(nested.nesting == Nesting::Map)),
             _ => None,
         }
+    }
+
+    /// Whether Terraform refuses a block for this attribute.
+    pub(super) fn needs_equals_sign(self, name: &str) -> bool {
+        let ty = match self.member(name) {
+            None => return false,
+            Some(Member::Field(ty)) => ty,
+            Some(Member::Attribute(attribute)) => match &attribute.kind {
+                AttributeKind::Nested(..) => return true,
+                AttributeKind::Type(ty) => ty,
+            },
+        };
+        !matches!(ty, Type::List(_) | Type::Set(_))
     }
 
     fn member(self, name: &str) -> Option<Member<'s>> {

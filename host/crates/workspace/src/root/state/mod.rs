@@ -22,8 +22,10 @@ use pravo_terraform::tree::is_project;
 pub use self::edit::Removed;
 use super::settings::{admit_settings, check_former_workspace};
 use crate::base::store::{commit_annotated, is_same_place};
+use crate::loader::backend::init_file::InitFile;
 use crate::loader::operator::StateOperator;
 use crate::parameters::workspaces;
+use crate::parameters::workspaces::DEFAULT;
 use crate::state_check::{self, StateCheck, check_backend};
 use crate::sync::Syncer;
 use crate::{Error, Loader};
@@ -43,6 +45,29 @@ impl Loader {
     pub fn syncs_tfstate(&self) -> Result<bool, Error> {
         let state = self.open_state()?.store;
         Ok(state.view().map(|_| Syncer::active(&state).is_some())?)
+    }
+
+    /// Like [`Self::syncs_tfstate`], for the commands that also work without access to the state.
+    #[doc(hidden)]
+    pub fn is_shared_with_terraform(&self) -> Result<bool, Error> {
+        let file = InitFile::read(self).unwrap_or_default();
+        // The settings cannot be evaluated until the modules are installed.
+        let is_backend_synced = |_| {
+            let selected = self.selected_workspace()?;
+            let name = selected.as_ref().map_or(DEFAULT, |one| &one.name);
+            let (backend, settings) =
+                (file.backend().unwrap_or_default(), StateSettings::default());
+            let state = self.adjacent_state(&backend, name, settings.clone())?;
+            let state = Syncer::attach(self, state, &settings, name);
+            Ok::<_, Error>(state.view().map(|_| Syncer::active(&state).is_some())?)
+        };
+        Ok(pravo_terraform::tree::is_project(self.directory())
+            && (crate::sync::is_requested(self)?.unwrap_or(file.syncs())
+                || !self.purpose.is_stateless()
+                    && self
+                        .syncs_tfstate()
+                        .or_else(is_backend_synced)
+                        .unwrap_or(false)))
     }
 
     #[doc(hidden)]

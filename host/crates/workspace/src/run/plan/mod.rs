@@ -7,7 +7,7 @@ mod roots;
 mod scripts;
 mod unmounted;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeSet, HashSet};
 use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -15,10 +15,13 @@ use pravo_engine::{Consent, Departures, Plan, Refresh};
 use pravo_model::Address;
 use pravo_model::plan::PlanDocument;
 use pravo_model::state::{IntentAction, StateView, Status, TransactionId};
+use pravo_modules::terraform::require_current;
+use pravo_terraform::mount::INCOMPATIBLE;
 
 use super::saved::codec;
 use crate::root::policies::Policies;
 use crate::root::{protected, published};
+use crate::sync::Syncer;
 use crate::{Error, Workspace, state_check};
 
 /// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the
@@ -147,6 +150,11 @@ impl Workspace {
             .importing(options.import.is_some())
             .check(&*view)?;
         state_check::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
+        let is_synced = Syncer::active(&self.store).is_some();
+        if let Some(project) = self.root().project().filter(|_| is_synced) {
+            require_current(project, self.loader.directory(), self.loader.environment())
+                .map_err(Error::of)?;
+        }
         let running_apply = self.running_apply(&*view)?;
         let root_warnings = self.loaded.warnings_in_background();
         let front_end = self.loaded.front_end();
@@ -166,7 +174,14 @@ impl Workspace {
             .await;
         // A lock-file mismatch takes precedence over plan errors.
         self.loaded.verify_providers()?;
+        // What Terraform refuses matters only while it shares the state, and is said once for each place.
+        let mut places = HashSet::new();
+        let mut is_wanted = |one: &Diagnostic| {
+            one.code != INCOMPATIBLE
+                || is_synced && places.insert(one.labels.first().map(|label| label.span))
+        };
         let mut plan = plan.map_err(|mut failure| {
+            failure.diagnostics.retain(&mut is_wanted);
             let mut unpassed = self.root().instance_warnings();
             // The advice for an error in the same place already says it.
             unpassed.retain(|warning| {
@@ -191,6 +206,7 @@ impl Workspace {
             advice::explain_denials(&mut failure.diagnostics, self.root());
             self.loaded.with_sources(failure)
         })?;
+        plan.document.warnings.retain(&mut is_wanted);
         unmounted::check(self.root(), &*view, &plan.document)?;
         let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
@@ -219,7 +235,7 @@ impl Workspace {
         if !self.is_destroy {
             plan.document
                 .warnings
-                .extend(self.loaded.mistakes_as_warnings());
+                .extend(self.loaded.mistakes_as_warnings(is_wanted));
         }
         let omissions = omissions::warnings(self, &plan.document);
         plan.document.warnings.extend(omissions);

@@ -1,0 +1,88 @@
+//! The choice in a synced root, where another version than a colleague's would destroy what they have created.
+//!
+//! Terraform has no lock for modules. It keeps the copy that a checkout has, and otherwise takes the newest that
+//! fits. So here a pin only proves that an exact version still has the same files.
+
+use pravo_diag::Diagnostic;
+use pravo_registry::terraform_modules::{LockedTree, LooseVersion};
+
+use super::{Choice, Files, matching};
+use crate::terraform::download::{Fetched, UNSUPPORTED};
+use crate::terraform::mirror::Mirrored;
+use crate::terraform::source::Package;
+
+impl<'c> Choice<'c> {
+    /// What Terraform would use. `kept` is the copy that it would keep.
+    pub fn like_terraform(&mut self, kept: Option<&Mirrored>) -> Result<Files, Diagnostic> {
+        match (&self.call.source.package, kept) {
+            (Package::Unsupported(_), _) => self.make(),
+            // A directory is linked, not copied.
+            (Package::Directory(_), _) | (_, None) => self.current(),
+            (_, Some(copy)) => self.keep(copy),
+        }
+    }
+
+    /// The pinned files, and whether they are outdated. They count as such if the source cannot tell.
+    pub fn checked(&mut self, kept: Option<&Mirrored>) -> Result<(Files, bool), Diagnostic> {
+        let is_current = match self.pin() {
+            None => return Ok((self.like_terraform(kept)?, false)),
+            Some(pin) if kept.is_some_and(|copy| copy.is_for(pin)) => true,
+            Some(pin) if pin.version.is_some() => {
+                let newest = self.downloader.newest(self.call);
+                newest.is_ok_and(|version| version == pin.version)
+            }
+            Some(pin) => match self.current() {
+                Ok(files) if files.pin.is_same(pin) => return Ok((files, false)),
+                other => other.is_err_and(|error| error.code == UNSUPPORTED),
+            },
+        };
+        Ok((self.make()?, !is_current))
+    }
+
+    fn keep(&mut self, copy: &Mirrored) -> Result<Files, Diagnostic> {
+        if let Some(pin) = self.pin_of(copy.version.as_ref()) {
+            let is_pinned =
+                copy.is_for(pin) && (!copy.is_terraforms() || self.find(pin, &[copy]).is_some());
+            if is_pinned || pin.version.is_some() || !self.latest()?.may_change {
+                return self.pinned(pin);
+            }
+        }
+        match copy.pin(self.call) {
+            Some(pin) => self.pinned(&pin),
+            None => self.adopt(copy),
+        }
+    }
+
+    /// What a fresh checkout gets.
+    fn current(&mut self) -> Result<Files, Diagnostic> {
+        let version = self.downloader.newest(self.call)?;
+        let fetched = match (self.pin_of(version.as_ref()), version) {
+            (Some(pin), Some(_)) => return self.pinned(pin),
+            (None, Some(_)) => return self.newest(),
+            (None, None) => self.latest()?,
+            (Some(pin), None) => match self.latest()? {
+                new if new.may_change && !new.listing.has_pinned_hash(pin.hash) => new,
+                same => matching(same, pin)?,
+            },
+        };
+        Ok(self.files(None, fetched))
+    }
+
+    /// A pin of this version, preferably the call's own.
+    fn pin_of(&self, version: Option<&LooseVersion>) -> Option<&'c LockedTree> {
+        let (call, pins) = (self.call, &self.options.pins);
+        let mut pins = call.pin_in(pins).into_iter().chain(pins);
+        pins.find(|pin| call.fits(pin) && pin.version.as_ref() == version)
+    }
+
+    /// What a source without versions has now. It is downloaded once for all its calls.
+    fn latest(&mut self) -> Result<Fetched, Diagnostic> {
+        let name = &self.call.source.name;
+        if let Some((_, fetched)) = self.latest.get(name) {
+            return Ok(fetched.clone());
+        }
+        let (staging, fetched) = self.fetch(None, None)?;
+        self.latest.insert(name.clone(), (staging, fetched.clone()));
+        Ok(fetched)
+    }
+}
