@@ -23,7 +23,7 @@ fn validate_agrees_with_both_programs() {
     ];
     let accepted = [
         "output \"o\" {\nvalue = sensitive(1)\nsensitive = true\n}",
-        "output \"o\" { value = nonsensitive(sensitive(1)) }",
+        "output \"o\" { value = [nonsensitive(sensitive(1)), {a = 1}[sensitive(\"a\")]] }",
         "module \"m\" {\nsource = \"./m\"\nv = sensitive(1)\n}",
     ];
     for program in ["terraform", "tofu"] {

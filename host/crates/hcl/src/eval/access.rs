@@ -74,7 +74,12 @@ impl Run<'_> {
                 StepKind::Attribute(name) => self.attribute(&value, name, step.span),
                 StepKind::Index(key) => {
                     let key = self.value(key);
-                    self.index(&value, &key, step.span).marked(key.marks())
+                    let mut marks = key.marks();
+                    // Terraform loses this mark, although the result reveals something about the key.
+                    if matches!(value.ty(), Type::Object(_) | Type::Dynamic) {
+                        (marks.concealed, marks.sensitive) = (marks.hides(), false);
+                    }
+                    self.index(&value, &key, step.span).marked(marks)
                 }
                 StepKind::Splat(steps) => with_stack(|| self.splat(&value, steps, step.span)),
             };

@@ -75,7 +75,7 @@ fn outcome(expression: &str, constraint: Option<&str>) -> (Json, String) {
         return (json!({"error": true}), String::new());
     };
     let mut outcome = json!({"value": recorded, "type": type_json(value.ty())});
-    if value.all_marks().sensitive {
+    if value.all_marks().hides() {
         outcome["sensitive"] = sensitive_paths(&value, &[]).into();
     }
     (outcome, String::new())
@@ -173,7 +173,7 @@ fn type_json(ty: &Type) -> Json {
 }
 
 fn sensitive_paths(value: &Value, path: &[Json]) -> Vec<Json> {
-    if value.marks().sensitive {
+    if value.marks().hides() {
         return vec![path.into()];
     }
     value
