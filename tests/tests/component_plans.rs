@@ -156,8 +156,10 @@ fn a_new_default_is_neither_drift_nor_a_replacement() {
     sandbox.pravo("drift").exits(2);
 }
 
-fn name_taken() -> Sandbox {
+/// In the second release, the type is `repeatable`.
+fn name_taken(release: u8) -> Sandbox {
     let sandbox = project(INDEX);
+    install(&sandbox, release);
     sandbox.write("service/books", "theirs");
     sandbox
         .pravo(APPLY)
@@ -168,7 +170,11 @@ fn name_taken() -> Sandbox {
 
 #[test]
 fn a_failed_create_does_not_get_an_existing_object_destroyed() {
-    let sandbox = name_taken();
+    assert_their_index_survives(&name_taken(1));
+    assert_their_index_survives(&name_taken(2));
+}
+
+fn assert_their_index_survives(sandbox: &Sandbox) {
     let renamed = INDEX.replace("books", "films");
     for (code, command) in [
         (INDEX, APPLY),
@@ -191,11 +197,11 @@ fn a_failed_create_does_not_get_an_existing_object_destroyed() {
 
 #[test]
 fn after_a_failed_create_the_object_is_adopted_or_created() {
-    name_taken()
+    name_taken(1)
         .pravo("apply --auto-approve --adopt")
         .exits(0)
         .prints(&["1 changed, 0 destroyed"]);
-    let sandbox = name_taken();
+    let sandbox = name_taken(1);
     std::fs::remove_file(sandbox.path().join("service/books")).unwrap();
     sandbox.pravo(APPLY).exits(0).prints(&["1 added"]);
 }
@@ -295,6 +301,16 @@ a: $search.#Resource.{body}"#
         code("search_access_token & {}\nlogin: a.secret"),
     );
     install(&sandbox, 2);
+    sandbox.write("service/fail-upgrade", "");
+    sandbox
+        .pravo("output login --json --show-sensitive")
+        .exits(1)
+        .says(&["not known"]);
+    sandbox
+        .pravo("plan")
+        .exits(1)
+        .says(&["The upgrade has failed"]);
+    std::fs::remove_file(sandbox.path().join("service/fail-upgrade")).unwrap();
     sandbox
         .pravo("output login --json --show-sensitive")
         .exits(0)

@@ -22,7 +22,7 @@ struct FirstField {
 }
 
 #[derive(Resource)]
-#[pravo(name = "search_index")]
+#[pravo(name = "search_index", repeatable)]
 pub struct Second {
     #[pravo(required, replace, identity)]
     name: String,

@@ -1,9 +1,9 @@
 //! An object with a computed identity. The second release renames its type and its secret.
 
 use pravo_sdk::serde_json::Value;
-use pravo_sdk::{Resource, Result};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Resource, Result};
 
-use crate::{Context, put, remove};
+use crate::{Context, get, put, remove};
 
 #[derive(Resource)]
 #[pravo(name = "search_token")]
@@ -63,6 +63,9 @@ impl Resource for AccessToken {
     }
 
     fn upgrade(_: u64, mut stored: Value) -> Result<Value> {
+        if get("fail-upgrade")?.is_some() {
+            return Err(Diagnostic::error("The upgrade has failed", "").into());
+        }
         stored["secret"] = stored["value"].take();
         Ok(stored)
     }

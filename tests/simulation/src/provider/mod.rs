@@ -8,8 +8,9 @@ use std::sync::{Arc, OnceLock};
 
 use async_trait::async_trait;
 use pravo_model::provider::{
-    ApplyRequest, Called, CurrentObject, FailureKind, OpenedEphemeral, PlanRequest, PlannedObject,
-    Progress, Provider, ProviderBinding, ProviderFailure, Providers, Reply, StoredObject, Subject,
+    ApplyRequest, Called, CurrentObject, FailureKind, ObservedApply, OpenedEphemeral, PlanRequest,
+    PlannedObject, Progress, Provider, ProviderBinding, ProviderFailure, Providers, Reply,
+    StoredObject, Subject,
 };
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Location, Path, Value, json};
@@ -378,6 +379,19 @@ impl Provider for Client {
                 diagnostics,
             })
             .ok_or_else(crashed)
+    }
+
+    async fn apply_observed(
+        &self,
+        type_name: &str,
+        request: &ApplyRequest,
+        progress: Progress,
+    ) -> Result<ObservedApply, ProviderFailure> {
+        let mut observed = ObservedApply::of(self.apply(type_name, request, progress).await?);
+        observed.has_configured_identity = self.profile == Profile::Component
+            && Type::named(type_name) == Type::File
+            && request.prior.is_null();
+        Ok(observed)
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {

@@ -242,7 +242,17 @@ impl<'a> Survey<'a> {
             return Some(expected);
         }
         let current = self.upgraded.get(owner);
-        if current.is_none() && upgraded::is_needed(self.pool, &record, path) {
+        if upgraded::is_needed(self.pool, current.unwrap_or(&record), path) {
+            // The upgrade has failed. A plan tries again with a configured provider, and reports errors.
+            if current.is_some() {
+                return Some(
+                    Answer::Unknown {
+                        sensitive: false,
+                        ephemeral: false,
+                    }
+                    .into(),
+                );
+            }
             self.to_upgrade.insert(owner.clone(), record);
             return None;
         }

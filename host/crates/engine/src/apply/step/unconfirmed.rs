@@ -9,10 +9,11 @@ use pravo_model::state::IntentAction;
 
 use super::RunningStep;
 use crate::diagnostics::Failed;
-use crate::records::{CurrentObject, Record};
+use crate::records::{CurrentObject, LastRead, Record};
 
 impl RunningStep<'_> {
-    /// Adds the partial object to the intent, since it may have values that no read returns.
+    /// Adds the partial object to the intent, since it may have values that no read returns. The
+    /// record is suspect, which tells this create from one that was killed.
     pub(super) async fn leave_unconfirmed(
         &mut self,
         mut record: Record,
@@ -36,6 +37,7 @@ impl RunningStep<'_> {
             return Ok(());
         }
         record.head.fingerprint = None;
+        record.head.last_read = LastRead::Suspect;
         record.object = subject.store(object, &self.marks(&object.value)).ok();
         self.commit(vec![self.open(IntentAction::Create, None, Some(record))])
             .await

@@ -11,8 +11,8 @@ use crate::records::Intent;
 /// Checks that an object which was found after an interrupted create may be recorded.
 ///
 /// The service may have refused that create because somebody else's object has the name. This makes
-/// no difference for a type whose create can be repeated, and so would take the object anyway.
-/// With consent, it returns a warning that names the object.
+/// no difference for a type whose create can be repeated, and so would take the object anyway, unless
+/// that create is known to have failed. With consent, it returns a warning that names the object.
 pub(crate) fn check_adoption(
     result: &JobResult,
     intents: &[Intent],
@@ -25,11 +25,15 @@ pub(crate) fn check_adoption(
         JobResult::Destroy(job, examined) => (&job.subject, &examined.current),
         _ => return Ok(None),
     };
-    let was_found = found.as_ref().is_some_and(|found| !found.value.is_null())
-        && intents
-            .iter()
-            .any(|intent| intent.action == IntentAction::Create);
-    if !was_found || subject.schema().repeatable {
+    let is_in_doubt = |intent: &Intent| {
+        let has_failed = intent
+            .record
+            .as_ref()
+            .is_some_and(|record| record.head.is_suspect());
+        intent.action == IntentAction::Create && (has_failed || !subject.schema().repeatable)
+    };
+    let was_found = found.as_ref().is_some_and(|found| !found.value.is_null());
+    if !was_found || !intents.iter().any(is_in_doubt) {
         return Ok(None);
     }
     let address = subject.address();
