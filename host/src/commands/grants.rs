@@ -45,7 +45,9 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
     let is_complete = checked
         .as_ref()
         .is_ok_and(|checked| checked.inner().blocked.is_empty());
-    if !is_complete && arguments.requests && !arguments.json && workspace.has_unlisted_requests() {
+    // A refusal can stop this plan, or can have left a create uncertain.
+    let may_lack_rules = checked.is_ok() || workspace.has_unlisted_requests();
+    if !is_complete && may_lack_rules && arguments.requests && !arguments.json {
         let is_project = workspace.root().project().is_some();
         terminal.print(&grants::to_text(
             &workspace.used_grants()?,
@@ -53,7 +55,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
             true,
         ));
         terminal.note(
-            "\nNote: a list has stopped the plan, so this may be incomplete. Copy the added rules that \
+            "\nNote: the plan did not finish, so this may be incomplete. Copy the added rules that \
              you expect, run pravo init, and repeat this command.",
         );
     }

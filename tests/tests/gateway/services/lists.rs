@@ -296,3 +296,52 @@ fn a_proposal_serves_a_stage_with_another_host() {
         .exits(1)
         .says(&[UNLISTED, r#"host: {env: "VAULT_ADDR"}"#]);
 }
+
+/// A mount at this path, with a secret.
+fn mount(name: &str, path: &str) -> String {
+    format!("resource \"vault_mount\" {name:?} {{\npath = {path:?}\ntype = \"kv\"\n}}\n")
+        + &secret(&format!("${{vault_mount.{name}.path}}"), name)
+}
+
+#[test]
+fn the_steps_that_a_replacement_waits_for_are_checked() {
+    let Some((vault, root)) = with_vault() else {
+        return;
+    };
+    root.write("main.tf", mount("web", "shop") + &mount("trial", "spare"));
+    grant(&root, "");
+    root.apply();
+    root.write("main.tf", mount("web", "shop"));
+    root.apply();
+    let proposal = take_proposal(&root);
+    assert!(!proposal.contains("/mounts/*"), "{proposal}");
+
+    root.pravo("apply --auto-approve --replace vault_mount.web --replace vault_kv_secret.web")
+        .exits(1)
+        .says(&[
+            "would refuse the deletion of vault_mount.web",
+            "DELETE /v1/sys/mounts/shop",
+        ]);
+    root.write("main.tf", mount("web", "spare"));
+    root.pravo("plan")
+        .exits(0)
+        .says(&["may refuse the update of vault_mount.web"]);
+    assert!(!vault.read("shop/web").is_null());
+}
+
+#[test]
+fn a_refused_request_is_proposed_only_until_the_next_apply() {
+    let Some((_vault, root)) = with_vault() else {
+        return;
+    };
+    root.write("main.tf", secret("old", "web"));
+    grant(&root, "");
+    root.apply();
+    take_proposal(&root);
+    for (mount, code) in [("new", 1), ("old", 0)] {
+        root.write("other.tf", secret(mount, "cart"));
+        root.pravo(APPLY).exits(code);
+        let proposal = root.pravo("grants --requests").exits(0).stdout;
+        assert_eq!(proposal.contains("/v1/new/"), code == 1, "{proposal}");
+    }
+}

@@ -250,3 +250,20 @@ async fn a_data_source_that_waits_for_an_uncertain_create_has_no_result() {
     assert_eq!(counts(&bench.apply().await.unwrap()), "+1 ~0 -0 =0");
     assert!(!bench.calls().concat().contains("upper"));
 }
+
+#[tokio::test]
+async fn replacements_of_two_types_with_one_name_do_not_wait_for_each_other() {
+    let mut bench = Bench::new([
+        ("a", thing().with("name", "web")),
+        ("b", other().with("name", "web")),
+    ]);
+    bench.applied().await;
+    bench.options.replace = vec![address("a"), address("b")];
+    let plan = bench.plan().await.unwrap();
+    let awaited = Vec::from_iter(
+        plan.steps_to_recreate()
+            .into_iter()
+            .map(|(.., action)| action),
+    );
+    assert_eq!(awaited, [pravo_model::plan::Action::Create; 2]);
+}

@@ -1,4 +1,4 @@
-//! Predicts from earlier creations whether the lists of requests allow another one.
+//! Predicts from earlier changes whether the lists of requests allow another one.
 
 use std::collections::BTreeSet;
 
@@ -6,20 +6,53 @@ use pravo_model::Value;
 use pravo_model::capability::Host;
 use serde::{Deserialize, Serialize};
 
+use super::names::is_naming;
+use super::requests::Operation;
 use super::rule_text::{RuleText, covers};
 use super::template::Fields;
 use super::{Instance, Used};
 
-/// One way in which objects of a type have been created.
+/// What changes have in common if they can be expected to send the same requests.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct Creation {
+pub(super) struct ChangeKind {
     #[serde(rename = "type")]
     pub(super) type_name: String,
-    pub(super) requests: BTreeSet<CreationRequest>,
+    pub(super) operation: Operation,
+    /// Whether it is an update of the object's name, which often has an endpoint of its own.
+    renames: bool,
+}
+
+impl ChangeKind {
+    /// The kind of a change, and the values that its requests may contain.
+    pub(super) fn of(type_name: &str, prior: &Value, planned: &Value) -> (Self, Fields) {
+        let (operation, object) = match (prior, planned) {
+            (Value::Null, _) => (Operation::Create, planned),
+            (_, Value::Null) => (Operation::Delete, prior),
+            _ => (Operation::Update, planned),
+        };
+        let renames = operation == Operation::Update
+            && planned.as_map().into_iter().flatten().any(|(name, new)| {
+                is_naming(name.as_str()) && new.as_str().is_some() && new != prior.attribute(name)
+            });
+        let kind = Self {
+            type_name: type_name.to_owned(),
+            operation,
+            renames,
+        };
+        (kind, Fields::of(object))
+    }
+}
+
+/// One way in which a kind of change has been made.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
+pub(super) struct RecordedChange {
+    #[serde(flatten)]
+    pub(super) kind: ChangeKind,
+    pub(super) requests: BTreeSet<RecordedRequest>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize, Deserialize)]
-pub(super) struct CreationRequest {
+pub(super) struct RecordedRequest {
     pub(super) host: Host,
     pub(super) template: String,
     pub(super) writes: bool,
@@ -27,12 +60,12 @@ pub(super) struct CreationRequest {
     pub(super) certain: bool,
 }
 
-/// What the lists will make of a creation, with the rules that they lack.
+/// What the lists will make of a change, with the rules that they lack.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Forecast {
     Allowed,
     Refused(BTreeSet<String>),
-    /// The values are unknown, or the creation may not need these rules.
+    /// The values are unknown, or the change may not need these rules.
     Doubtful(BTreeSet<String>),
     NoRecord,
 }
@@ -43,17 +76,18 @@ impl Instance {
         self.grants.net.iter().any(Host::lists_requests)
     }
 
-    /// Puts the planned values into the recorded creations of a type, and checks the requests.
-    pub fn forecast(&self, used: &Used, type_name: &str, planned: &Value) -> Forecast {
-        let fields = Fields::of(planned);
+    /// Puts the values of a change into the recorded ones of its kind, and checks the requests.
+    pub fn forecast(
+        &self,
+        used: &Used,
+        type_name: &str,
+        prior: &Value,
+        planned: &Value,
+    ) -> Forecast {
+        let (kind, fields) = ChangeKind::of(type_name, prior, planned);
         let (mut refused, mut doubtful, mut may_pass) = (BTreeSet::new(), BTreeSet::new(), false);
-        for creation in used
-            .seen
-            .creations
-            .iter()
-            .filter(|one| one.type_name == type_name)
-        {
-            match self.replay(creation, &fields) {
+        for change in used.seen.changes.iter().filter(|one| one.kind == kind) {
+            match self.replay(change, &fields) {
                 Forecast::Allowed => may_pass = true,
                 Forecast::Refused(rules) => refused.extend(rules),
                 Forecast::Doubtful(rules) => doubtful.extend(rules),
@@ -69,9 +103,9 @@ impl Instance {
         }
     }
 
-    fn replay(&self, creation: &Creation, fields: &Fields) -> Forecast {
+    fn replay(&self, change: &RecordedChange, fields: &Fields) -> Forecast {
         let (mut missing, mut is_refused, mut writes) = (BTreeSet::new(), false, Vec::new());
-        for request in &creation.requests {
+        for request in &change.requests {
             if self.grants.grant_for(&request.host).is_err() {
                 return Forecast::NoRecord;
             }

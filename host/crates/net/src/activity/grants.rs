@@ -57,6 +57,12 @@ impl Used {
         self.files.extend(other.files.iter().cloned());
     }
 
+    /// Keeps the requests that lists have refused so far out of proposals.
+    #[doc(hidden)]
+    pub fn forget_refusals(&mut self) {
+        self.seen.requests.retain(|sent| !sent.refused);
+    }
+
     /// Notes a request or a TCP connection.
     pub(crate) fn add_host(&mut self, grants: &Grants, host: &Host) {
         self.requests += 1;

@@ -97,6 +97,15 @@ impl Names {
         self.learn_at(object, "", 0);
     }
 
+    /// Like [`Names::learn`], but the path of a resource such as a mount is a scope.
+    pub(super) fn learn_resource(&mut self, type_name: &str, object: &Value) {
+        self.learn(object);
+        let noun = last_word(type_name);
+        if let Some(path) = object.attribute("path").as_str().filter(|_| is_scope(noun)) {
+            self.learn_text(path, noun);
+        }
+    }
+
     fn learn_at(&mut self, value: &Value, attribute: &str, depth: usize) {
         match value {
             Value::String(text) if is_naming(attribute) => self.learn_text(text, attribute),

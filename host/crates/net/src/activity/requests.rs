@@ -13,7 +13,7 @@ use pravo_secrets::masker::Masker;
 use serde::{Deserialize, Serialize};
 
 use super::Recorder;
-use super::forecast::{Creation, CreationRequest};
+use super::forecast::{ChangeKind, RecordedChange, RecordedRequest};
 use super::grants::without_terms;
 use super::names::{Names, Parents};
 use super::rule_text::{common_start, decoded};
@@ -23,8 +23,8 @@ use crate::lock;
 /// How many kinds of requests are kept during a run. Many coincide once all names are known.
 const MAX_PENDING: usize = 8192;
 const MAX_STORED: usize = 1024;
-/// How many different creations of one type a run keeps.
-const MAX_CREATIONS: usize = 8;
+/// How many different changes of one kind a run keeps.
+const MAX_PER_KIND: usize = 8;
 const MAX_RULE: usize = 1024;
 /// How many different requests are kept for one running change.
 const MAX_PER_CHANGE: usize = 1024;
@@ -81,7 +81,7 @@ pub(super) struct Seen {
     /// Whether some requests are left out.
     pub(super) incomplete: bool,
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
-    pub(super) creations: BTreeSet<Creation>,
+    pub(super) changes: BTreeSet<RecordedChange>,
 }
 
 impl Seen {
@@ -92,21 +92,22 @@ impl Seen {
     pub(super) fn add(&mut self, other: &Self) {
         self.requests.extend(other.requests.iter().cloned());
         self.operations.extend(other.operations.iter().cloned());
-        self.creations.extend(other.creations.iter().cloned());
+        self.changes.extend(other.changes.iter().cloned());
         self.incomplete |= other.incomplete;
     }
 }
 
 struct Change {
-    type_name: String,
-    operation: Operation,
+    kind: ChangeKind,
     names: Names,
     may_have_written: bool,
     /// The segments of the paths that were refused while it ran.
     refused_segments: BTreeSet<String>,
     fields: Fields,
-    /// For a creation, the requests that it may have sent, still with their values.
-    requests: BTreeSet<CreationRequest>,
+    /// For an update, the values that the object had.
+    former_fields: Option<Fields>,
+    /// The requests that it may have sent, still with their values.
+    requests: BTreeSet<RecordedRequest>,
 }
 
 /// What a recorder knows during a run.
@@ -116,7 +117,7 @@ pub(super) struct Requests {
     /// Each kind with its first rule as it was sent, in which a secret can still be recognised.
     pending: BTreeMap<Sent, String>,
     /// Each with the rules of its first object, for the same reason.
-    creations: BTreeMap<Creation, Vec<String>>,
+    changes: BTreeMap<RecordedChange, Vec<String>>,
     seen: Seen,
     running: BTreeMap<u64, Change>,
     next_id: u64,
@@ -143,13 +144,13 @@ impl Requests {
         let (deletions, others): (Vec<_>, Vec<_>) = self
             .senders(path)
             .into_iter()
-            .partition(|change| change.operation == Operation::Delete);
+            .partition(|change| change.kind.operation == Operation::Delete);
         if !others.is_empty() && !rule.to_ascii_lowercase().contains("delete") {
             return BTreeSet::new();
         }
         deletions
             .iter()
-            .map(|change| change.type_name.clone())
+            .map(|change| change.kind.type_name.clone())
             .collect()
     }
 
@@ -184,8 +185,8 @@ impl Requests {
         self.pending.entry(kind).or_insert(sent);
     }
 
-    /// Adds a request to the running creations whose values account for most of its path.
-    fn add_to_creations(&mut self, host: &Host, rule: &str, writes: bool, calls: usize) {
+    /// Adds a request to the running changes whose values account for most of its path.
+    fn add_to_changes(&mut self, host: &Host, rule: &str, writes: bool, calls: usize) {
         let has_other_calls = calls > self.running.len();
         let mut senders = Vec::from_iter(
             self.running
@@ -194,13 +195,11 @@ impl Requests {
         );
         let best = senders.iter().map(|(explained, _)| *explained).max();
         senders.retain(|(explained, _)| Some(*explained) == best);
-        let kinds = senders
-            .iter()
-            .map(|(_, change)| (&change.type_name, change.operation));
+        let kinds = senders.iter().map(|(_, change)| &change.kind);
         let certain = BTreeSet::from_iter(kinds).len() == 1 && (writes || !has_other_calls);
         for (_, change) in senders {
-            if change.operation == Operation::Create && change.requests.len() < MAX_PER_CHANGE {
-                change.requests.insert(CreationRequest {
+            if change.requests.len() < MAX_PER_CHANGE {
+                change.requests.insert(RecordedRequest {
                     host: host.clone(),
                     template: rule.to_owned(),
                     writes,
@@ -252,9 +251,9 @@ impl Requests {
                 .into_iter()
                 .map(|(kind, start)| Sent { start, ..kind }),
         );
-        for (creation, sent) in &self.creations {
-            let requests = creation.requests.iter().map(|request| {
-                Some(CreationRequest {
+        for (change, sent) in &self.changes {
+            let requests = change.requests.iter().map(|request| {
+                Some(RecordedRequest {
                     host: public_host(&request.host)?,
                     template: without_secrets(&request.template, masker)?,
                     ..request.clone()
@@ -265,8 +264,8 @@ impl Requests {
                 .all(|rule| without_secrets(rule, masker).is_some())
                 && let Some(requests) = requests.collect::<Option<BTreeSet<_>>>()
             {
-                seen.creations.insert(Creation {
-                    type_name: creation.type_name.clone(),
+                seen.changes.insert(RecordedChange {
+                    kind: change.kind.clone(),
                     requests,
                 });
             }
@@ -276,14 +275,15 @@ impl Requests {
 }
 
 impl Change {
-    fn creation(&self, result: &Value) -> Creation {
+    fn recorded(&self, result: &Value) -> RecordedChange {
         let result = Fields::of(result);
-        let requests = self.requests.iter().map(|request| CreationRequest {
-            template: self.fields.template(&request.template, &result).0,
+        let varying = self.former_fields.as_ref().unwrap_or(&result);
+        let requests = self.requests.iter().map(|request| RecordedRequest {
+            template: self.fields.template(&request.template, varying).0,
             ..request.clone()
         });
-        Creation {
-            type_name: self.type_name.clone(),
+        RecordedChange {
+            kind: self.kind.clone(),
             requests: requests.collect(),
         }
     }
@@ -325,7 +325,7 @@ impl Recorder {
             let mut requests = lock(&self.requests);
             objects
                 .iter()
-                .for_each(|object| requests.names.learn(&object.value));
+                .for_each(|object| requests.names.learn_resource(type_name, &object.value));
             requests
                 .seen
                 .operations
@@ -342,27 +342,20 @@ impl Recorder {
         if !self.has_hosts() {
             return None;
         }
-        let operation = match (&request.prior, &request.planned) {
-            (Value::Null, _) => Operation::Create,
-            (_, Value::Null) => Operation::Delete,
-            _ => Operation::Update,
-        };
+        let (kind, fields) = ChangeKind::of(type_name, &request.prior, &request.planned);
         let (mut requests, mut names) = (lock(&self.requests), Names::default());
         for object in [&request.prior, &request.planned] {
             names.learn(object);
-            requests.names.learn(object);
+            requests.names.learn_resource(type_name, object);
         }
         let change = Change {
-            type_name: type_name.to_owned(),
-            operation,
+            former_fields: (kind.operation == Operation::Update)
+                .then(|| Fields::of(&request.prior)),
+            kind,
             names,
             may_have_written: false,
             refused_segments: BTreeSet::new(),
-            fields: Fields::of(if operation == Operation::Delete {
-                &request.prior
-            } else {
-                &request.planned
-            }),
+            fields,
             requests: BTreeSet::new(),
         };
         let id = requests.next_id;
@@ -387,7 +380,7 @@ impl Recorder {
         }
         for rule in rules {
             if rule.len() <= MAX_RULE {
-                requests.add_to_creations(request.host, &rule, !is_read, calls);
+                requests.add_to_changes(request.host, &rule, !is_read, calls);
             }
             requests.add(request, rule, is_read, false);
         }
@@ -453,33 +446,42 @@ impl ChangeGuard {
     /// Only a change that has succeeded has shown all its requests.
     pub fn finish(&self, observed: &ObservedApply) {
         let requests = &mut *lock(&self.recorder.requests);
-        if let Some(object) = &observed.reply.value {
-            requests.names.learn(&object.value);
-        }
+        let result = observed
+            .reply
+            .value
+            .as_ref()
+            .map_or(&Value::Null, |object| &object.value);
+        requests.names.learn(result);
+        let Some(change) = requests.running.get(&self.id) else {
+            return;
+        };
+        let ChangeKind {
+            type_name,
+            operation,
+            ..
+        } = &change.kind;
         let has_failed =
             observed.reply.has_errors() || observed.doubt.is_some() || observed.crash.is_some();
-        if let Some(change) = requests.running.get(&self.id).filter(|_| !has_failed) {
+        // A proposal has to allow the deletion of what a failed create has left.
+        if !has_failed || (*operation == Operation::Create && !result.is_null()) {
             requests
                 .seen
                 .operations
-                .insert((change.type_name.clone(), change.operation));
-            let known = requests
-                .creations
-                .keys()
-                .filter(|known| known.type_name == change.type_name);
-            if change.operation == Operation::Create
-                && known.count() < MAX_CREATIONS
-                && let Some(object) = &observed.reply.value
-            {
-                let sent = change
-                    .requests
-                    .iter()
-                    .map(|request| request.template.clone());
-                requests
-                    .creations
-                    .entry(change.creation(&object.value))
-                    .or_insert_with(|| sent.collect());
-            }
+                .insert((type_name.clone(), *operation));
+        }
+        let known = requests
+            .changes
+            .keys()
+            .filter(|known| known.kind == change.kind);
+        if !has_failed && known.count() < MAX_PER_KIND {
+            let sent = change
+                .requests
+                .iter()
+                .map(|request| request.template.clone());
+            requests
+                .changes
+                .entry(change.recorded(result))
+                .or_insert_with(|| sent.collect());
         }
     }
 }

@@ -89,9 +89,9 @@ impl Fields {
             })
     }
 
-    /// The template for a rule, and how many segments these fields account for. What is only in the
-    /// `result` has been chosen by the service, and becomes a wildcard.
-    pub(super) fn template(&self, rule: &str, result: &Self) -> (String, usize) {
+    /// The template for a rule, and how many segments these fields account for. A name that is only
+    /// in `varying`, such as one that the service has chosen, becomes a wildcard.
+    pub(super) fn template(&self, rule: &str, varying: &Self) -> (String, usize) {
         let Some(text) = RuleText::parse(rule) else {
             return (rule.to_owned(), 0);
         };
@@ -109,7 +109,7 @@ impl Fields {
                 explained += length;
                 rest = rest.split_at(length).1;
             } else {
-                let is_chosen = result
+                let is_chosen = varying
                     .sources
                     .get(segment)
                     .is_some_and(|(rank, _)| *rank == 0);

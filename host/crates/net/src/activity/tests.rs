@@ -221,8 +221,8 @@ fn the_stored_kinds_of_requests_are_read_whole() {
 }
 
 #[test]
-fn the_stored_creations_are_read_whole() {
-    let text = include_str!("../../../../../tests/fixtures/activity-1-creations.json");
+fn the_stored_changes_are_read_whole() {
+    let text = include_str!("../../../../../tests/fixtures/activity-1-changes.json");
     let seen: requests::Seen = serde_json::from_str(text).unwrap();
     assert_eq!(json!(seen), serde_json::from_str::<Value>(text).unwrap());
 }

@@ -5,9 +5,10 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
-use pravo_model::Address;
 use pravo_model::capability::to_cue;
+use pravo_model::plan::Action;
 use pravo_model::state::Status;
+use pravo_model::{Address, Value};
 use pravo_net::activity::Forecast;
 
 use crate::base::values::some_of;
@@ -15,8 +16,29 @@ use crate::{Error, Workspace};
 
 const CODE: &str = "plan.unlisted";
 
-/// Fails if a list would refuse the creation in a replacement that destroys first. Returns warnings
-/// for those that cannot be checked.
+/// What has to succeed before a destroyed object exists again.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum Step {
+    Recreation,
+    /// The creation, update or deletion of another object.
+    Awaited(&'static str),
+}
+
+impl Step {
+    fn summary(self, addresses: &str, verb: &str) -> String {
+        match self {
+            Self::Recreation => format!(
+                "{addresses} would be destroyed, and the list of requests {verb} then refuse the creation"
+            ),
+            Self::Awaited(noun) => format!(
+                "the list of requests {verb} refuse the {noun} of {addresses}, and leave other objects destroyed but not replaced"
+            ),
+        }
+    }
+}
+
+/// Fails if a list would stop a replacement after its old object has been destroyed. Returns warnings
+/// for the steps that cannot be checked.
 pub(super) fn check_replacements(
     workspace: &Workspace,
     plan: &Plan,
@@ -24,41 +46,40 @@ pub(super) fn check_replacements(
     let Some(journal) = workspace.loaded.providers.journal() else {
         return Ok(Vec::new());
     };
-    let instances = journal.instances();
-    let replaced: HashMap<&Address, String> = plan
-        .destroyed_first()
-        .map(|(address, instance)| (address, instance.to_string()))
-        .filter(|(_, instance)| {
-            instances
-                .get(instance)
-                .is_some_and(|one| one.lists_requests())
-        })
-        .collect();
-    if replaced.is_empty() {
+    let mut listing = journal.instances();
+    listing.retain(|_, instance| instance.lists_requests());
+    let mut steps = plan.steps_to_recreate();
+    steps.retain(|(_, instance, _)| listing.contains_key(instance.as_str()));
+    if steps.is_empty() {
         return Ok(Vec::new());
     }
-    let (grants, mut forecasts) = (
-        workspace.used_grants()?,
-        BTreeMap::<Forecast, Vec<Address>>::new(),
-    );
-    for change in plan
+    let grants = workspace.used_grants()?;
+    let current = plan
         .document
         .changes
         .iter()
-        .filter(|change| change.action.is_replace())
-    {
-        if let Some(one) = replaced
-            .get(&change.address)
-            .and_then(|instance| grants.get(instance))
-        {
-            let forecast = one
-                .instance
-                .forecast(&one.used, &change.type_name, &change.after);
-            forecasts
-                .entry(forecast)
-                .or_default()
-                .push(change.address.clone());
-        }
+        .filter(|change| change.deposed.is_none());
+    let changes: HashMap<_, _> = current.map(|change| (&change.address, change)).collect();
+    let mut forecasts = BTreeMap::<_, Vec<Address>>::new();
+    for (address, instance, action) in steps {
+        let Some((change, one)) = changes.get(address).zip(grants.get(instance.as_str())) else {
+            continue;
+        };
+        let (step, prior, planned) = match action {
+            Action::Delete => (Step::Awaited("deletion"), &change.before, &Value::Null),
+            Action::Update => (Step::Awaited("update"), &change.before, &change.after),
+            _ if change.action == Action::DeleteThenCreate => {
+                (Step::Recreation, &Value::Null, &change.after)
+            }
+            _ => (Step::Awaited("creation"), &Value::Null, &change.after),
+        };
+        let forecast = one
+            .instance
+            .forecast(&one.used, &change.type_name, prior, planned);
+        forecasts
+            .entry((step, forecast))
+            .or_default()
+            .push(address.clone());
     }
     let advice = |rules: &BTreeSet<String>| {
         let rules = Vec::from_iter(rules.iter().map(|rule| to_cue(&journal.shown_rule(rule))));
@@ -68,31 +89,27 @@ pub(super) fn check_replacements(
         )
     };
     let (mut errors, mut warnings) = (Vec::new(), Vec::new());
-    for (forecast, addresses) in forecasts {
-        let summary = |verb: &str| {
-            format!(
-                "{} would be destroyed, and the list of requests {verb} then refuse the creation",
-                some_of(&addresses, 10)
-            )
-        };
+    for ((step, forecast), addresses) in forecasts {
+        let summary = |verb| step.summary(&some_of(&addresses, 10), verb);
         match forecast {
             Forecast::Allowed => {}
             Forecast::Refused(rules) => errors.push(Diagnostic::error(CODE, summary("would")).with_help(advice(&rules))),
             Forecast::Doubtful(rules) => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
-                    .with_detail("Some values are not known yet, or the creation may not need these requests.")
+                    .with_detail("Some values are not known yet, or this step may not need these requests.")
                     .with_help(format!("{}; a * may stand for an unknown name, which you should write out", advice(&rules))),
             ),
             Forecast::NoRecord => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
-                    .with_detail("The state has no record of the requests that create an object of this type.")
-                    .with_help("check the list by creating another such object first, or set create_before_destroy"),
+                    .with_detail("The state has no record of the requests for such a change to this type.")
+                    .with_help("check the list by making the same change to a spare object first, or set create_before_destroy"),
             ),
         }
     }
     if errors.is_empty() {
         Ok(warnings)
     } else {
+        errors.extend(warnings);
         Err(Error::new(errors, plan.sources.clone()))
     }
 }

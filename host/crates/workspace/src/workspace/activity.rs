@@ -86,14 +86,16 @@ impl Workspace {
                     if let Some(grants) = all.get_mut(address)
                         && grants.instance.provider.package == activity.provider.package
                     {
+                        if transaction.is_some_and(|id| grants.transactions.last() != Some(&id)) {
+                            // What an earlier apply lacked has since been listed, or was not wanted.
+                            grants.used.forget_refusals();
+                            grants.transactions.extend(transaction);
+                        }
                         grants.used.add(&activity.used);
-                        grants.transactions.extend(transaction);
-                        grants.transactions.dedup();
                     }
                 }
             }
         };
-        add(self.activity(), None);
         let view = self.view()?;
         for transaction in view.transactions()? {
             add(
@@ -101,6 +103,7 @@ impl Workspace {
                 Some(transaction.id),
             );
         }
+        add(self.activity(), None);
         Ok(all)
     }
 }

@@ -3,7 +3,7 @@
 //! This relies on names, so it may only order steps and suggest a move. If it misses a pair, the new
 //! object is still read after the deletion.
 
-use std::collections::{BTreeMap, HashMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Language, Remedy};
@@ -95,14 +95,15 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
             let same = draft
                 .graph
                 .changes(draft.objects.namesakes_in_provider(object, side));
-            same.filter(|(_, change)| is_wanted(change))
-                .map(|(other, _)| other.address.clone())
-                .collect()
+            Vec::from_iter(
+                same.filter(|(_, change)| is_wanted(change))
+                    .map(|(other, _)| other),
+            )
         };
-        precedences.push(Precedence {
-            deletions: same(Side::Prior, goes_first),
-            creations: same(Side::Planned, comes_last),
-        });
+        precedences.extend(among_namesakes(
+            &same(Side::Prior, goes_first),
+            &same(Side::Planned, comes_last),
+        ));
     }
     let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
     for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
@@ -122,6 +123,41 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
     }
     precedences.extend(by_type.into_values().flatten());
     precedences.retain(|one| !one.deletions.is_empty() && !one.creations.is_empty());
+    precedences
+}
+
+/// Every creation follows every deletion, except that replacements of different types which both keep
+/// the name do not wait for each other. Their objects have coexisted, and if one deletion failed, the
+/// other object would stay destroyed.
+fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Precedence> {
+    let mut removed: BTreeSet<_> = deleted
+        .iter()
+        .map(|old| (&old.address, type_of(old)))
+        .collect();
+    let (mut added, mut kept) = (Vec::new(), BTreeMap::<_, Vec<Address>>::new());
+    for new in created {
+        if removed.remove(&(&new.address, type_of(new))) {
+            kept.entry(type_of(new))
+                .or_default()
+                .push(new.address.clone());
+        } else {
+            added.push(new.address.clone());
+        }
+    }
+    let mut precedences = vec![
+        Precedence {
+            deletions: deleted.iter().map(|old| old.address.clone()).collect(),
+            creations: added,
+        },
+        Precedence {
+            deletions: removed.into_iter().map(|(old, _)| old.clone()).collect(),
+            creations: kept.values().flatten().cloned().collect(),
+        },
+    ];
+    precedences.extend(kept.into_values().map(|same_type| Precedence {
+        deletions: same_type.clone(),
+        creations: same_type,
+    }));
     precedences
 }
 
