@@ -55,11 +55,10 @@ pub use self::cassette::Cassette;
 pub use self::files::{BodyFiles, PendingFile};
 pub use self::message::{Body, Headers, Request, Response, TlsOptions};
 
-pub use self::placeholder::is_placeholder;
+pub use self::placeholder::{Mark, PLACEHOLDER_MARK, is_placeholder};
 
 pub(crate) use self::policy::describe;
 pub(crate) use self::relay::{Buffers, Disclosed, Download, Relayed, Writers};
-pub use self::relay::{Mark, PLACEHOLDER_MARK};
 pub use self::retry::Effect;
 use self::route::Route;
 pub use self::send::{Sender, Usage};

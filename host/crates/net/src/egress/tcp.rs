@@ -9,8 +9,8 @@ use pravo_model::limits::Limit;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::sync::OwnedSemaphorePermit;
 
+use super::placeholder::Scanner;
 use super::policy::{self, CheckedTcp};
-use super::relay::Scanner;
 use super::{CHUNK, Cassette, Egress, Sender, TlsOptions, write_back};
 use crate::activity::Kind;
 use crate::connection::dial;

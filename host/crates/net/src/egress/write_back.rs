@@ -7,8 +7,8 @@ use std::sync::Arc;
 use percent_encoding::percent_decode_str;
 
 use super::files::{blocking, file_error};
+use super::placeholder::{Mark, Scanner};
 use super::policy::Checked;
-use super::relay::{Mark, Scanner};
 use super::{Body, BodyFiles, CHUNK};
 use crate::error::{Cause, Error};
 

@@ -14,7 +14,7 @@ use flate2::write::MultiGzDecoder;
 use pravo_secrets::masker::replace;
 
 use super::filter::Filter;
-use super::mark::MASK;
+use crate::egress::placeholder::MASK;
 use crate::error::{Error, ErrorCode};
 
 /// How many compressed bytes may be held back.

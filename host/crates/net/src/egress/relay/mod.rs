@@ -7,7 +7,6 @@
 mod disclosed;
 mod download;
 mod filter;
-mod mark;
 mod mask;
 mod record;
 mod upload;
@@ -27,8 +26,6 @@ use url::Url;
 pub(crate) use self::disclosed::Disclosed;
 pub(crate) use self::download::Download;
 pub(super) use self::filter::Filter;
-pub(super) use self::mark::Scanner;
-pub use self::mark::{Mark, PLACEHOLDER_MARK};
 pub(super) use self::mask::Masker;
 pub(crate) use self::upload::Buffers;
 use self::upload::Upload;

@@ -12,8 +12,8 @@ use hyper::body::{Body, Frame, Incoming};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::Writers;
-use super::mark::{Mark, Scanner};
 use crate::connection::client::RequestBody;
+use crate::egress::placeholder::{Mark, Scanner};
 use crate::error::{Error, ErrorCode};
 
 /// The largest body that the policy inspects. Kubernetes accepts 3 MiB.

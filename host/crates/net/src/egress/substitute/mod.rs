@@ -2,14 +2,12 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | What does a placeholder look like? | `shape` |
 //! | Where does a request have one, and may it be there? | `request` |
 //! | What is the user told if it may not? | `refusal` |
 //! | What happens to the tokens that a login returns? | `tokens` |
 
 mod refusal;
 mod request;
-pub(super) mod shape;
 mod tokens;
 
 use std::collections::{BTreeSet, VecDeque};
@@ -166,7 +164,7 @@ impl Placeholders {
     /// Returns the placeholder, which stays the same for as long as the secret does.
     fn add(&self, input: &SecretInput, role: Role, secret: &str) -> String {
         self.add_as(input, role, secret, |number| {
-            shape::placeholder(secret, number)
+            super::placeholder::placeholder(secret, number)
         })
     }
 

@@ -14,9 +14,9 @@ use pravo_model::json;
 use serde_json::Value as Json;
 use url::form_urlencoded;
 
-use super::shape::{MARKS, has_mark};
 use super::tokens::{MAX_LOGIN_BYTES, each_string};
 use super::{Known, Placeholders, Role, refusal};
+use crate::egress::placeholder::{MARKS, has_mark};
 use crate::error::{Error, ErrorCode};
 
 /// No grant can name a longer key.

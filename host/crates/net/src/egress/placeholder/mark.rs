@@ -7,14 +7,14 @@ use base64::Engine as _;
 use base64::prelude::BASE64_STANDARD_NO_PAD;
 use memchr::memmem::Finder;
 
-use crate::egress::substitute::shape::MARKS;
+use super::shape::MARKS;
 use crate::error::{Error, ErrorCode};
 
 /// The placeholder for a credential that pravo adds contains this, and so does a credential that has been masked.
 pub const PLACEHOLDER_MARK: &str = "PRAVOPLACEHOLDER";
 
 /// What a masked credential starts with. More asterisks make up its length.
-pub(super) const MASK: &str = "PRAVOPLACEHOLDER***";
+pub(in crate::egress) const MASK: &str = "PRAVOPLACEHOLDER***";
 
 /// No spelling of a mark is longer.
 const MAX_SPELLING: usize = 32;

@@ -19,7 +19,7 @@ const MARKS: [&str; 2] = ["placeholder", "00000000"];
 const EMPTY: [&str; 5] = ["", ":", "basic", "bearer", "token"];
 
 /// Checks that the credential replaces only placeholders.
-pub(super) fn check(headers: &HeaderMap, credential: &Resolved) -> Result<(), Error> {
+pub(in crate::egress) fn check(headers: &HeaderMap, credential: &Resolved) -> Result<(), Error> {
     let mut replaced = credential
         .headers
         .keys()

@@ -13,7 +13,7 @@ pub(in crate::egress) const MARKS: [&str; 4] = [DIGITS, UUID, LOWER_CASE, UPPER_
 const MIN_LENGTH: usize = 16;
 
 /// `number` tells the placeholders of one provider apart.
-pub(super) fn placeholder(secret: &str, number: usize) -> String {
+pub(in crate::egress) fn placeholder(secret: &str, number: usize) -> String {
     let all = |test: fn(&u8) -> bool| secret.as_bytes().iter().all(test);
     let has_upper_case = secret.contains(|c: char| c.is_ascii_uppercase());
     let groups = secret.split('-').map(str::len);
@@ -38,7 +38,7 @@ pub(super) fn placeholder(secret: &str, number: usize) -> String {
         .collect()
 }
 
-pub(super) fn has_mark(text: &str) -> bool {
+pub(in crate::egress) fn has_mark(text: &str) -> bool {
     MARKS.iter().any(|mark| text.contains(mark))
 }
 
