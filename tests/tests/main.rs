@@ -25,6 +25,7 @@ mod guide;
 mod init;
 mod kubernetes;
 mod languages;
+mod layers;
 mod misbehaviour;
 mod mistakes;
 mod modules;

@@ -4,6 +4,5 @@ mod copies;
 mod counts;
 mod imports;
 mod json;
-mod layers;
 mod shapes;
 mod suggestions;

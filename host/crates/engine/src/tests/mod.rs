@@ -24,7 +24,6 @@ mod front_end;
 mod growth;
 mod implied_moves;
 mod instances;
-mod layers;
 mod lifecycle;
 mod locations;
 mod losses;

@@ -1,9 +1,8 @@
 //! The engine's top-level modules depend on each other in one direction.
 
 use std::fs;
-use std::path::Path;
 
-const SOURCES: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/src");
+use super::source::{code, sources, upward_uses};
 
 /// From the bottom up. Each may use only those before it.
 const LAYERS: &[&str] = &[
@@ -26,42 +25,13 @@ const LAYERS: &[&str] = &[
     "compat",
 ];
 
-/// The code at and below a path, without comments and tests.
-fn code(path: &Path) -> String {
-    if path.file_stem().is_some_and(|name| name == "tests") {
-        return String::new();
-    }
-    if let Ok(entries) = path.read_dir() {
-        return entries.map(|entry| code(&entry.unwrap().path())).collect();
-    }
-    let text = fs::read_to_string(path).unwrap();
-    let lines = text.lines().take_while(|line| *line != "mod tests {");
-    lines
-        .filter(|line| !line.trim_start().starts_with("//"))
-        .collect()
-}
-
 #[test]
-fn no_module_uses_one_above_it() {
-    let mut upward = Vec::new();
-    for entry in fs::read_dir(SOURCES).unwrap() {
-        let path = entry.unwrap().path();
-        let module = path.file_stem().unwrap().to_str().unwrap();
-        if ["lib", "tests"].contains(&module) {
-            continue;
-        }
-        let rank = LAYERS
-            .iter()
-            .position(|layer| *layer == module)
-            .unwrap_or_else(|| panic!("add {module} to the layers"));
-        let code = code(&path);
-        let used = LAYERS[rank + 1..]
-            .iter()
-            .filter(|above| code.contains(&format!("crate::{above}::")));
-        upward.extend(used.map(|above| format!("{module} uses {above}")));
-    }
+fn no_layer_uses_a_higher_one() {
     // The released function `migrate::migrate` is a re-export.
-    assert_eq!(upward, ["migrate uses compat"]);
+    assert_eq!(
+        upward_uses(&sources("engine"), "crate::", LAYERS),
+        ["migrate/mod.rs uses compat"]
+    );
 }
 
 /// The names of services, which may not occur in any identifier or message.
@@ -104,7 +74,7 @@ const ATTRIBUTES: [&str; 20] = [
 #[test]
 fn only_the_hints_name_anything_of_a_particular_service() {
     let mut named = Vec::new();
-    for entry in fs::read_dir(SOURCES).unwrap() {
+    for entry in fs::read_dir(sources("engine")).unwrap() {
         let path = entry.unwrap().path();
         if path.ends_with("hints") {
             continue;
@@ -136,33 +106,13 @@ const PLAN_LAYERS: [&str; 7] = [
 
 #[test]
 fn the_directories_of_plan_depend_on_each_other_in_one_direction() {
-    let plan = Path::new(SOURCES).join("plan");
-    let entries = plan
-        .read_dir()
-        .unwrap()
-        .map(|entry| entry.unwrap().file_name());
-    let others =
-        entries.filter(|name| name != "mod.rs" && PLAN_LAYERS.iter().all(|layer| name != layer));
-    assert_eq!(others.count(), 0, "add the new module to a layer");
-    for (rank, layer) in PLAN_LAYERS.iter().enumerate() {
-        let code = code(&plan.join(layer));
-        assert!(
-            !code.contains("super::super::"),
-            "{layer} hides what it uses"
-        );
-        for path in code.split("crate::plan::").skip(1) {
-            let used = path.split(|c: char| !c.is_alphanumeric()).next().unwrap();
-            assert!(
-                PLAN_LAYERS[..=rank].contains(&used),
-                "{layer} uses plan::{used}"
-            );
-        }
-    }
+    let plan = sources("engine").join("plan");
+    assert_eq!(upward_uses(&plan, "crate::plan::", &PLAN_LAYERS), [""; 0]);
 }
 
 #[test]
 fn a_check_cannot_change_the_plan() {
-    let code = code(&Path::new(SOURCES).join("plan/checks"));
+    let code = code(&sources("engine").join("plan/checks"));
     for part in [
         "Draft",
         "Graph",
