@@ -252,3 +252,28 @@ $tls: tls.#Provider
         assert_eq!(plan(&sandbox, code).exits(0).stderr, "", "{code}");
     }
 }
+
+#[test]
+fn a_terraform_address_in_from_gets_its_spelling() {
+    let code = |field: &str, body: &str| {
+        format!(
+            r#"package site
+import "pravo.dev/providers/hashicorp/random"
+$random: random.#Provider
+{field}: $random.#Resource.random_pet & {{{body}}}"#
+        )
+    };
+    let sandbox = Sandbox::with(&code("net: random_pet: name: web", ""));
+    sandbox.pravo("init --approve").exits(0);
+    sandbox.pravo("apply --auto-approve").exits(0);
+    for (from, status) in [
+        (r#"module.net.random_pet.name["web"]"#, 1),
+        ("module.net.random_pet.name.web", 0),
+    ] {
+        sandbox.write("main.cue", code("pet", &format!("$from: {from:?}")));
+        sandbox
+            .pravo("plan")
+            .exits(status)
+            .says(&[r#"write $from: "net.random_pet.name.web""#]);
+    }
+}

@@ -5,6 +5,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::schema::{Block, ResourceSchema};
 use pravo_model::specification::{IgnoreChanges, Meta, Move};
 use pravo_model::{Address, Path, PathStep, RefreshAge, Segment, Type, Value};
+use pravo_terraform::address::Target;
 
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::names::{qualified, suggestion};
@@ -55,6 +56,13 @@ pub fn previous_address(
             }),
     );
     Address::from_segments(&segments).map_err(|error| error.to_string())
+}
+
+/// pravo's spelling of one of Terraform's addresses, with any `./` or `../` before it.
+fn from_terraform(text: &str) -> Option<String> {
+    let rest = text.trim_start_matches(['.', '/']);
+    let address = rest.parse::<Target>().ok()?.address(None).ok()?;
+    Some(format!("{}{address}", text.strip_suffix(rest)?)).filter(|spelling| spelling != text)
 }
 
 /// Reads the meta fields of the struct at `address`. An invalid field adds to `errors` and counts
@@ -259,7 +267,15 @@ impl MetaReader<'_> {
                         is_relative,
                     });
                 }
-                Err(error) => format!("$from: {error}"),
+                Err(error) => match from_terraform(&text) {
+                    Some(spelling) => {
+                        let help =
+                            format!("this is Terraform's spelling; write $from: {spelling:?}");
+                        self.error_with_help(path, tree.node, format!("$from: {error}"), help);
+                        return None;
+                    }
+                    None => format!("$from: {error}"),
+                },
             };
         self.error(path, tree.node, problem);
         None

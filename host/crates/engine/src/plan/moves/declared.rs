@@ -221,7 +221,7 @@ impl Moves {
             if let Some(candidate) = orphans.of_same_type(draft, id) {
                 let address = &draft.graph.node(id).address;
                 let text = format!("{address}: $from names {from}, which has no record");
-                let help = suggest_relative(draft, address, &from, id).unwrap_or_else(|| {
+                let help = suggest_spelling(draft, address, &from, id).unwrap_or_else(|| {
                     format!(
                         "{candidate} was removed from the specification and has the same type; did \
                          you mean that one?"
@@ -321,7 +321,7 @@ fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], or
         .find_map(|&id| Some((id, orphans.of_same_type(draft, id)?)))
     {
         let text = format!("{address}: $from names {from}, which has no records below it");
-        let help = suggest_relative(draft, address, from, id).unwrap_or_else(|| {
+        let help = suggest_spelling(draft, address, from, id).unwrap_or_else(|| {
             format!(
                 "{candidate} was removed from the specification and has the same type as {}; did \
                  you mean its group?",
@@ -337,19 +337,31 @@ fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], or
 }
 
 /// Advice for a `$from` on `owner` that would find a record for the resource `id` if it were
-/// relative, as the addresses in Terraform's `moved` blocks are.
-fn suggest_relative(
+/// read like the addresses in Terraform's `moved` blocks, which are relative and have `module.`
+/// before the name of a module.
+fn suggest_spelling(
     draft: &Draft<'_>,
     owner: &Address,
     from: &Address,
     id: NodeId,
 ) -> Option<String> {
+    let has_record = |meant: &Address| {
+        let record = draft.graph.node(id).address.rebase(owner, meant);
+        meant != from && record.is_some_and(|record| draft.prior.unclaimed.contains_key(&record))
+    };
+    let mut names = from.segments();
+    names.retain(|segment| !matches!(segment, Segment::Field(name) if name == "module"));
+    if let Some(meant) = Address::from_segments(&names).ok().filter(has_record) {
+        return Some(format!(
+            "this is Terraform's spelling; write $from: {:?}",
+            meant.as_str()
+        ));
+    }
     let mut segments = owner.segments();
     segments.pop();
     segments.extend(from.segments());
     let sibling = Address::from_segments(&segments).ok()?;
-    let record = draft.graph.node(id).address.rebase(owner, &sibling)?;
-    (sibling != *from && draft.prior.unclaimed.contains_key(&record)).then(|| {
+    has_record(&sibling).then(|| {
         let relative = format!("./{from}");
         format!("this address starts at the root; to move {sibling}, write $from: {relative:?}")
     })
