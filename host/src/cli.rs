@@ -35,6 +35,7 @@ use crate::commands::validate::Validate;
 use crate::commands::version::Version;
 use crate::commands::why::Why;
 use crate::exit::Failure;
+use crate::help::GLOBAL_OPTIONS;
 use crate::terminal::Terminal;
 use crate::terraform::variables::WithVariables;
 
@@ -54,6 +55,7 @@ pub(crate) struct Cli {
 
 /// Options of every command.
 #[derive(Clone, Debug, Args)]
+#[command(next_help_heading = GLOBAL_OPTIONS)]
 pub(crate) struct Global {
     /// Run in this directory instead of the current one
     #[arg(short = 'C', value_name = "DIR", global = true, value_hint = ValueHint::DirPath)]
@@ -106,7 +108,7 @@ impl Global {
     }
 }
 
-/// The commands, in the order of `--help`.
+/// The commands. [`crate::help`] has their order in `--help`.
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum Command {
     /// Create a project with stages and tests

@@ -5,6 +5,7 @@ use std::str::FromStr;
 use clap::{Args, ValueHint};
 use pravo_workspace::Parameters;
 
+use crate::help::EVALUATION_OPTIONS;
 use crate::tags::TagFile;
 
 /// Options of commands that evaluate a specification.
@@ -17,19 +18,24 @@ pub struct Evaluation {
         alias = "inject",
         value_name = "NAME[=VALUE]"
     )]
+    #[arg(help_heading = EVALUATION_OPTIONS)]
     pub tags: Vec<String>,
     /// Read tags from a file: NAME=VALUE lines, JSON, YAML or TOML; repeatable. The variable
     /// PRAVO_TAG_NAME sets a tag too
     #[arg(long = "tag-file", value_name = "FILE", value_hint = ValueHint::FilePath)]
+    #[arg(help_heading = EVALUATION_OPTIONS)]
     pub tag_files: Vec<TagFile>,
     /// Set `@tag(NAME,var=…)` fields from the system: os, arch, cwd, now, username, hostname, rand
     #[arg(short = 'T', long)]
+    #[arg(help_heading = EVALUATION_OPTIONS)]
     pub inject_vars: bool,
     /// The maximum number of evaluation steps
     #[arg(long, value_name = "N")]
+    #[arg(help_heading = EVALUATION_OPTIONS)]
     pub eval_steps: Option<u64>,
     /// The maximum memory for evaluation, such as `2GiB`
     #[arg(long, value_name = "SIZE", value_parser = parse_size)]
+    #[arg(help_heading = EVALUATION_OPTIONS)]
     pub eval_memory: Option<u64>,
 }
 

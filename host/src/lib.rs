@@ -25,6 +25,7 @@ pub mod cue;
 pub mod elsewhere;
 mod evaluation;
 pub mod exit;
+mod help;
 mod invocation;
 pub mod logging;
 pub mod observer;

@@ -78,11 +78,16 @@ impl Help {
         let mut help = Self::default();
         let mut lines: Vec<&str> = text.lines().collect();
         lines.retain(|line| !line.trim().is_empty());
+        let is_list_of = |heading: &str, kind: &str| heading.to_lowercase().ends_with(kind);
         for section in lines.chunk_by(|_, next| next.starts_with(' ')) {
             match section {
-                ["Commands:", body @ ..] => help.subcommands = Entry::parse_all(body),
+                [heading, body @ ..] if is_list_of(heading, "commands:") => {
+                    help.subcommands.extend(Entry::parse_all(body));
+                }
                 ["Arguments:", body @ ..] => help.arguments = Entry::parse_all(body),
-                ["Options:", body @ ..] => help.options = Entry::parse_all(body),
+                [heading, body @ ..] if is_list_of(heading, "options:") => {
+                    help.options.extend(Entry::parse_all(body));
+                }
                 ["Example:" | "Examples:", body @ ..] => {
                     help.examples = body.iter().map(|line| line.trim().to_owned()).collect();
                 }
@@ -97,6 +102,12 @@ impl Help {
         help.options.retain(|entry| entry.flag() != "-h");
         help
     }
+}
+
+/// The names of the subcommands in the output of `--help`.
+pub(crate) fn subcommands(help: &str) -> Vec<String> {
+    let entries = Help::parse(help).subcommands;
+    entries.into_iter().map(|entry| entry.name).collect()
 }
 
 #[derive(Default)]

@@ -57,6 +57,7 @@ pub struct Apply {
 /// `pravo destroy`
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo destroy\n  pravo destroy --target web --auto-approve")]
+#[command(mut_arg("replace", |option| option.hide(true)), mut_arg("adopt", |option| option.hide(true)))]
 pub struct Destroy {
     /// What to plan.
     #[command(flatten)]

@@ -195,7 +195,7 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Record the results that a run saved locally because it could not write to the state
+    /// Record the results that a run could only save locally
     #[command(after_help = "Example:\n  pravo state recover")]
     Recover {
         /// Discard results that can no longer be recorded

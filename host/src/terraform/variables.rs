@@ -8,9 +8,12 @@ use pravo_workspace::{VariableFile, VariableOption};
 
 use super::innermost;
 use crate::exit::Failure;
+use crate::help::EVALUATION_OPTIONS;
 
 const VAR: &str = "var";
 const VAR_FILE: &str = "var-file";
+/// Their position in `--help`.
+const LAST: usize = 999;
 
 /// The arguments of a command that also takes the variables of a Terraform project.
 ///
@@ -90,7 +93,13 @@ fn with_options(command: Command) -> Command {
     if command.has_subcommands() {
         return command.mut_subcommands(with_options);
     }
-    let repeatable = |name| Arg::new(name).long(name).action(ArgAction::Append);
+    let repeatable = |name| {
+        Arg::new(name)
+            .long(name)
+            .action(ArgAction::Append)
+            .help_heading(EVALUATION_OPTIONS)
+            .display_order(LAST)
+    };
     command.args([
         repeatable(VAR)
             .value_name("NAME=VALUE")

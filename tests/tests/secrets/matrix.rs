@@ -127,12 +127,9 @@ fn the_matrix_has_every_command_and_format() {
     let (mut open, mut missing) = (vec![String::new()], Vec::new());
     while let Some(command) = open.pop() {
         let help = sandbox.pravo(&format!("{command} --help")).exits(0).stdout;
-        if let Some((_, listed)) = help.split_once("\nCommands:\n") {
-            let names = listed
-                .lines()
-                .map_while(|line| line.strip_prefix("  ")?.split(' ').next());
-            let names = names.filter(|name| !["", "help"].contains(name));
-            open.extend(names.map(|name| format!("{command}{name} ")));
+        let names = crate::command_reference::subcommands(&help);
+        if !names.is_empty() {
+            open.extend(names.iter().map(|name| format!("{command}{name} ")));
         } else if !WITHOUT_ROOT.contains(&command.trim_end()) {
             let offered = |format: &&str| {
                 help.lines()
