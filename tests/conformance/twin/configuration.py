@@ -32,6 +32,13 @@ resource "terraform_data" "first" { input = var.value }
 resource "terraform_data" "second" { triggers_replace = terraform_data.first.id }
 output "id" { value = terraform_data.second.id }
 """
+# Stands for the URL of a Git repository, which each machine has for itself.
+LIBRARY = "<library>"
+
+
+def library(release: int) -> str:
+    """Each release of this module adds an object, and updates the others."""
+    return section(f'resource "{DATA}" "part"', f"count = {release}", f"input = {release}")
 
 
 def section(header: str, *lines: str) -> str:
@@ -112,13 +119,18 @@ class Output:
 
 
 class Project:
-    def __init__(self, random: Random) -> None:
+    def __init__(self, random: Random, provider_weight: int) -> None:
         self.random = random
         self.names = 0
         # A provider makes Terraform several times slower, so a project has at most one.
-        self.kind = random.choices([DATA, NULL, STRING, *FILES], [30, 5, 2, 1, 1])[0]
+        weights = [30 / provider_weight, 5, 2, 1, 1]
+        self.kind = random.choices([DATA, NULL, STRING, *FILES], weights)[0]
         self.publisher = "hashicorp"
-        self.has_backend_block = random.random() < 0.5
+        # The directory next to the root in which the backend has its states, if there is a backend.
+        self.key = "states" if random.random() < 0.5 else None
+        self.has_partial_backend = False
+        self.has_library = False
+        self.upgrades = 0
         self.has_data_source = random.random() < 0.3
         self.upstream = 0
         self.variables = {name: random.choice(it[1][:2]) for name, it in VARIABLES.items()}
@@ -176,6 +188,10 @@ class Project:
                 other.depends_on = None
         self.outputs = {name: it for name, it in self.outputs.items() if it.value is not block}
 
+    def swap_aliases(self) -> None:
+        for block in self.blocks:
+            block.has_alias = not block.has_alias
+
     def edit(self) -> None:
         random = self.random
         block = random.choice(self.blocks)
@@ -197,8 +213,7 @@ class Project:
             case "lifecycle":
                 block.creates_first = not block.creates_first
             case "alias" | "data" if self.kind != DATA:
-                for it in self.blocks:
-                    it.has_alias = not it.has_alias
+                self.swap_aliases()
             case "alias" | "data" if self.has_data_source:
                 self.upstream += 1
             case "output":
@@ -220,7 +235,16 @@ class Project:
 
     def requirements(self) -> str:
         """When this text changes, a tool has to run `init` again."""
-        return self.settings() + " ".join(it.name for it in self.blocks if it.kind == "module")
+        calls = [it.name for it in self.blocks if it.kind == "module"]
+        return f"{self.settings()} {calls} {self.key} {self.upgrades}"
+
+    def backend(self) -> dict[str, str]:
+        path = f"../{self.key}/terraform.tfstate"
+        return {"path": path, "workspace_dir": f"{path}.d"} if self.key else {}
+
+    def init_options(self) -> list[str]:
+        options = [f"-backend-config={name}={it}" for name, it in self.backend().items()]
+        return options if self.has_partial_backend else []
 
     def files(self) -> dict[str, str]:
         files = {
@@ -232,13 +256,12 @@ class Project:
             "outputs.tf": "".join(it.code(name) for name, it in self.outputs.items()),
             "part/main.tf": MODULE,
         }
-        if self.has_backend_block:
-            # With the default paths, Terraform's first `init` would ask to migrate the states.
-            paths = (
-                'path = "states/terraform.tfstate"',
-                'workspace_dir = "states/terraform.tfstate.d"',
-            )
-            files["backend.tf"] = section("terraform", section('backend "local"', *paths))
+        if self.key:
+            settings = {} if self.has_partial_backend else self.backend()
+            lines = (f'{name} = "{it}"' for name, it in settings.items())
+            files["backend.tf"] = section("terraform", section('backend "local"', *lines))
+        if self.has_library:
+            files["library.tf"] = section('module "library"', f'source = "git::{LIBRARY}?ref=main"')
         if self.has_data_source:
             files["data.tf"] = section(
                 'data "terraform_remote_state" "upstream"',

@@ -1,43 +1,86 @@
 """Makes up a history while Terraform runs it on the twin, so that commands name real objects."""
 
-from dataclasses import dataclass
+from collections.abc import Callable
+from dataclasses import dataclass, replace
+from enum import StrEnum
+from pathlib import PurePath
 from random import Random
 
-from checkout import Checkout, States, Tool
 from configuration import DATA, NULL, STRING, Block, Project, section
+from machine import Machine, Setup, Snapshot, Tool
 from statefile import IMPORTED, address, objects
 
 # A history ends with the episode in which it reaches this many commands.
 LENGTH = 8
+MIGRATE = ["init", "-migrate-state", "-force-copy"]
+
+# Each episode has a weight. One that does not suit the current state does nothing.
+Episodes = dict[Callable[[], None], int]
+
+
+class Stop(StrEnum):
+    """The reasons for which pravo may stop where Terraform goes on."""
+
+    DELETED = "the state was deleted"
+    LOST = "the state was lost"
+    UNRELATED = "Terraform has started afresh"
+    CONFLICT = "both have changed one object"
 
 
 @dataclass
 class Step:
     """A command, and what it did to the twin."""
 
-    files: dict[str, str]
-    requirements: str
+    setup: Setup
     arguments: list[str]
     is_for_pravo: bool
     repeats_init: bool
+    stop: Stop | None
     code: int
     output: str
     workspace: str
-    states: States
+    before: Snapshot
+    after: Snapshot
+
+    @property
+    def path(self) -> str:
+        return self.setup.state(self.workspace)
+
+    @property
+    def state(self) -> str:
+        return self.after.states.get(self.path, "")
+
+    @property
+    def workspaces(self) -> list[str]:
+        paths = map(PurePath, sorted(self.after.states))
+        return ["default", *(it.parent.name for it in paths if it.match(self.setup.state("*")))]
 
 
 class History:
-    def __init__(self, seed: int, twin: Checkout, terraform: Tool) -> None:
+    """The tools take turns in one root. Each has its own data directory, as colleagues do."""
+
+    provider_weight = 1
+    share_of_pravo = 0.55
+
+    def __init__(self, seed: int, twin: Machine, terraform: Tool) -> None:
         self.random = Random(seed)
-        self.project = Project(self.random)
+        self.project = Project(self.random, self.provider_weight)
         self.twin = twin
         self.terraform = terraform
         self.steps: list[Step] = []
-        # Files that last for one episode.
+        self.setup = Setup()
+        # These last for one episode.
         self.extra: dict[str, str] = {}
+        self.stop: Stop | None = None
 
     def record(self) -> list[Step]:
-        episodes = {
+        self.apply()
+        while len(self.steps) < LENGTH:
+            self.play(self.edits() | {self.switch_workspace: 1, self.reuse_workspace: 3})
+        return self.steps
+
+    def edits(self) -> Episodes:
+        return {
             self.change: 6,
             self.fail: 4,
             self.apply: 2,
@@ -54,46 +97,51 @@ class History:
             self.import_by_command: 1,
             self.import_by_block: 1,
             self.replace_provider: 6,
-            self.switch_workspace: 1,
-            self.reuse_workspace: 3,
         }
-        self.apply()
-        while len(self.steps) < LENGTH:
-            # An episode that does not suit the current state does nothing.
-            episode = self.random.choices(list(episodes), list(episodes.values()))[0]
-            needs_backup = episode in (self.move_block, self.move_instance, self.forget)
-            if not needs_backup or self.can_back_up():
-                episode()
-            self.extra = {}
-        return self.steps
+
+    def play(self, episodes: Episodes) -> None:
+        episode = self.random.choices(list(episodes), list(episodes.values()))[0]
+        needs_backup = episode in (self.move_block, self.move_instance, self.forget)
+        if not needs_backup or self.can_back_up():
+            episode()
+        self.extra, self.stop = {}, None
 
     def can_back_up(self) -> bool:
         """Terraform's `state` commands ignore `workspace_dir` for their backups, and so fail."""
-        return not self.project.has_backend_block or self.steps[-1].workspace == "default"
+        return not self.project.key or self.steps[-1].workspace == "default"
 
     def chance(self, probability: float) -> bool:
         return self.random.random() < probability
 
     def run(self, *arguments: str, is_for_pravo: bool | None = None) -> Step:
-        files, requirements = self.project.files() | self.extra, self.project.requirements()
-        self.twin.write(files)
-        if not self.twin.is_initialised(self.terraform, requirements):
-            result = self.twin.init(self.terraform, requirements)
+        setup = replace(
+            self.setup,
+            state_directory=self.project.key or self.setup.root,
+            files=self.setup.files | self.project.files() | self.extra,
+            requirements=self.project.requirements(),
+            init_options=self.project.init_options(),
+        )
+        self.setup.events = []
+        self.twin.prepare(setup, self.twin.selected(self.terraform))
+        if arguments[0] != "init" and not self.twin.is_initialised(self.terraform):
+            result = self.twin.run(self.terraform, ["init"])
             if result.code != 0:
                 raise RuntimeError(f"init failed in {self.twin.path}:\n{result.output}")
+        before = self.twin.snapshot()
         result = self.twin.run(self.terraform, list(arguments))
         if result.code < 0:
             raise RuntimeError(f"Terraform was killed in {self.twin.path}:\n{result.output}")
         step = Step(
-            files,
-            requirements,
+            setup,
             list(arguments),
-            is_for_pravo=self.chance(0.55) if is_for_pravo is None else is_for_pravo,
+            is_for_pravo=self.chance(self.share_of_pravo) if is_for_pravo is None else is_for_pravo,
             repeats_init=self.chance(0.1),
+            stop=self.stop,
             code=result.code,
             output=result.output,
             workspace=self.twin.selected(self.terraform),
-            states=self.twin.states(),
+            before=before,
+            after=self.twin.snapshot(),
         )
         self.steps.append(step)
         return step
@@ -102,10 +150,9 @@ class History:
         return [f"-var={name}={value}" for name, value in self.project.variables.items()]
 
     def instances(self, status: str | None = None) -> list[str]:
-        last = self.steps[-1]
         return [
             address(it)
-            for it in objects(last.states[last.workspace])
+            for it in objects(self.steps[-1].state)
             if it["mode"] == "managed" and "deposed" not in it and it.get("status") == status
         ]
 
@@ -117,8 +164,8 @@ class History:
         for _ in range(self.random.randint(1, 4)):
             self.project.edit()
 
-    def apply(self, *options: str) -> None:
-        self.run("apply", "-auto-approve", *options, *self.variables())
+    def apply(self, *options: str, is_for_pravo: bool | None = None) -> None:
+        self.run("apply", "-auto-approve", *options, *self.variables(), is_for_pravo=is_for_pravo)
 
     def change(self) -> None:
         self.edit()
@@ -200,7 +247,7 @@ class History:
 
     def replace_provider(self) -> None:
         # Other workspaces would still need the former provider.
-        if self.project.kind == NULL and len(self.steps[-1].states) == 1:
+        if self.project.kind == NULL and len(self.steps[-1].workspaces) == 1:
             old = self.project.publisher
             new = "fork" if old == "hashicorp" else "hashicorp"
             sources = f"{old}/null", f"{new}/null"
@@ -210,7 +257,7 @@ class History:
     def switch_workspace(self) -> None:
         last = self.steps[-1]
         name = "stage" if last.workspace == "default" else "default"
-        self.run("workspace", "select" if name in last.states else "new", name)
+        self.run("workspace", "select" if name in last.workspaces else "new", name)
         self.apply()
 
     def reuse_workspace(self) -> None:

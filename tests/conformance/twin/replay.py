@@ -1,22 +1,33 @@
-"""Repeats the twin's history in the mixed checkout, until the two differ."""
+"""Repeats the twin's history on the mixed side, until the two differ."""
 
 import json
 import re
 import shlex
 from collections.abc import Iterator
+from dataclasses import replace
 from difflib import unified_diff
 from fnmatch import fnmatch
 
-from checkout import Checkout, Result, States, Tool
-from comparison import Difference, Side, disagreements, needless_writes
-from history import Step
-from statefile import address, objects
-from tally import Tally
+from comparison import (
+    Difference,
+    Side,
+    disagreements,
+    export_differences,
+    needless_writes,
+    other_files,
+)
+from history import MIGRATE, Step, Stop
+from known import known_difference
+from machine import Event, Machine, Result, Snapshot, Tool
+from tally import Tally, catch_up_kinds, kinds
+from unsynced import SPARE
 
-# Terraform refuses these commands, and pravo carries them out.
-REFUSALS = {
-    "Cannot move module.": "a move of a whole module",
-    "Moved resource instances excluded by targeting": "a target that excludes a move",
+# The command that pravo's error has to name, and its further arguments.
+RECOVERIES: dict[Stop, tuple[str, list[str]]] = {
+    Stop.DELETED: ("state create", []),
+    Stop.LOST: ("state sync-tfstate", []),
+    Stop.UNRELATED: ("init -migrate-state", ["-force-copy"]),
+    Stop.CONFLICT: ("state rm", [SPARE]),
 }
 
 
@@ -36,118 +47,207 @@ def edits(old: dict[str, str], new: dict[str, str]) -> Iterator[str]:
 
 def provisioned(step: Step) -> list[str]:
     """The first line of each block that has a provisioner."""
-    blocks = step.files["main.tf"].split("\n}\n")
+    blocks = step.setup.files["main.tf"].split("\n}\n")
     return [block.splitlines()[0] for block in blocks if "provisioner" in block]
 
 
-def creating_first(text: str) -> list[str]:
-    return [address(it) for it in objects(text) if it.get("create_before_destroy")]
-
-
-def changes_only_a_type(old: str, new: str) -> bool:
-    """Whether a `triggers_replace` has the same value with another type."""
-    before, after = (
-        {address(it): it["attributes"].get("triggers_replace") for it in objects(text)}
-        for text in (old, new)
-    )
-    pairs = ((before.get(key), it) for key, it in after.items())
-    return any(a and b and a != b and a["value"] == b["value"] for a, b in pairs)
-
-
-def known_difference(step: Step, before: States) -> str | None:
-    """Which of the README's exceptions leaves the command to Terraform, if any."""
-
-    old, new = (states.get(step.workspace, "") for states in (before, step.states))
-
-    def derived(text: str) -> object:
-        data = [it for it in objects(text) if it["mode"] == "data"]
-        return data, creating_first(text), json.loads(text or "{}").get("outputs", {})
-
-    if step.arguments[:3] == ["workspace", "delete", "-force"]:
-        return "workspace delete -force"
-    if step.arguments[0] == "import":
-        return "an import that updates more" if derived(old) != derived(new) else None
-    is_targeted = any(it.startswith("-target") for it in step.arguments)
-    if is_targeted and any(f"{it}: Destroying" in step.output for it in creating_first(new)):
-        return "a target that inherits create_before_destroy"
-    if changes_only_a_type(old, new):
-        return "another type of triggers_replace"
-    if "Cycle: " in step.output and "destroy deposed" in step.output:
-        return "a cycle through a deposed object"
-    return next((name for text, name in REFUSALS.items() if text in step.output), None)
+class Diverged(Exception):
+    def __init__(self, differences: list[Difference]) -> None:
+        self.differences = differences
 
 
 class Replay:
-    def __init__(self, checkout: Checkout, pravo: Tool, terraform: Tool, verbose: bool) -> None:
-        self.checkout = checkout
+    def __init__(
+        self, machine: Machine, pravo: Tool, terraform: Tool, ignored: list[str], verbose: bool
+    ) -> None:
+        self.machine = machine
         self.pravo = pravo
+        self.unlinked = replace(pravo, program=pravo.program.readlink())
         self.terraform = terraform
+        # Terraform in pravo's place has no records of its own, and never stops.
+        self.is_self_check = pravo.program.samefile(terraform.program)
+        self.ignored = list(ignored)
+        if self.is_self_check:
+            # Terraform writes sensitive paths in a random order.
+            self.ignored.append("untouched.*.sensitive_attributes")
         self.verbose = verbose
         self.twin, self.mixed = Side(), Side()
-        self.twin.advance({"default": ""}, 0)
+        self.number = 0
         self.has_used_workspaces = False
-        self.approved: list[str] = []
+        self.has_current_records = False
+        self.has_stopped = False
+        self.approved: dict[str, list[str]] = {}
         self.log: list[str] = []
         self.tally = Tally()
 
-    def first_differences(self, steps: list[Step], ignored: list[str]) -> list[Difference]:
-        for number, step in enumerate(steps, 1):
-            for found in self.commands(number, step):
-                if left := [it for it in found if not any(fnmatch(it.field, p) for p in ignored)]:
-                    return left
+    def first_differences(self, steps: list[Step]) -> list[Difference]:
+        try:
+            for step in steps:
+                self.number += 1
+                self.repeat(step)
+        except Diverged as error:
+            return error.differences
         return []
 
-    def commands(self, number: int, step: Step) -> Iterator[list[Difference]]:
-        """Runs the commands of a step, and yields the differences after each."""
-        checkout = self.checkout
-        tool, other = self.pravo, self.terraform
-        exception = known_difference(step, self.twin.after)
+    def report(self, *differences: Difference) -> None:
+        if left := [
+            it for it in differences if not any(fnmatch(it.field, p) for p in self.ignored)
+        ]:
+            raise Diverged(left)
+
+    def repeat(self, step: Step) -> None:
+        machine, setup = self.machine, step.setup
+        exception = known_difference(step)
         is_for_pravo = step.is_for_pravo and not exception
-        self.tally.count(step, is_for_pravo, exception)
-        if not is_for_pravo:
-            tool, other = other, tool
+        tool, other = (self.pravo, self.terraform) if is_for_pravo else (self.terraform, self.pravo)
+        self.tally.count(self.covered(step), is_for_pravo, exception)
+        self.prepare(step)
+
+        needs_init = not machine.is_initialised(tool)
+        if is_for_pravo:
+            # pravo's `init` also approves provisioners.
+            needs_init |= step.repeats_init or provisioned(step) != self.approved.get(setup.root)
+            self.approved[setup.root] = provisioned(step)
+        if needs_init and step.arguments[0] != "init":
+            self.check(tool, Result(0, ""), self.attempt(tool, ["init"], step), step.before)
+
+        if Event.LOSS in setup.events and is_for_pravo and self.has_current_records:
+            (machine.path / step.path).unlink()
+        result = self.attempt(tool, step.arguments, step)
+        self.check(tool, Result(step.code, step.output), result, step.after)
+        if step.arguments[0] == "output":
+            expected = self.twin.comparable(json.loads(step.output))
+            found = self.mixed.comparable(json.loads(result.output))
+            if expected != found:
+                self.report(Difference("shown", "the outputs", str(expected), str(found)))
+        self.has_current_records = is_for_pravo and result.code == 0 and not self.is_self_check
+
+        if not setup.shares_data_directory:
+            machine.select(other, step.workspace)
+        self.has_used_workspaces |= len(step.workspaces) > 1
+        if self.has_used_workspaces and machine.is_initialised(self.pravo):
+            self.check_workspaces(step)
+
+    def covered(self, step: Step) -> Iterator[str]:
+        return kinds(step)
+
+    def prepare(self, step: Step) -> None:
+        setup = step.setup
+        if setup.events:
+            self.has_stopped = False
+            where = setup.root + ("" if setup.has_variable else " without the variable")
+            self.log.append(f"    # After {' and '.join(setup.events)}, in {where}:")
         if self.verbose:
-            self.log += [f"      {line}" for line in edits(checkout.files, step.files)]
-        checkout.write(step.files)
+            self.log += [f"      {line}" for line in edits(self.machine.setup.files, setup.files)]
+        self.machine.prepare(setup, step.workspace)
+        self.advance(step.before)
 
-        # pravo's `init` also approves provisioners.
-        repeats_init = is_for_pravo and (step.repeats_init or provisioned(step) != self.approved)
-        if repeats_init:
-            self.approved = provisioned(step)
-        if repeats_init or not checkout.is_initialised(tool, step.requirements):
-            self.log.append(f"    {tool.name} init")
-            result = checkout.init(tool, step.requirements)
-            yield self.check(number, tool, Result(0, ""), result, self.twin.after)
+    def advance(self, expected: Snapshot) -> None:
+        self.twin.advance(expected, self.number)
+        self.mixed.advance(self.machine.snapshot(), self.number)
 
-        result = checkout.run(tool, step.arguments)
-        shown = [it for it in step.arguments if self.verbose or not it.startswith("-var=")]
-        self.log.append(f"{number:2}. {tool.name} {shlex.join(shown)}  # exit {result.code}")
+    def run(self, tool: Tool, arguments: list[str]) -> Result:
+        result = self.machine.run(tool, arguments)
+        shown = [it for it in arguments if self.verbose or not it.startswith("-var=")]
+        self.log.append(f"{self.number:2}. {tool.name} {shlex.join(shown)}  # exit {result.code}")
         # Both tools may fail, but for different reasons.
         self.log += [f"      {line}" for line in re.findall("Error: .*", describe(result))[:1]]
-        yield self.check(number, tool, Result(step.code, step.output), result, step.states)
+        return result
 
-        checkout.select(other, step.workspace)
-        self.has_used_workspaces |= len(step.states) > 1
-        if self.has_used_workspaces and checkout.is_initialised(self.pravo, step.requirements):
-            listed = checkout.run(self.pravo, ["workspace", "list"]).output
-            expected = " ".join(f"* {it}" if it == step.workspace else it for it in step.states)
-            if listed.split() != expected.split():
-                yield [Difference("workspaces", "pravo's list", expected, " ".join(listed.split()))]
-            if checkout.states() != self.mixed.after:
-                yield [Difference("written", "`workspace list`", "the same bytes", "others")]
+    def attempt(self, tool: Tool, arguments: list[str], step: Step) -> Result:
+        """Runs a command. If pravo stops where it may, this follows its advice and tries again."""
+        if not step.stop or self.has_stopped or tool != self.pravo or self.is_self_check:
+            return self.run(tool, arguments)
+        before = self.contents()
+        result = self.run(tool, arguments)
+        advice, operands = RECOVERIES[step.stop]
+        message = " ".join(result.output.split())
+        if result.code != 1 or advice not in message:
+            is_lost = step.stop == Stop.LOST and step.path not in before
+            if is_lost or step.stop == Stop.CONFLICT:
+                wanted = f"an error that names `{advice}`"
+                self.report(Difference("stop.missing", step.stop, wanted, describe(result)))
+            return result
+        self.has_stopped = True
+        self.tally.stop(step.stop)
+        if self.contents() != before:
+            self.report(Difference("stop.written", step.stop, "the same bytes", "others"))
+        runner = self.unlinked if f"pravo {advice}" in message else tool
+        recovery = self.run(runner, [*advice.split(), *operands])
+        if recovery.code != 0:
+            self.report(Difference("stop.recovery", step.stop, "0", describe(recovery)))
+        if step.stop == Stop.LOST:
+            self.check_rewritten(step.path)
+        self.advance(step.before)
+        if step.stop != Stop.CONFLICT:
+            self.report(*disagreements(self.twin, self.mixed))
+        return self.run(tool, arguments)
 
-    def check(
-        self, number: int, tool: Tool, expected: Result, found: Result, states: States
-    ) -> list[Difference]:
-        self.twin.advance(states, number)
-        self.mixed.advance(self.checkout.states(), number)
-        try:
-            differences = list(disagreements(self.twin, self.mixed))
-            if tool == self.pravo:
-                differences += needless_writes(self.twin, self.mixed)
-        except (KeyError, ValueError) as error:
-            return [Difference("unreadable", "a state", "Terraform's format", repr(error))]
+    def check_rewritten(self, path: str) -> None:
+        """Compares a lost state with its replacement, and then restores what an export lacks."""
+        file = self.machine.path / path
+        text = file.read_text() if file.exists() else ""
+        self.report(*export_differences(self.twin, self.mixed, path, text))
+        lost, rewritten = json.loads(self.mixed.after.states[path]), json.loads(text)
+        exact = {name: lost[name] for name in ["resources", "outputs"]}
+        file.write_text(json.dumps(rewritten | exact | {"serial": rewritten["serial"] + 1}))
+
+    def contents(self) -> dict[str, str]:
+        """What a stop must leave as it is: states, backups, and the files that resources manage."""
+        snapshot = self.machine.snapshot()
+        managed = {str(it): it.read_text() for it in self.machine.path.glob("*/out/*")}
+        return snapshot.states | snapshot.backups | managed
+
+    def check(self, tool: Tool, expected: Result, found: Result, snapshot: Snapshot) -> None:
+        self.advance(snapshot)
         if expected.code != found.code:
             # Any other difference only follows from this one.
-            return [Difference("exit", tool.name, describe(expected), describe(found))]
-        return differences
+            self.report(Difference("exit", tool.name, describe(expected), describe(found)))
+        try:
+            self.report(*self.differences(tool))
+        except (KeyError, ValueError) as error:
+            self.report(Difference("unreadable", "a state", "Terraform's format", repr(error)))
+
+    def differences(self, tool: Tool) -> Iterator[Difference]:
+        yield from disagreements(self.twin, self.mixed)
+        if tool == self.pravo:
+            yield from needless_writes(self.twin, self.mixed)
+            yield from other_files(self.twin, self.mixed)
+
+    def check_workspaces(self, step: Step) -> None:
+        listed = " ".join(self.machine.run(self.pravo, ["workspace", "list"]).output.split())
+        expected = " ".join(f"* {it}" if it == step.workspace else it for it in step.workspaces)
+        if listed != expected:
+            self.report(Difference("workspaces", "pravo's list", expected, listed))
+        if self.machine.snapshot() != self.mixed.after:
+            self.report(Difference("written", "`workspace list`", "the same bytes", "others"))
+
+
+class UnsyncedReplay(Replay):
+    """Compares pravo's own records with the twin's state. Terraform's file has to stay as it is."""
+
+    # The twin's state after pravo's latest command.
+    last_seen = ""
+
+    def covered(self, step: Step) -> Iterator[str]:
+        if step.arguments == MIGRATE:
+            return catch_up_kinds(self.last_seen, step.state)
+        return iter(["unsynced: other commands"])
+
+    def export(self) -> str:
+        result = self.machine.run(self.pravo, ["state", "pull"])
+        if result.code != 0:
+            self.report(Difference("exit", "`state pull`", "0", describe(result)))
+        return result.output
+
+    def differences(self, tool: Tool) -> Iterator[Difference]:
+        path = self.machine.setup.state("default")
+        # Reading a state names its new objects, so both are read after every command.
+        self.twin.new(path)
+        self.mixed.new(path)
+        if tool != self.pravo:
+            return
+        self.last_seen = self.twin.after.states[path]
+        if self.mixed.before.states != self.mixed.after.states and not self.is_self_check:
+            yield Difference("written", path, "the same bytes", "others")
+        yield from export_differences(self.twin, self.mixed, path, self.export())

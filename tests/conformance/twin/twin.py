@@ -1,5 +1,5 @@
 #!/usr/bin/env -S python3 -B
-"""Compares a state that pravo and Terraform share with a twin that only Terraform touches."""
+"""Compares a project that pravo and Terraform share with a twin that only Terraform touches."""
 
 import argparse
 import os
@@ -10,12 +10,22 @@ from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-from checkout import Checkout, install
+from checkouts import CheckoutHistory
 from comparison import Difference
 from history import History
+from machine import Machine, install
 from recordings import Recordings
-from replay import Replay
+from replay import Replay, UnsyncedReplay
 from tally import Tally
+from unsynced import UnsyncedHistory
+
+# The seeds take these in turn.
+FAMILIES: list[tuple[type[History], type[Replay]]] = [
+    (History, Replay),
+    (CheckoutHistory, Replay),
+    (CheckoutHistory, Replay),
+    (UnsyncedHistory, UnsyncedReplay),
+]
 
 
 def program(name: str) -> Path:
@@ -66,19 +76,24 @@ class Oracle:
     def judge(self, seed: int) -> tuple[list[str], Tally, list[Difference]]:
         """The commands of a history up to the first that fails, their tally and the differences."""
         directory = self.root / str(seed)
+        new_history, new_replay = FAMILIES[seed % len(FAMILIES)]
         steps = self.recordings.load(seed)
         if steps is None:
-            steps = History(seed, Checkout(directory / "twin"), self.terraform).record()
+            steps = new_history(seed, Machine(directory / "twin"), self.terraform).record()
             self.recordings.save(seed, steps)
             shutil.rmtree(directory)
-        mixed = Checkout(directory / "mixed")
-        replay = Replay(mixed, self.pravo, self.terraform, self.options.verbose)
-        differences = replay.first_differences(steps, self.options.ignore)
+        mixed = Machine(directory / "mixed")
+        replay = new_replay(
+            mixed, self.pravo, self.terraform, self.options.ignore, self.options.verbose
+        )
+        differences = replay.first_differences(steps)
         if differences and self.options.keep:
             for name, side in [("twin", replay.twin), ("mixed", replay.mixed)]:
-                for moment, states in [("before", side.before), ("after", side.after)]:
-                    for workspace, text in states.items():
-                        (directory / f"{workspace}.{name}.{moment}.json").write_text(text)
+                for moment, snapshot in [("before", side.before), ("after", side.after)]:
+                    for path, text in snapshot.states.items():
+                        file = directory / f"{name}.{moment}" / path
+                        file.parent.mkdir(parents=True, exist_ok=True)
+                        file.write_text(text)
             replay.log.append(f"Kept in {directory}")
         else:
             shutil.rmtree(directory)
