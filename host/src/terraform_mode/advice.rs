@@ -1,7 +1,8 @@
 //! Rewrites the commands and options in pravo's messages as Terraform's. A command that has no counterpart
 //! keeps its name, since it works in the same directory.
 
-/// The commands with a counterpart. The first that fits is used.
+/// The commands with a counterpart. The first that fits is used. `state rm` is left out, because the
+/// advice for a conflict has to tell pravo's from Terraform's.
 const COMMANDS: &[(&str, &str)] = &[
     ("init --approve", "init with PRAVO_INIT_APPROVE=true"),
     ("init --platform", "providers lock -platform"),
@@ -17,7 +18,6 @@ const COMMANDS: &[(&str, &str)] = &[
     ("drift", "plan -refresh-only"),
     ("state list", "state list"),
     ("state mv", "state mv"),
-    ("state rm", "state rm"),
     ("state untaint", "untaint"),
 ];
 

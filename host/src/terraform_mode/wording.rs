@@ -21,6 +21,7 @@ This is pravo in Terraform's place. These commands take Terraform's options:
   state list|show|mv|rm|pull|replace-provider, workspace show|list|select|new|delete
 
 init -migrate-state imports Terraform's state, and state sync-tfstate writes it.
+state create starts afresh if that state is missing.
 For everything else, see pravo --help.";
 
 pub(super) fn of(program: Program) -> Wording {

@@ -58,12 +58,11 @@ pub(crate) fn explain_lack_of_memory() -> String {
     match getrlimit(Resource::As).current {
         Some(limit) => format!(
             "pravo has used up its address space, which ulimit -v limits to {} MiB; raise that \
-             limit, or lower --parallelism",
+             limit, or lower $settings.parallelism",
             limit >> 20
         ),
-        None => {
-            "the system has no memory left for it; free some, or lower --parallelism".to_owned()
-        }
+        None => "the system has no memory left for it; free some, or lower $settings.parallelism"
+            .to_owned(),
     }
 }
 

@@ -322,6 +322,10 @@ fn the_steps_that_a_replacement_waits_for_are_checked() {
             "would refuse the deletion of vault_mount.web",
             "DELETE /v1/sys/mounts/shop",
         ]);
+    grant(
+        &root,
+        &proposal.replace("requests: [", "requests: [\"DELETE /v1/shop/web\","),
+    );
     root.write("main.tf", mount("web", "spare"));
     root.pravo("plan")
         .exits(0)
