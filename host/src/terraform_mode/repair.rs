@@ -65,14 +65,7 @@ impl Unlock {
             // That run has also left Terraform's lock behind, and its state out of date.
             if is_own && is_synced {
                 // Only the user can say that a missing state was lost, and should be written again.
-                if let Some(problem) = loader.tfstate_status()?.problem.map(Failure::from)
-                    && problem
-                        .diagnostics
-                        .iter()
-                        .any(|one| one.code == "tfstate.absent")
-                {
-                    return Err(problem);
-                }
+                loader.open_state()?.records()?;
                 return step(startup, &["state", "sync-tfstate"]).await;
             }
             if !is_own {

@@ -6,7 +6,7 @@ use pravo_tests::support::parts::{original_provider_directory, program};
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
 /// Together, these give pravo every kind of command, every reason to stop, and a target whose dependency is replaced.
-const SEEDS: &str = "12,16,20,35,38,39,44,56,57,71,105,108,130,169,204";
+const SEEDS: &str = "12,16,20,35,38,39,44,56,57,71,105,108,130,147,169,204";
 
 #[test]
 fn a_shared_state_agrees_with_one_that_only_terraform_touches() {

@@ -135,6 +135,17 @@ impl Engine<'_> {
             }
         }
         changes.extend(settled_deletions(state, &migration.forgotten)?);
+        // Terraform records indirect dependencies too, so they outlast the resource in between.
+        let forgotten: HashSet<_> = migration.forgotten.iter().collect();
+        for (one, fate) in foreign.iter().zip(&fates) {
+            if let Fate::Present(address) = fate
+                && !forgotten.is_empty()
+                && let Some(Record { head, .. }) = merge.records.get_mut(address)
+                && head.dependencies.iter().any(|to| forgotten.contains(to))
+            {
+                edges.add(one, &mut head.dependencies);
+            }
+        }
         let kept = merge.records.into_values();
         changes.extend(kept.map(|one| Change::Head(one.address, unread(one.head.into()).into())));
         changes.extend(placement.changed_instances(&pool));
