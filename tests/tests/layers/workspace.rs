@@ -24,7 +24,14 @@ const LAYERS: &[&str] = &[
 
 /// Methods whose names other types have too. A call counts only if its receiver is named after the
 /// type, or is `self` in one of the type's `impl` blocks.
-const COMMON_NAMES: &[&str] = &["load", "lock", "open", "open_with", "validate"];
+const COMMON_NAMES: &[&str] = &[
+    "load",
+    "lock",
+    "open",
+    "open_with",
+    "syncs_tfstate",
+    "validate",
+];
 
 /// The type and the body of each `impl` block.
 fn impl_blocks(code: &str) -> impl Iterator<Item = (&str, &str)> {
