@@ -102,7 +102,7 @@ pub(super) fn check_replacements(
             Forecast::NoRecord => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
                     .with_detail("The state has no record of the requests for such a change to this type.")
-                    .with_help("check the list by making the same change to a spare object first, or set create_before_destroy"),
+                    .with_help("remove requests from the grant for this apply, and then run pravo grants --requests; or set create_before_destroy"),
             ),
         }
     }
