@@ -19,7 +19,7 @@ use super::call::Call;
 use super::directory::Directory;
 use super::download::{Downloader, Fetched, Order, UNSUPPORTED};
 use super::git::LineEndings;
-use super::installer::{InstallOptions, Selection};
+use super::installer::InstallOptions;
 use super::listing::Listing;
 use super::mirror::Mirrored;
 use super::printable;
@@ -67,7 +67,7 @@ impl InstallOptions {
 
 impl<'c> Choice<'c> {
     pub fn make(&mut self) -> Result<Files, Diagnostic> {
-        if self.options.selection == Selection::Newest {
+        if self.options.upgrade {
             return match (self.newest(), self.of_terraform()) {
                 (Err(error), Some(mirrored)) if error.code == UNSUPPORTED => self
                     .adopt(mirrored)

@@ -24,13 +24,12 @@ const MAX_CALLS: usize = 5000;
 /// The size limit of all copies that one command makes.
 const MAX_COPIED: u64 = 20 << 30;
 
-/// Which version a call gets.
+/// Which version a call gets, unless this is an upgrade.
+#[doc(hidden)]
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub enum Selection {
     /// Its pin, while that fits.
     Pinned,
-    /// The newest acceptable one.
-    Newest,
     /// The one that Terraform would use in this checkout.
     LikeTerraform,
     /// Its pin, which is marked as outdated if Terraform would use another one.
@@ -43,7 +42,8 @@ pub struct InstallOptions {
     pub stamps: Stamps,
     /// The pins of the lock file.
     pub pins: Vec<LockedTree>,
-    pub selection: Selection,
+    /// Whether to download the newest acceptable versions instead.
+    pub upgrade: bool,
     /// Limits the downloads of a pull request.
     pub review: Option<Review>,
     /// Is told about each download.
@@ -53,6 +53,7 @@ pub struct InstallOptions {
 pub struct Installer {
     location: Location,
     options: InstallOptions,
+    selection: Selection,
     state: Mutex<State>,
 }
 
@@ -89,13 +90,20 @@ impl Installer {
         )
     }
 
+    #[doc(hidden)]
+    #[must_use]
+    pub fn with_selection(mut self, selection: Selection) -> Self {
+        self.selection = selection;
+        self
+    }
+
     /// An installer for the target branch of a pull request, which has these pins. It copies what
     /// this one has installed.
     #[must_use]
     pub fn for_target(&self, pins: &[LockedTree]) -> Self {
         let options = InstallOptions {
             pins: pins.to_vec(),
-            selection: Selection::Pinned,
+            upgrade: false,
             ..self.options.clone()
         };
         Self::with_packages(
@@ -120,6 +128,7 @@ impl Installer {
         Self {
             location,
             options,
+            selection: Selection::Pinned,
             state: Mutex::new(state),
         }
     }
@@ -188,14 +197,14 @@ impl Installer {
             packages,
             latest,
         };
-        let selection = self.options.selection;
+        let selection = self.selection;
         let (files, is_outdated) = match selection {
-            Selection::Pinned | Selection::Newest => (choice.make()?, false),
+            Selection::Pinned => (choice.make()?, false),
             Selection::LikeTerraform => (choice.like_terraform(kept)?, false),
             Selection::Checked => choice.checked(kept)?,
         };
         let placing = Placing {
-            replaces_terraforms: selection == Selection::Newest
+            replaces_terraforms: self.options.upgrade
                 || selection == Selection::LikeTerraform && kept.is_none(),
             is_outdated,
         };
@@ -220,7 +229,7 @@ impl Installer {
                 "Note: the pin of the module {key} is outdated. A saved plan can be applied, but a new one \
                  needs init without --check."
             ));
-        } else if options.selection == Selection::LikeTerraform
+        } else if self.selection == Selection::LikeTerraform
             && let Some(pin) = call.pin_in(&options.pins)
             && call.fits(pin)
             && !pin.is_same(chosen)

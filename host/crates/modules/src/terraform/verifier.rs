@@ -134,6 +134,7 @@ impl Verifier {
 }
 
 /// Fails if a project calls a module whose pin `init --check` has found outdated.
+#[doc(hidden)]
 pub fn require_current(
     project: &Tree,
     root: &Path,

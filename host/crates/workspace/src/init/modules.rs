@@ -34,8 +34,9 @@ impl Modules {
             _ => loader.is_shared_with_terraform(),
         };
         let selection = match init {
-            InitOptions { upgrade: true, .. } => Selection::Newest,
-            _ if !loader.trust().is_reviewed() || !is_synced()? => Selection::Pinned,
+            _ if init.upgrade || !loader.trust().is_reviewed() || !is_synced()? => {
+                Selection::Pinned
+            }
             InitOptions { check: true, .. } => Selection::Checked,
             _ => Selection::LikeTerraform,
         };
@@ -48,13 +49,15 @@ impl Modules {
             },
             stamps: loader.stamps(),
             pins: previous.terraform_modules().to_vec(),
-            selection,
+            upgrade: init.upgrade,
             review: loader.guard().map(Guard::review_of_downloads),
             progress: Arc::new(move |line| reporter.note(line)),
         };
         Ok(Self {
             of_cue: Arc::new(loader.new_fetcher().checking_tags(init.upgrade)),
-            of_terraform: Arc::new(Installer::new(loader.directory(), options)),
+            of_terraform: Arc::new(
+                Installer::new(loader.directory(), options).with_selection(selection),
+            ),
         })
     }
 
