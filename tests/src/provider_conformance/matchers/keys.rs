@@ -37,9 +37,10 @@ pub(super) fn holds(key: &str, argument: &Json, got: &str, object: &Json) -> Opt
         }
         "$sha1_of_pem" => {
             let der = der(named()?)?;
-            [&der, der.trim_ascii()]
-                .iter()
-                .any(|bytes| hex(&Sha1::digest(bytes)) == got)
+            // The original trims the bytes as Go trims text, which goes beyond ASCII's white space.
+            let is_blank = |bytes| str::from_utf8(bytes).is_ok_and(|text| text.trim().is_empty());
+            let end = (0..=der.len()).find(|&end| is_blank(&der[end..]))?;
+            hex(&Sha1::digest(&der[..end])) == got
         }
         "$signed_by" => is_signed(&parse(got)?, named()?)?,
         "$serial_of" => {
