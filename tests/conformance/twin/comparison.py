@@ -124,6 +124,14 @@ def export_differences(twin: Side, mixed: Side, path: str, export: str) -> Itera
     return entries("pravo's export", expected, found)
 
 
+def triggers(state: str) -> str:
+    """Each `triggers_replace` with its type, since Terraform replaces an object if that differs."""
+    instances = (it for resource in json.loads(state)["resources"] for it in resource["instances"])
+    current = (it["attributes"] for it in instances if "deposed" not in it)
+    key = "triggers_replace"
+    return canonical({it["id"]: it[key] for it in current if key in it})
+
+
 def backend(text: str) -> str:
     """The backend that a `.terraform/terraform.tfstate` names."""
     saved = json.loads(text or "{}").get("backend")
@@ -133,7 +141,8 @@ def backend(text: str) -> str:
 def other_files(twin: Side, mixed: Side) -> Iterator[Difference]:
     """Compares backups, backend files and modes."""
     for path in twin.after.states:
-        needs_backup = twin.old(path) != twin.new(path) and twin.has_backed_up(path)
+        has_changed = twin.comparable(twin.old(path)) != twin.comparable(twin.new(path))
+        needs_backup = has_changed and twin.has_backed_up(path)
         if needs_backup and mixed.before.states.get(path) and not mixed.has_backed_up(path):
             yield Difference("backup", path, "the state from before the command", "another or none")
     for path in twin.after.backend_files | mixed.after.backend_files:

@@ -16,10 +16,10 @@ def creating_first(text: str) -> list[str]:
     return [address(it) for it in objects(text) if it.get("create_before_destroy")]
 
 
-def changes_only_a_type(old: str, new: str) -> bool:
-    """Whether a `triggers_replace` has the same value with another type."""
+def changes_only_a_type(old: str, new: str, attribute: str) -> bool:
+    """Whether an attribute has the same value with another type."""
     before, after = (
-        {address(it): it["attributes"].get("triggers_replace") for it in objects(text)}
+        {address(it): it["attributes"].get(attribute) for it in objects(text)}
         for text in (old, new)
     )
     pairs = ((before.get(key), it) for key, it in after.items())
@@ -42,8 +42,9 @@ def known_difference(step: Step) -> str | None:
     is_targeted = any(it.startswith("-target") for it in step.arguments)
     if is_targeted and any(f"{it}: Destroying" in step.output for it in creating_first(new)):
         return "a target that inherits create_before_destroy"
-    if changes_only_a_type(old, new):
-        return "another type of triggers_replace"
+    for attribute in ["triggers_replace", "input"]:
+        if changes_only_a_type(old, new, attribute):
+            return f"another type of {attribute}"
     if "Cycle: " in step.output and "destroy deposed" in step.output:
         return "a cycle through a deposed object"
     return next((name for text, name in REFUSALS.items() if text in step.output), None)

@@ -15,6 +15,7 @@ from comparison import (
     export_differences,
     needless_writes,
     other_files,
+    triggers,
 )
 from history import MIGRATE, Step, Stop
 from known import known_difference
@@ -188,7 +189,10 @@ class Replay:
         file = self.machine.path / path
         text = file.read_text() if file.exists() else ""
         self.report(*export_differences(self.twin, self.mixed, path, text))
-        lost, rewritten = json.loads(self.mixed.after.states[path]), json.loads(text)
+        original = self.mixed.after.states[path]
+        if triggers(original) != triggers(text):
+            self.report(Difference("triggers", path, triggers(original), triggers(text)))
+        lost, rewritten = json.loads(original), json.loads(text)
         exact = {name: lost[name] for name in ["resources", "outputs"]}
         file.write_text(json.dumps(rewritten | exact | {"serial": rewritten["serial"] + 1}))
 

@@ -42,6 +42,7 @@ fn no_command_answers_from_the_records_of_a_copied_root() {
         team.checkout.0.pravo(line).exits(1).says(&REFUSAL);
     }
     team.checkout.0.pravo("state log").exits(0);
+    team.ours("force-unlock -force 1").says(&["is not locked"]);
     team.checkout.shell("test ! -s terraform.tfstate").exits(0);
 
     team.write(
@@ -59,22 +60,29 @@ fn no_command_answers_from_the_records_of_a_copied_root() {
 }
 
 fn is_written_again_or_given_up(team: &Team, lose: impl Fn()) {
-    team.write("variables.tf", "variable \"stage\" {}");
-    team.write("terraform.tfvars", "stage = 1");
+    const VARIABLES: &str = "ports = [443]";
+    team.write(
+        "firewall.tf",
+        r#"variable "ports" { type = list(number) }
+        resource "terraform_data" "firewall" { triggers_replace = var.ports }"#,
+    );
+    team.write("terraform.tfvars", "ports = [80]");
     team.join();
+    team.write("terraform.tfvars", VARIABLES);
+    team.ours(APPLY).exits(0);
     team.ours(CREATE).exits(1).says(&["already a state"]);
     for (command, plan_code) in [(SYNC, 0), (CREATE, 2)] {
         lose();
         team.ours(APPLY).exits(1).says(&REFUSAL);
         team.remove("terraform.tfvars");
         team.ours(command).exits(0);
-        team.write("terraform.tfvars", "stage = 1");
+        team.write("terraform.tfvars", VARIABLES);
         team.colleague(IS_CURRENT).exits(plan_code);
     }
     assert_eq!(team.ours("output -json").exits(0).stdout.trim(), "{}");
     team.ours(APPLY)
         .exits(0)
-        .prints(&["1 added, 0 changed, 0 destroyed"]);
+        .prints(&["2 added, 0 changed, 0 destroyed"]);
     team.colleague(IS_CURRENT).exits(0);
 }
 
@@ -89,6 +97,21 @@ fn push_an_empty_state(team: &Team) {
 fn a_deleted_file() {
     let Some(team) = Team::with(CODE) else { return };
     is_written_again_or_given_up(&team, || team.remove(STATE));
+}
+
+#[test]
+fn a_state_that_is_written_again_keeps_its_version() {
+    let Some(team) = Team::with(CODE) else { return };
+    team.join();
+    let edit =
+        r#"sed -i 's/"terraform_version": ".*"/"terraform_version": "1.9.8"/' terraform.tfstate"#;
+    team.checkout.shell(edit).exits(0);
+    team.ours(SYNC).exits(0);
+    team.remove(STATE);
+    team.ours(SYNC).exits(0);
+    team.checkout
+        .shell("cat terraform.tfstate")
+        .prints(&["\"1.9.8+pravo."]);
 }
 
 #[test]

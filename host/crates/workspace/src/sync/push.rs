@@ -7,10 +7,11 @@ use pravo_diag::SourceMap;
 use pravo_engine::migrate::Exported;
 use pravo_model::Address;
 use pravo_model::schema::ProviderSchema;
-use pravo_model::state::{AnnotationKey, Record, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, Record, StateView};
 use pravo_specification::Root;
 use pravo_terraform::address::InstancePath;
 use pravo_terraform::dialect;
+use pravo_terraform::dynamic::DATA;
 use pravo_terraform::inventory::Inventory;
 use pravo_terraform::memory::Remembered;
 use pravo_terraform::tree::Tree;
@@ -24,6 +25,7 @@ use crate::Error;
 use crate::providers::records::Schemas;
 use crate::tfstate::format::document::{Document, Instance, field};
 use crate::tfstate::format::entries::{Entry, Naming};
+use crate::tfstate::format::instance::data_types;
 use crate::tfstate::format::spelling::Spelling;
 use crate::tfstate::format::update::Update;
 use crate::tfstate::format::{TERRAFORM_VERSION, address, marker, minor_version, outputs};
@@ -102,6 +104,25 @@ pub(super) fn version<'d>(
         "" | TERRAFORM_VERSION => "1.11.4",
         own => own,
     })
+}
+
+/// Remembers the types in the `terraform_data` entries that were written. If the state is lost, it may be
+/// written again without variables, and Terraform replaces an object whose trigger has another type.
+pub(super) fn written_types(
+    document: &Document,
+    view: &dyn StateView,
+) -> Result<Option<Annotation>, Error> {
+    const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
+    let Some(mut memory): Option<Remembered> = KEY.read_json(view)? else {
+        return Ok(None);
+    };
+    let entries = document.entries.values();
+    memory.types.extend(
+        entries
+            .filter(|entry| *entry.path.resource.type_name == *DATA)
+            .filter_map(|entry| data_types(field(entry.object("")?, "attributes"))),
+    );
+    Ok(KEY.update(view, serde_json::to_vec(&memory).ok())?)
 }
 
 fn is_opentofu(syncer: &Syncer, document: &Document) -> bool {

@@ -275,7 +275,9 @@ impl Session {
             .loader
             .warn(super::check::unsettled_warning(view)?.as_slice());
         self.snapshot.written = transaction;
-        self.annotations(view)
+        let mut annotations = self.annotations(view)?;
+        annotations.extend(push::written_types(&self.snapshot.document, view)?);
+        Ok(annotations)
     }
 
     pub(super) fn annotations(&self, view: &dyn StateView) -> Result<Vec<Annotation>, Error> {

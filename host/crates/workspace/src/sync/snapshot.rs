@@ -99,6 +99,11 @@ impl Snapshot {
             }
             Verdict::Rewrite => {
                 self.origin = self.origin.take().or(recorded);
+                if let (None, Some(origin), Some(version)) =
+                    (&self.text, &self.origin, &setting.version)
+                {
+                    self.document.set_header(origin, marker::unmarked(version));
+                }
                 (self.base, self.written) = (Base::outdated(&self.document), 0);
             }
             Verdict::Follow | Verdict::FollowAndWarn if setting.file.is_none() => {

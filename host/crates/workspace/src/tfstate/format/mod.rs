@@ -228,7 +228,8 @@ impl Tfstate {
             .iter()
             .filter(|record| record.type_name == DATA);
         remembered.types.extend(data.filter_map(|record| {
-            instance::data_types(record.objects.as_ref().ok()?.current.as_ref()?)
+            let object = record.objects.as_ref().ok()?.current.as_ref()?;
+            instance::data_types(&pravo_model::json::parse(&object.attributes).ok()?)
         }));
         remembered
             .modules
