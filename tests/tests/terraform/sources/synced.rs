@@ -66,6 +66,35 @@ fn a_checkout_keeps_its_copy_and_a_fresh_one_gets_the_newest() {
 }
 
 #[test]
+fn a_nested_module_is_renewed_with_its_caller() {
+    let Some(machine) = Machine::synced_with(BRANCH) else {
+        return;
+    };
+    machine.write(
+        &format!("{REPOSITORY}/outer/main.tf"),
+        &format!(
+            r#"module "nested" {{ source = "{BRANCH}" }}
+            output "name" {{ value = module.nested.name }}
+            output "path" {{ value = path.module }}"#
+        ),
+    );
+    for (released, caller, nested) in [
+        ("1.1.0", "1.1.0", "1.1.0"),
+        ("1.2.0", "1.1.0", "1.1.0"),
+        ("1.3.0", "1.2.0", "1.3.0"),
+    ] {
+        machine.publish(&[released]);
+        machine.call(&[(
+            "a",
+            &format!("github.com/acme/net//outer?ref=v{caller}"),
+            "",
+        )]);
+        machine.synced("init").exits(0);
+        machine.applies(nested);
+    }
+}
+
+#[test]
 fn a_check_keeps_the_pin_for_a_saved_plan_but_not_for_a_new_one() {
     for source in [NET, BRANCH] {
         let Some(machine) = Machine::synced_with(source) else {

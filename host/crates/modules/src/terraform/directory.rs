@@ -233,3 +233,16 @@ fn remove(path: &Path) -> io::Result<()> {
         Err(_) => Ok(()),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn the_record_of_an_outdated_pin_is_read_and_written() {
+        let fixture = include_str!("../../../../../tests/fixtures/outdated-module.json");
+        let record: Record = serde_json::from_str(fixture).unwrap();
+        assert!(record.pravo_outdated && record.pravo_commit.is_some());
+        assert_eq!(serde_json::to_string(&record).unwrap(), fixture.trim_end());
+    }
+}

@@ -147,7 +147,10 @@ pub fn require_current(
     };
     let summary = format!("the pin of the module {key} is outdated");
     Err(Diagnostic::error("init.needed", summary)
-        .with_detail("Terraform would not install this version, so a plan could undo what colleagues have applied.")
+        .with_detail(
+            "Terraform would install another version, or init could not reach the source to check. \
+             A plan could undo what colleagues have applied.",
+        )
         .with_help("run pravo init without --check, and commit pravo.lock"))
 }
 

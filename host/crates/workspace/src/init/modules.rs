@@ -33,12 +33,12 @@ impl Modules {
             [] => loader.for_validation().is_shared_with_terraform(),
             _ => loader.is_shared_with_terraform(),
         };
-        let selection = match init {
-            _ if init.upgrade || !loader.trust().is_reviewed() || !is_synced()? => {
-                Selection::Pinned
-            }
-            InitOptions { check: true, .. } => Selection::Checked,
-            _ => Selection::LikeTerraform,
+        let selection = if init.upgrade || !loader.trust().is_reviewed() || !is_synced()? {
+            Selection::Pinned
+        } else if init.check {
+            Selection::Checked
+        } else {
+            Selection::LikeTerraform
         };
         let (reporter, environment) = (loader.reporter.clone(), loader.environment().clone());
         let options = InstallOptions {
