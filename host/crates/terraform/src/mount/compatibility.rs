@@ -5,6 +5,7 @@
 use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::syntax::{Expression, ExpressionKind, Reference};
 use pravo_hcl::value::Marks;
+use pravo_model::{Address, Segment};
 
 use super::graph::Item;
 use super::modules::ModuleId;
@@ -95,8 +96,10 @@ impl Mount {
             if self.setup.is_validation {
                 return marks.sensitive || self.names_secret(&output.value);
             }
-            let mut read = trace.resources.iter();
-            marks.sensitive && !read.any(|one| one.as_str().contains(remote_state::TYPE_NAME))
+            let other_state =
+                ["data", remote_state::TYPE_NAME].map(|name| Segment::Field(name.into()));
+            let mut read = trace.resources.iter().map(Address::segments);
+            marks.sensitive && !read.any(|path| path.windows(2).any(|part| part == other_state))
         };
         let (problem, help) = if is_root && (output.ephemeral || marks.ephemeral) {
             (

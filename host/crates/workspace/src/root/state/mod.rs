@@ -48,8 +48,12 @@ impl Loader {
     }
 
     /// Like [`Self::syncs_tfstate`], for the commands that also work without access to the state.
+    ///
+    /// The lock file or the variable answers this, except for a project that an earlier release began to
+    /// sync. For that, only the state knows, and one that cannot be reached counts as not synced.
     #[doc(hidden)]
     pub fn is_shared_with_terraform(&self) -> Result<bool, Error> {
+        // `init` must be able to replace a damaged file, which every other command reports.
         let file = InitFile::read(self).unwrap_or_default();
         // The settings cannot be evaluated until the modules are installed.
         let is_backend_synced = |_| {
@@ -67,6 +71,7 @@ impl Loader {
                     && self
                         .syncs_tfstate()
                         .or_else(is_backend_synced)
+                        .inspect_err(|error| tracing::debug!(%error, "the state cannot be reached"))
                         .unwrap_or(false)))
     }
 
