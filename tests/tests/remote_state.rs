@@ -24,12 +24,16 @@ fn s3(port: &str) -> String {
 
 fn checkout(store: &str) -> Sandbox {
     let sandbox = Sandbox::initialised(ROOT);
+    connect(&sandbox, store);
+    sandbox
+}
+
+fn connect(sandbox: &Sandbox, store: &str) {
     sandbox.write(
         "aws",
         "\u{feff}[default]\r\naws_access_key_id = test\r\naws_secret_access_key = test\r\n",
     );
-    use_store(&sandbox, store);
-    sandbox
+    use_store(sandbox, store);
 }
 
 fn use_store(sandbox: &Sandbox, store: &str) {
@@ -78,6 +82,7 @@ fn on_store(kind: &str, needs: &str, settings: fn(&str) -> String) {
     };
     let port = port.to_string();
     a_team_shares(&settings(&port));
+    a_run_loses_its_lock(&settings(&port).replace("shop/prod", "shop/test"));
     ran(script("kill_remote.py")
         .args([binary(), component("trace")])
         .args([
@@ -158,6 +163,56 @@ fn a_team_shares(store: &str) {
     run(&one, "plan").exits(1).says(&["has moved to"]);
     use_store(&one, "");
     assert_eq!(run(&one, "state show pet --at 1").exits(0).stdout, first);
+}
+
+/// Applies a create that waits until `meanwhile` has returned.
+fn apply_with_a_pause(sandbox: &Sandbox, flags: &str, meanwhile: impl FnOnce()) -> Ran {
+    let mut apply = command(sandbox, &format!("apply --auto-approve {flags}"));
+    let mut apply = apply
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .unwrap();
+    let marker = sandbox.path().join("paused");
+    while !marker.exists() && apply.try_wait().unwrap().is_none() {
+        std::thread::sleep(std::time::Duration::from_millis(20));
+    }
+    if marker.exists() {
+        meanwhile();
+        std::fs::remove_file(marker).unwrap();
+    }
+    apply.wait_with_output().unwrap().into()
+}
+
+fn a_run_loses_its_lock(store: &str) {
+    const CODE: &str = r#"package demo
+import "pravo.dev/providers/test/trace"
+$trace: trace.#Provider & {$source: "file:./trace.wasm", $allow: fs: [{path: ".", access: "write"}]}
+db: $trace.#Resource.trace_object & {name: "db", behavior: "pause"}
+"#;
+    let [one, two] = [CODE; 2].map(Sandbox::with);
+    for sandbox in [&one, &two] {
+        sandbox.write("trace.wasm", std::fs::read(component("trace")).unwrap());
+        sandbox.pravo("init --approve").exits(0);
+        connect(sandbox, store);
+    }
+    apply_with_a_pause(&one, "", || {
+        run(&two, "state lock --break").exits(0);
+    })
+    .exits(1)
+    .says(&["the result for db could not be recorded"]);
+
+    apply_with_a_pause(&two, "--retry db", || {
+        run(&one, "plan").says(&["are not in the state yet", "pravo state recover"]);
+    })
+    .exits(0);
+    run(&one, "state recover")
+        .exits(1)
+        .prints(&["could not be recorded"]);
+    run(&one, "state recover --discard").exits(0);
+    run(&one, "state recover")
+        .exits(0)
+        .prints(&["Nothing is left"]);
 }
 
 #[test]

@@ -29,6 +29,8 @@ pub(crate) enum Failure {
     BeforeHistory(u64),
     #[error("the version of {0} at that time is lost")]
     LostVersion(String),
+    #[error("it is a backup")]
+    Backup,
     #[error("it is encrypted")]
     Encrypted,
     #[error("it is truncated: it has {length} of {expected} bytes")]
@@ -108,6 +110,11 @@ impl Failure {
                 message: format!("the state {shown} was written by a newer pravo: {self}"),
                 help: "Use that pravo, or a newer one.".to_owned(),
             },
+            Failure::Backup => state_error(
+                StateErrorKind::Damaged,
+                format!("{shown} is not a pravo state: {self}"),
+                "Give the file another name, and run pravo state restore with that name.",
+            ),
             Failure::Foreign(reason) => StateError {
                 kind: StateErrorKind::Damaged,
                 message: format!("{shown} is not a pravo state: {reason}"),
@@ -170,7 +177,8 @@ fn damaged(path: &Path, reason: &str) -> StateError {
     StateError {
         kind: StateErrorKind::Damaged,
         message: format!("the state {} is damaged: {reason}", path.display()),
-        help: "Restore the file from a backup, and make sure that no other program writes to it."
+        help: "Move the file away, and run pravo state restore BACKUP. Without a backup, use an \
+               intact copy of the file. Make sure that no other program writes to it."
             .to_owned(),
     }
 }

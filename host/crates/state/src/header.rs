@@ -15,6 +15,8 @@ use crate::error::{Failure, system};
 
 /// The first bytes of every redb file.
 const MAGIC: [u8; 9] = *b"redb\x1a\x0a\xa9\x0d\x0a";
+/// The first bytes of a backup of any version.
+pub(crate) const BACKUP_MAGIC: &[u8] = b"pravo backup ";
 /// The part of the header that describes the layout: the magic number, a flags byte, padding, and
 /// five 32-bit numbers.
 const LENGTH: usize = 32;
@@ -47,6 +49,9 @@ pub(crate) fn is_there(path: &Path) -> Result<bool, StateError> {
             }
             Err(error) => return Err(system(error)),
         };
+        if header.starts_with(BACKUP_MAGIC) {
+            return Err(Failure::Backup.about(path));
+        }
         if !header.starts_with(&MAGIC) {
             return Err(
                 Failure::Foreign("it does not have the header of a redb database").about(path),

@@ -69,6 +69,7 @@ pub(super) fn recover(
         (false, true) => "These results are discarded.",
         (false, false) => "These results could not be recorded.",
     };
+    let is_done = discard || left.is_empty();
     for record in left {
         context.terminal.line(&record_text(
             &schemas.mark(record),
@@ -78,7 +79,8 @@ pub(super) fn recover(
             },
         ));
     }
-    say(context, line)
+    context.terminal.line(line);
+    Ok(if is_done { Done::Success } else { Done::Failed })
 }
 
 pub(super) fn rekey(context: &CommandContext, state: &RootState, decrypt: bool) -> Outcome {

@@ -3,6 +3,7 @@
 use std::cell::Cell;
 use std::hint::black_box;
 
+use pravo_sdk::files::{self, WriteMode};
 use pravo_sdk::host::{self, Level};
 use pravo_sdk::{Diagnostic, DiagnosticExt, Result};
 
@@ -69,6 +70,7 @@ pub fn act(behavior: &str) -> Result<()> {
             black_box(());
         },
         "sleep" => std::thread::sleep(std::time::Duration::from_secs(3600)),
+        "pause" => pause()?,
         "allocate" => {
             let mut hoard: Vec<Vec<u8>> = Vec::new();
             loop {
@@ -84,6 +86,16 @@ pub fn act(behavior: &str) -> Result<()> {
         "garbage" => FORGERY.set(Forgery::Garbage),
         "unknown" => FORGERY.set(Forgery::Unknown),
         _ => {}
+    }
+    Ok(())
+}
+
+/// Creates the file `paused`, and waits until the test has removed it.
+fn pause() -> Result<()> {
+    files::write("paused", b"", WriteMode::Append, 0o644)
+        .map_err(|error| Diagnostic::error("Cannot pause", error.message))?;
+    while files::read("paused").is_ok() {
+        std::thread::sleep(std::time::Duration::from_millis(20));
     }
     Ok(())
 }

@@ -41,7 +41,7 @@ pub struct Traced {
     #[pravo(optional, replace)]
     replace_on: Attr<String>,
     /// How it misbehaves: `error`, `partial`, `trap`, `hang`, `sleep`, `allocate`, `recurse`,
-    /// `flood`, `garbage`, `contradict`, `unknown`.
+    /// `flood`, `garbage`, `contradict`, `unknown`, `pause`.
     #[pravo(optional)]
     behavior: Attr<String>,
     /// When it misbehaves: `validate`, `plan`, `create` (also where it is not set), `read`,

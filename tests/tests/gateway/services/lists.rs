@@ -154,7 +154,10 @@ fn a_refusal_fails_only_its_sender_and_extends_the_proposal() {
         .pravo(APPLY)
         .exits(1)
         .prints(&["3 added", "1 failed"])
-        .says(&["now tainted: consul_acl_policy.refused\n"]);
+        .says(&[
+            "pravo grants --requests",
+            "now tainted: consul_acl_policy.refused\n",
+        ]);
     assert_eq!(refused.stderr.matches(UNLISTED).count(), 1);
 
     // The refresh needs the missing rule too.

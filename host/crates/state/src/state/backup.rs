@@ -14,12 +14,12 @@ use crate::codec::{Broken, Decoder, Encoder};
 use crate::commit::Commit;
 use crate::crypto::{Seal, Seals};
 use crate::error::state_error;
+use crate::header::BACKUP_MAGIC;
 use crate::image::Image;
 use crate::junctions::Junctions;
 use crate::pack::{packed, unpacked};
 
 const MAGIC: &str = "pravo backup 1\n";
-const MAGIC_OF_ANY_VERSION: &[u8] = b"pravo backup ";
 
 impl State {
     /// Returns the contents of a backup file and the last transaction in it. It takes no lock.
@@ -116,7 +116,7 @@ impl State {
         what: &str,
     ) -> Result<(Option<String>, Image, TransactionId), StateError> {
         let Some(contents) = backup.strip_prefix(MAGIC.as_bytes()) else {
-            return Err(match backup.strip_prefix(MAGIC_OF_ANY_VERSION) {
+            return Err(match backup.strip_prefix(BACKUP_MAGIC) {
                 Some([b'2'..=b'9', ..]) => state_error(
                     StateErrorKind::Newer,
                     format!("{what} was written by a newer pravo"),

@@ -43,6 +43,9 @@ fn foreign_files_are_refused() {
         StateErrorKind::Damaged,
         "is not a pravo state: it does not have the header of a redb database",
     );
+    let backup = include_bytes!("../../../../../tests/fixtures/project-without-outputs.backup");
+    fs::write(&path, backup).unwrap();
+    refused(&path, StateErrorKind::Damaged, "it is a backup");
     fs::write(&path, "").unwrap();
     refused(&path, StateErrorKind::Damaged, "it is empty");
     fs::remove_file(&path).unwrap();

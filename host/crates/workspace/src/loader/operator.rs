@@ -124,8 +124,8 @@ fn diagnostic(notice: Notice) -> Diagnostic {
             warning.with_help(match kept {
                 Ok(file) => {
                     format!(
-                        "It is saved in {}. The next apply in this directory will record it, or \
-                         you can run pravo state recover.",
+                        "It is saved in {}. To record it, apply again or run pravo state recover \
+                         --wait 5m in this directory, with the same tags and workspace.",
                         file.display()
                     )
                 }

@@ -114,11 +114,19 @@ pub(super) fn check_replacements(
     }
 }
 
-/// After a refusal, a warning that names each of the plan's objects that is tainted.
-pub(super) fn tainted(workspace: &Workspace, plan: &Plan) -> Option<Diagnostic> {
-    if !workspace.has_unlisted_requests() {
-        return None;
+/// Says how to go on if a list has refused a request during the apply of this plan.
+pub(super) fn advise(workspace: &Workspace, plan: &Plan) {
+    if workspace.has_unlisted_requests() {
+        workspace.loader.reporter.note(
+            "If you expect the refused requests, pravo grants --requests proposes a list with all of \
+             them. Then approve it with pravo init.",
+        );
+        workspace.loader.warn(tainted(workspace, plan).as_slice());
     }
+}
+
+/// A warning that names each of the plan's objects that is tainted.
+fn tainted(workspace: &Workspace, plan: &Plan) -> Option<Diagnostic> {
     let changed: HashSet<&Address> = plan
         .document
         .changes

@@ -147,6 +147,9 @@ impl StateCheck<'_> {
             // An empty or replaced state rejects the results that were saved for the previous one.
             warnings.extend(foreign_results(self.state, &self.state.kept_files()?));
         }
+        if !view.intents()?.is_empty() {
+            warnings.extend(own_results(&self.state.kept_files()?));
+        }
         Ok(warnings)
     }
 
@@ -204,6 +207,20 @@ impl StateCheck<'_> {
     fn place(self) -> KnownPlace {
         KnownPlace::of(&self.settings.state, self.state)
     }
+}
+
+/// Warns about locally saved results that the state lacks. Only a command that takes the lock records them.
+fn own_results(files: &KeptFiles) -> Option<Diagnostic> {
+    (!files.own.is_empty()).then(|| {
+        Diagnostic::warning(
+            "state.unrecorded",
+            format!(
+                "the results in {} are not in the state yet",
+                files.own.join(", ")
+            ),
+        )
+        .with_help("run pravo state recover --wait 5m with the same tags, and plan again")
+    })
 }
 
 /// Warns about locally saved results that belong to another state.

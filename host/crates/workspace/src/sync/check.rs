@@ -182,8 +182,10 @@ pub(super) fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnosti
             "Terraform's state cannot show that the last change to {} may have taken effect",
             some_of(&addresses, 10)
         );
-        Diagnostic::warning("tfstate.uncertain", summary).with_help(
-            "run pravo plan to see how to settle it, before anybody applies with Terraform",
+        Diagnostic::warning("tfstate.uncertain", summary)
+.with_detail("Nothing locks Terraform out now, and it may create such an object a second time.")
+.with_help(
+            "before anybody applies with Terraform, make a plan with pravo, which shows how to settle it",
         )
     }))
 }

@@ -11,7 +11,7 @@ use pravo_engine::migrate::rule::{self, Ours, Theirs, Winner};
 use pravo_engine::migrate::{ForeignRecord, Mirror};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
-use pravo_model::state::{Annotation, AnnotationKey, Change, Record, StateView};
+use pravo_model::state::{Annotation, AnnotationKey, Change, IntentAction, Record, StateView};
 use pravo_terraform::memory::{Memory, Remembered};
 use pravo_terraform::tree::Tree;
 
@@ -209,13 +209,23 @@ fn merge(
     if conflicts.is_empty() {
         return Ok(taken);
     }
-    let errors = conflicts
-        .iter()
-        .map(|address| conflict(address, document, records));
+    let errors = conflicts.iter().map(|address| {
+        conflict(
+            address,
+            document,
+            records,
+            interrupted.get(address).copied(),
+        )
+    });
     Err(Error::new(errors.collect(), SourceMap::new()))
 }
 
-fn conflict(address: &Address, document: &Document, records: &Records) -> Diagnostic {
+fn conflict(
+    address: &Address,
+    document: &Document,
+    records: &Records,
+    interrupted: Option<IntentAction>,
+) -> Diagnostic {
     let (entry, record) = (document.entries.get(address), records.get(address));
     let name = entry.map_or_else(|| address.to_string(), Instance::name);
     let mut help = format!("to keep Terraform's version, run state rm '{name}' with pravo");
@@ -224,6 +234,11 @@ fn conflict(address: &Address, document: &Document, records: &Records) -> Diagno
         .is_some_and(|(entry, record)| Digest::of_entry_object(entry) != Digest::of_object(record))
     {
         help.push_str("\nto keep pravo's object, run the same command with Terraform; neither destroys the other object");
+    }
+    if interrupted == Some(IntentAction::Create) {
+        help.push_str(
+            "\nthat run was still creating it, so look for a second object in the service",
+        );
     }
     Diagnostic::error(
         CONFLICT,

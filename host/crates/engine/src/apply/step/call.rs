@@ -147,7 +147,7 @@ impl RunningStep<'_> {
                     return Ok((None, true));
                 }
                 diagnostic.help = format!(
-                    "the outcome for {} is unknown; the next run checks it",
+                    "the outcome for {} is unknown; the next run checks it, or tells you how to",
                     subject.address()
                 );
                 self.done.diagnostics.push(diagnostic);

@@ -390,9 +390,7 @@ fn help(instance: &Address, offers_also_at: bool) -> String {
              '{instance}'"
         )
     } else {
-        format!(
-            "confirm with pravo apply --relocate '{instance}' that only the address has changed"
-        )
+        format!("confirm with pravo apply --relocate '{instance}' that the objects have moved")
     };
     format!(
         "point it to the original location, or {advice}; objects that are not found there then \

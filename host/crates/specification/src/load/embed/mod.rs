@@ -164,10 +164,14 @@ impl Embedder<'_> {
                 )
             }
         };
-        if names.is_empty() && !may_be_empty {
+        if !names.is_empty() || *may_be_empty {
+            Ok(names)
+        } else if request.is_bundle() {
             Err(why_none)
         } else {
-            Ok(names)
+            Err(format!(
+                "{why_none}; add allowEmptyGlob if that is intended"
+            ))
         }
     }
 

@@ -189,8 +189,9 @@ impl Loader {
 
 pub(crate) fn needs_init(summary: &str) -> Error {
     Error::of(
-        Diagnostic::error("init.needed", summary)
-            .with_help("run terraform init, with the usual -backend-config"),
+        Diagnostic::error("init.needed", summary).with_help(
+            "run terraform init through the link to pravo, with the usual -backend-config",
+        ),
     )
 }
 

@@ -268,8 +268,7 @@ impl PendingApply<'_> {
             .as_ref()
             .map_or_else(|failure| &failure.diagnostics, |applied| &applied.errors);
         workspace.loader.warn(&workspace.refusals(errors));
-        let tainted = super::request_lists::tainted(workspace, &plan.plan);
-        workspace.loader.warn(tainted.as_slice());
+        super::request_lists::advise(workspace, &plan.plan);
         if let Some(journal) = workspace.loaded.providers.journal() {
             journal.clear();
         }
