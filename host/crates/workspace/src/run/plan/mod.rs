@@ -276,7 +276,8 @@ impl Workspace {
         ))
         .with_help(
             "if the two concern different objects, a saved plan stays valid, and pravo apply \
-             --wait 10m FILE queues it",
+             --wait 10m FILE queues it\n\
+             if that run has died, plan again once its lock has expired, to see what it has left unfinished",
         );
         Ok(Some(warning))
     }
