@@ -198,6 +198,8 @@ db: $trace.#Resource.trace_object & {name: "db", behavior: "pause"}
     }
     apply_with_a_pause(&one, "", || {
         run(&two, "state lock --break").exits(0);
+        // The first run can still write until another one has taken the lock.
+        run(&two, "state recover").exits(0);
     })
     .exits(1)
     .says(&["the result for db could not be recorded"]);
