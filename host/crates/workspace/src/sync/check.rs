@@ -183,9 +183,12 @@ pub(super) fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnosti
             some_of(&addresses, 10)
         );
         Diagnostic::warning("tfstate.uncertain", summary)
-.with_detail("Nothing locks Terraform out now, and it may create such an object a second time.")
-.with_help(
-            "before anybody applies with Terraform, make a plan with pravo, which shows how to settle it",
-        )
+            .with_detail(
+                "Nothing locks Terraform out now, and it may create such an object a second time.",
+            )
+            .with_help(
+                "before anybody applies with Terraform, make a plan with pravo, which shows how \
+                 to settle it",
+            )
     }))
 }
