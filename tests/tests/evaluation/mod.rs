@@ -1,7 +1,10 @@
 //! A plan is exactly what the CUE code says, wherever its values come from.
 
 mod commands;
+mod engine;
 mod generator;
+mod maps;
 mod project;
 mod scripted;
 mod seeds;
+mod timing;

@@ -137,11 +137,12 @@ impl Project {
             writeln!(code.entry(*file).or_default(), "{text}").unwrap();
         }
         for (file, text) in code {
-            let import = if text.contains("json.") {
-                "import \"encoding/json\"\n"
-            } else {
-                ""
-            };
+            let mut import = String::new();
+            for (prefix, name) in [("encoding/", "json"), ("encoding/", "yaml"), ("", "list")] {
+                if text.contains(&format!("{name}.")) {
+                    writeln!(import, r#"import "{prefix}{name}""#).unwrap();
+                }
+            }
             files.insert(format!("f{file}.cue"), format!("package p\n{import}{text}"));
         }
         let providers = if form == Form::Plain {

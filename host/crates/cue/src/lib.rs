@@ -36,13 +36,14 @@
 //! | When does the error of a struct apply to a field that is selected from it? | `eval::selections` |
 //! | When are the fields of a mere reference left unevaluated? | `graph::copies` |
 //! | In which order are fields listed? | `order` |
+//! | Why does that order not depend on when answers arrive? | `order::arrival`, `graph::timeline`, `schedule::clocks` |
 //! | How do questions, answers, traces, marks and origins work? | `hosting` |
 //! | Why does no default stand in for an unset tag, an absent `field!` or an invalid variant? | `eval::{missing, variants}`, `rules::{requirements, variants}` |
 //! | When is a value final, and what if it waits for a loop that waits for it? | `schedule`, `eval::stalls`, `hosting::changes` |
 //! | What might a loop have added that is incomplete or depends on an unknown? | `eval::skipped`, `rules::effects`, `schedule::potential`, `inspect::gaps` |
 //! | Why can a policy not add to the data that it checks? | `hosting::given`, `rules::completion` |
 //! | How does an unknown value keep its type? | `rules::unknowns` |
-//! | Why is a dependency set that many nodes share stored only once? | `hosting::sets` |
+//! | Why is a dependency set that many nodes share stored only once? | `graph::sets` |
 //! | Why does a wide definition cost only what is used? | `eval::structs` |
 //! | What does an unset attribute read as, and how are reads of ignored attributes noticed? | `eval::unset`, `hosting::watched` |
 //!

@@ -62,7 +62,7 @@ impl Evaluator {
             if pending::is_unfinished(&self.graph, node) {
                 continue;
             }
-            if self.settle_disjunctions(node)? {
+            if self.choose(node)? {
                 continue;
             }
             let is_answered =
@@ -76,6 +76,10 @@ impl Evaluator {
                 continue;
             }
             self.finish(node)?;
+            let inputs = self.graph.timeline.context.inputs;
+            self.schedule
+                .clocks
+                .advance(&self.graph, node, inputs, |clocks| &mut clocks.own);
             if pending::is_unfinished(&self.graph, node) {
                 continue;
             }
@@ -163,12 +167,11 @@ impl Evaluator {
         self.resume_cycle(node);
         let (mut passes, mut retried) = (0, Retried::default());
         while has_tasks(self) {
-            let is_late = |task| matches!(task, Task::Comprehension { .. } | Task::Dynamic { .. });
             let mut progress = !self.schedule.assumptions.first.is_empty()
                 && self.run_broken_cycles(node, &mut retried)?;
-            progress |= self.run_pass(node, |task| !is_late(task))?;
+            progress |= self.run_pass(node, |task| !task.is_second())?;
             progress |= has_tasks(self) && self.ask_for_members(node)?;
-            progress |= has_tasks(self) && self.run_pass(node, is_late)?;
+            progress |= has_tasks(self) && self.run_pass(node, Task::is_second)?;
             let Some(state) = self
                 .graph
                 .state(node)

@@ -164,7 +164,7 @@ impl Evaluator {
         let list = self.graph.node(node).kinds == Kinds::LIST;
         let (mut out, mut stop) = (Vec::new(), OneOfMany::default());
         let wraps = parts != ElementUse::Read && self.tracer.is_active();
-        for arc in self.order.arcs(&self.graph, node) {
+        for arc in self.ordered_arcs(node)? {
             let label = self.graph.node(arc).label;
             if self.graph.node(arc).presence != Presence::Member
                 || !(label.is_index() || label.is_regular())
@@ -297,7 +297,7 @@ impl Evaluator {
         let list = self.graph.node(node).kinds == Kinds::LIST;
         let mut fields = Vec::new();
         let (mut unread, mut stop) = (None, OneOfMany::default());
-        for arc in self.order.arcs(&self.graph, node) {
+        for arc in self.ordered_arcs(node)? {
             let (label, presence) = (self.graph.node(arc).label, self.graph.node(arc).presence);
             if presence == Presence::Required && label.is_regular() {
                 let bottom = self.bottom(

@@ -4,9 +4,10 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::check::Seen;
+use crate::graph::timeline::Subject;
 use crate::graph::{
-    BottomId, Conjunct, Datum, ErrorCode, Flags, Graph, Hosted, InfoId, NO_NODE, OccurrenceId,
-    Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
+    BottomId, Clock, Conjunct, Datum, ErrorCode, Flags, Graph, Hosted, InfoId, NO_NODE,
+    OccurrenceId, Operand, Phase, Reason, Run, Scalar, Target, Task, Term, TraceId,
 };
 use crate::hosting::attributes;
 use crate::intern::Label;
@@ -37,9 +38,19 @@ impl Evaluator {
             } else if repeats_scalar(&self.graph, node, conjunct) {
                 continue;
             }
-            self.unify(node, conjunct)?;
+            let context = |eval: &mut Self| {
+                let fork = eval.graph.timeline.step_of(node, Subject::Fork);
+                eval.conjunct_context(node, node, conjunct, fork)
+            };
+            self.in_context(context, |eval| eval.unify(node, conjunct))?;
         }
-        self.unify_postponed(node)?;
+        if self
+            .graph
+            .state(node)
+            .is_some_and(|state| !state.cyclic.is_empty())
+        {
+            self.unify_postponed(node)?;
+        }
         if self.graph.node(node).phase == Phase::New {
             self.graph.node_mut(node).phase = Phase::Expanded;
         }
@@ -96,7 +107,8 @@ impl Evaluator {
                 None => self.unify_kinds(node, Kinds::STRING, conjunct.expr),
             },
             _ => {
-                if is_duplicate(&self.graph, node, conjunct) {
+                let now = self.graph.timeline.now();
+                if is_duplicate(&self.graph, node, conjunct, now) {
                     return Ok(());
                 }
                 self.graph.state_mut(node).seen.push(conjunct);
@@ -122,6 +134,7 @@ impl Evaluator {
         Ok(())
     }
 
+    #[inline(never)]
     fn unify_literal(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         match self.program.code.expr(conjunct.expr) {
             Expr::Struct(literal) => self.unify_struct(node, StructId(literal), conjunct),
@@ -154,6 +167,7 @@ impl Evaluator {
         }
     }
 
+    #[inline(never)]
     fn unify_datum(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         let Some(datum) = self.graph.datum_of(conjunct.expr).cloned() else {
             return Ok(());
@@ -195,6 +209,7 @@ impl Evaluator {
             return Ok(());
         }
         self.changes.note_conjunct(&self.graph, node, conjunct.expr);
+        self.note_conjunct(node, conjunct);
         let data = self.graph.node_mut(node);
         data.conjuncts.push(conjunct);
         let (parent, is_new) = (data.parent, data.phase == Phase::New);
@@ -208,6 +223,15 @@ impl Evaluator {
                 .want_final(&mut self.graph, &self.tracer, node);
         }
         cycles::note_conjunct(&mut self.graph, node, conjunct.info);
+        if is_new && self.graph.state(node).is_none() {
+            return Ok(());
+        }
+        self.pass_on(node, conjunct)
+    }
+
+    /// Gives a new conjunct to all that have used the node without it.
+    #[inline(never)]
+    fn pass_on(&mut self, node: Node, conjunct: Conjunct) -> Run<()> {
         if self
             .graph
             .state(node)
@@ -246,7 +270,14 @@ impl Evaluator {
                 info,
                 subscriber,
             );
-            self.unify_late(subscriber, mapped)?;
+            let context = |eval: &mut Self| {
+                let reference = eval
+                    .graph
+                    .timeline
+                    .step_of(subscriber, Subject::Subscription(info));
+                eval.conjunct_context(eval.graph.deref(subscriber), node, conjunct, reference)
+            };
+            self.in_context(context, |eval| eval.unify_late(subscriber, mapped))?;
         }
         Ok(())
     }
@@ -361,6 +392,7 @@ impl Evaluator {
     }
 
     /// Unifies postponed cyclic references once the node has a conjunct that is not cyclic.
+    #[cold]
     fn unify_postponed(&mut self, node: Node) -> Run<()> {
         let waiting = |eval: &Self| {
             eval.graph
@@ -381,14 +413,20 @@ impl Evaluator {
 }
 
 /// Whether a node already has this conjunct, from the same occurrence and branch.
-fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct) -> bool {
+fn is_duplicate(graph: &Graph, node: Node, conjunct: Conjunct, now: Clock) -> bool {
     let place = |info: InfoId| (graph.info(info).occurrence, graph.info(info).within);
     let same = |Conjunct { expr, env, info }: &Conjunct| {
         (*expr, *env) == (conjunct.expr, conjunct.env) && place(*info) == place(conjunct.info)
     };
     let seen = graph.state(node).map_or(&[][..], |state| &state.seen);
     graph.count_visits(seen.len() / 4);
-    seen.iter().any(same)
+    let is_rival = |other: &Conjunct| {
+        *other != conjunct
+            && graph
+                .timeline
+                .races(node, Subject::Task(Task::Conjunct(*other)), now)
+    };
+    seen.iter().any(|other| same(other) && !is_rival(other))
 }
 
 /// Whether the conjunct that a node has just taken is a constraint on a scalar that it has already.

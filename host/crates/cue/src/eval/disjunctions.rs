@@ -7,6 +7,7 @@ use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
 use crate::check::Seen;
+use crate::graph::timeline::Subject;
 use crate::graph::{
     BottomId, ChosenBranch, Conjunct, DefaultMark, DefaultMode, Disjunct, ErrorCode, Flags, Graph,
     Hosted, Leaf, NodeState, Reason, Run, Scalar, state,
@@ -15,7 +16,7 @@ use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
 use crate::rules::{Branches, FEW, branches, cycles, defaults, forks, undecided};
 use crate::schedule::sealing;
-use crate::{Kinds, Map, Node};
+use crate::{Kinds, Map, Node, order};
 
 /// How often disjunctions may reach a node again, through other definitions or references.
 const REPETITIONS: usize = 10_000;
@@ -68,6 +69,9 @@ impl Evaluator {
             .any(|other| other == (conjunct.expr, conjunct.env))
         {
             state::push_lean(&mut state.disjunctions, conjunct);
+            self.graph
+                .timeline
+                .note(node, Subject::Disjunction(conjunct));
         } else if !state.repeated_disjunctions.contains(&conjunct) {
             state.repeated_disjunctions.push(conjunct);
             let count = state.repeated_disjunctions.len();
@@ -171,7 +175,10 @@ impl Evaluator {
             return Ok(());
         }
         self.log.note_replaced(&self.graph, node);
-        forks::create(&mut self.graph, &mut self.budget, node, disjunction, &left);
+        self.in_context(
+            |eval| eval.fork_context(node),
+            |eval| forks::create(&mut eval.graph, &mut eval.budget, node, disjunction, &left),
+        );
         Ok(())
     }
 
@@ -208,16 +215,17 @@ impl Evaluator {
     /// The disjunctions of a node with their remaining branches, or `None` if filtering decided
     /// one.
     fn filter_disjunctions(&mut self, node: Node) -> Run<Option<SmallVec<[Group; 1]>>> {
-        let disjunctions: SmallVec<[Conjunct; 2]> =
+        let mut disjunctions: SmallVec<[Conjunct; 2]> =
             self.graph.state(node).map_or_else(SmallVec::new, |state| {
                 SmallVec::from_slice(&state.disjunctions)
             });
+        order::sort_disjunctions(&self.graph, node, &mut disjunctions);
         let mut groups = SmallVec::new();
         for disjunction in disjunctions {
             let branches = branches::flatten(&self.graph, disjunction);
             let mut left = Branches::new();
             for branch in &branches {
-                if !self.conflicts(node, branch.expr, disjunction)? {
+                if !self.untimed(|eval| eval.conflicts(node, branch.expr, disjunction))? {
                     left.push(*branch);
                 }
             }
@@ -237,7 +245,10 @@ impl Evaluator {
                     state.disjunctions.retain(|other| *other != disjunction);
                     state::push_lean(&mut state.chosen, choice);
                     for conjunct in branches::repetitions(&self.graph, node, disjunction) {
-                        self.unify_branch(node, conjunct, only.expr, only.mode)?;
+                        self.in_context(
+                            |eval| eval.choice_context(node, disjunction),
+                            |eval| eval.unify_branch(node, conjunct, only.expr, only.mode),
+                        )?;
                     }
                     return Ok(None);
                 }

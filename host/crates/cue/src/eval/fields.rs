@@ -2,6 +2,7 @@
 
 use super::evaluator::Evaluator;
 use crate::Node;
+use crate::graph::timeline::Subject;
 use crate::graph::{Conjunct, Flags, FrameId, InfoId, Phase, Run, StructInfo};
 use crate::intern::Label;
 use crate::program::{FieldDeclaration, Presence, Slot, StructId};
@@ -94,11 +95,21 @@ impl Evaluator {
     ) -> Run<Node> {
         let (arc, is_new) =
             structs::insert_arc(&mut self.graph, &self.tracer, node, label, presence);
-        if is_new && !label.is_index() && self.graph.node(node).has_constraints {
-            self.constrain_by_fields(node, arc)?;
-        }
-        self.log.note_change(node, label);
-        fill(self, arc)?;
+        let nodes = self.graph.node_count() as u32;
+        self.in_context(
+            |eval| {
+                eval.graph
+                    .timeline
+                    .note_declaration(node, arc, is_new, nodes)
+            },
+            |eval| {
+                if is_new && !label.is_index() && eval.graph.node(node).has_constraints {
+                    eval.constrain_by_fields(node, arc)?;
+                }
+                eval.log.note_change(node, label);
+                fill(eval, arc)
+            },
+        )?;
         if is_new {
             if self
                 .graph
@@ -203,7 +214,10 @@ impl Evaluator {
             .count();
         for at in from..from + count {
             if let Some(field) = self.program.code.constraint(literal, at).cloned() {
-                self.add_field(arc, &field, frame, info, node)?;
+                self.in_context(
+                    |eval| eval.constraint_context(node, Subject::Literal(frame, info), arc),
+                    |eval| eval.add_field(arc, &field, frame, info, node),
+                )?;
             }
         }
         Ok(())

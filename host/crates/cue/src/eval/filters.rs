@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use pravo_diag::Span;
+use smallvec::SmallVec;
 
 use super::evaluator::Evaluator;
 use crate::graph::{
@@ -150,6 +151,9 @@ impl Evaluator {
     /// The scalar of an arc, if it is known by now.
     fn peek(&mut self, arc: Node) -> Run<Option<Scalar>> {
         self.try_settle(arc)?;
+        if self.may_be_outstanding(arc) {
+            return Ok(None);
+        }
         let data = self.graph.node(self.graph.deref(arc));
         // A failed field keeps whichever scalar came first. That must not select a branch, unless
         // the field is set, in which case its struct fails with any branch.
@@ -196,10 +200,11 @@ impl Evaluator {
                 .state
                 .as_ref()
                 .is_some_and(|state| !state.disjuncts.is_empty())
+            || self.may_be_outstanding(target)
         {
             return Ok(false);
         }
-        for arc in self.graph.node(node).arcs.clone() {
+        for arc in SmallVec::<[Node; 16]>::from_slice(&self.graph.node(node).arcs) {
             let Some(other) = self.graph.find_arc(target, self.graph.node(arc).label) else {
                 continue;
             };
@@ -235,7 +240,7 @@ impl Evaluator {
     /// The scalar and kinds that a field has in every instance of its struct. Conjuncts that depend
     /// on sibling fields are ignored.
     fn certain(&mut self, within: Node, field: Node) -> Run<(Option<Scalar>, Kinds)> {
-        let conjuncts = self.graph.node(field).conjuncts.clone();
+        let conjuncts = &self.graph.node(field).conjuncts;
         if conjuncts.iter().all(|conjunct| {
             !self.graph.info(conjunct.info).conditional
                 && branches::is_context_free(&self.graph, within, *conjunct)

@@ -240,6 +240,7 @@ impl Evaluator {
         let mut found = false;
         let mut stack = vec![node];
         let mut waits = Vec::new();
+        let before = self.graph.timeline.context;
         while let Some(node) = stack.pop() {
             self.step(node, ExprId::NONE)?;
             match self.ensure_arcs(node) {
@@ -263,6 +264,9 @@ impl Evaluator {
             let data = self.graph.node(node);
             found |= self.graph.is_final(data.bottom);
             if found && !past_errors {
+                // The error ends the search, whatever else is finished by then.
+                self.graph.timeline.context = before;
+                self.read_clock(node, |clocks, _, node| clocks.of(node).own);
                 return Ok(true);
             }
             stack.extend(data.arcs.iter().rev().filter(|arc| {

@@ -25,7 +25,7 @@ impl Evaluator {
             return;
         }
         // Settling applies the attributes of the template.
-        match self.ensure(node) {
+        match self.try_settle(node) {
             Ok(()) | Err(_) => {}
         }
         // A node that waits for an answer has not settled.
@@ -98,9 +98,7 @@ impl Evaluator {
         {
             return Ok(None);
         }
-        if self.graph.node(node).phase != Phase::Settled {
-            self.ensure_arcs(node)?;
-        }
+        self.ensure_arcs(node)?;
         let node = self.graph.deref(node);
         if attributes::has_value(&self.graph, node) {
             return Ok(None);
@@ -225,7 +223,10 @@ impl Evaluator {
         match answer {
             None => Err(Stop::Wait(Wait::Answer(question))),
             Some(answer) => {
-                self.take_answer(node, question, answer)?;
+                self.in_context(
+                    |eval| eval.answer_context(node, original, question),
+                    |eval| eval.take_answer(node, question, answer),
+                )?;
                 Ok(true)
             }
         }
@@ -501,6 +502,7 @@ impl Evaluator {
             env: FrameId::NONE,
             info,
         };
+        self.note_conjunct(node, conjunct);
         if self
             .graph
             .state(node)

@@ -5,6 +5,7 @@ use smallvec::SmallVec;
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
+use crate::graph::timeline::Subject;
 use crate::graph::{Conjunct, Datum, ErrorCode, FrameId, Reason, Run, Task, state};
 use crate::intern::Label;
 use crate::program::{Element, Expr, ExprId, ListId, Presence};
@@ -115,18 +116,29 @@ impl Evaluator {
             Some(rest) => {
                 state::push_lean(&mut list.rests, (count, rest));
                 if let Some(conjunct) = rest {
+                    self.graph
+                        .timeline
+                        .note(node, Subject::Constraint(conjunct));
                     for arc in self.graph.node(node).arcs.clone() {
                         let label = self.graph.node(arc).label;
                         if label.is_index() && label.id() >= count {
-                            let info = cycles::optional_info(&mut self.graph, conjunct.info);
-                            let info = self.child_info(info, arc, node, false);
-                            self.add_conjunct(arc, Conjunct { info, ..conjunct })?;
+                            self.apply_rest(node, conjunct, arc)?;
                         }
                     }
                 }
             }
         }
         Ok(())
+    }
+
+    /// Applies `...T` to an element.
+    fn apply_rest(&mut self, node: Node, rest: Conjunct, arc: Node) -> Run<()> {
+        let info = cycles::optional_info(&mut self.graph, rest.info);
+        let info = self.child_info(info, arc, node, false);
+        self.in_context(
+            |eval| eval.constraint_context(node, Subject::Constraint(rest), arc),
+            |eval| eval.add_conjunct(arc, Conjunct { info, ..rest }),
+        )
     }
 
     pub(super) fn constrain_element(&mut self, node: Node, arc: Node, index: u32) -> Run<()> {
@@ -153,9 +165,7 @@ impl Evaluator {
             if let Some(conjunct) = rest
                 && index >= from
             {
-                let info = cycles::optional_info(&mut self.graph, conjunct.info);
-                let info = self.child_info(info, arc, node, false);
-                self.add_conjunct(arc, Conjunct { info, ..conjunct })?;
+                self.apply_rest(node, conjunct, arc)?;
             }
         }
         Ok(())

@@ -31,6 +31,7 @@
 //! | ask the host | [`hosted`] | [`unset`], [`existence`], [`pointers`] |
 //! | keep defaults from hiding a missing input | [`missing`] | [`variants`] |
 //! | judge a read whose value has changed | [`recheck`] | [`replay`] |
+//! | keep the order of fields independent of timing | [`timing`] | [`crate::order`] |
 //! | end a cycle of waiting | [`stalls`] | [`crate::schedule`] |
 //! | make unknown what skipped code might change | [`skipped`] | [`crate::rules::effects`] |
 //!
@@ -74,6 +75,7 @@ mod selections;
 mod skipped;
 mod stalls;
 mod structs;
+mod timing;
 mod tries;
 mod unset;
 mod validators;

@@ -335,7 +335,8 @@ impl Evaluator {
         let data = self.graph.node(node);
         let is_name =
             matches!(data.conjuncts[..], [only] if self.program.code.is_reference(only.expr));
-        if data.flags.contains(Flags::BINDING | Flags::PARKED)
+        if data.flags.contains(Flags::BINDING)
+            && (data.flags.contains(Flags::PARKED) || data.phase == Phase::Settled)
             && (!is_name || self.tracer.is_active())
         {
             self.ensure_arcs(node)?;

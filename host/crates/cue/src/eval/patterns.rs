@@ -5,6 +5,7 @@ use std::sync::Arc;
 use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
+use crate::graph::timeline::Subject;
 use crate::graph::{
     BottomId, Conjunct, Disjunct, ErrorCode, Flags, FrameId, InfoId, Matcher, OccurrenceId,
     Pattern, Reason, Run, Scalar, StructInfo, Task, spans, state,
@@ -116,6 +117,7 @@ impl Evaluator {
             return Ok(());
         }
         state::push_lean(&mut state.patterns, pattern.clone());
+        self.graph.timeline.note(node, subject(&pattern));
         for at in 0..self.graph.node(node).arcs.len() {
             let Some(arc) = self.graph.node(node).arcs.get(at).copied() else {
                 break;
@@ -132,7 +134,10 @@ impl Evaluator {
             && self.matches(&pattern.matcher, label)
         {
             let info = cycles::optional_info(&mut self.graph, pattern.info);
-            self.add_slot(arc, pattern.slot, pattern.env, info, node, false)?;
+            self.in_context(
+                |eval| eval.constraint_context(node, subject(pattern), arc),
+                |eval| eval.add_slot(arc, pattern.slot, pattern.env, info, node, false),
+            )?;
         }
         Ok(())
     }
@@ -357,4 +362,12 @@ impl Evaluator {
             !self.allows(closed, label) && !pending::may_allow(&self.graph, closed, label)
         })
     }
+}
+
+fn subject(pattern: &Pattern) -> Subject {
+    Subject::Constraint(Conjunct {
+        expr: pattern.slot.value,
+        env: pattern.env,
+        info: pattern.info,
+    })
 }

@@ -4,9 +4,10 @@ use thin_vec::ThinVec;
 
 use super::evaluator::Evaluator;
 use crate::check::Seen;
+use crate::graph::timeline::Subject;
 use crate::graph::{
     BottomId, Closing, Conjunct, ConjunctInfo, Flags, Hosted, InfoId, NO_NODE, Operand, Phase, Run,
-    Stop, Wait,
+    StepId, Stop, Wait,
 };
 use crate::hosting::attributes;
 use crate::program::{Expr, ExprId};
@@ -80,7 +81,14 @@ impl Evaluator {
         let mut occurrences = Vec::new();
         self.effects.inherit(&mut self.graph, node, target);
         let subscribes = !sealing::is_sealed(&self.graph, target) || self.graph.is_released(target);
+        let timeline = &mut self.graph.timeline;
+        let reference = if subscribes || timeline.is_active {
+            timeline.next()
+        } else {
+            StepId::NONE
+        };
         if subscribes {
+            timeline.assign(node, Subject::Subscription(base), reference);
             self.graph.state_mut(target).subscribers.push((node, base));
             self.graph.state_mut(node).sources.push(target);
         } else if self.graph.node(target).conjuncts.len() > 1
@@ -90,6 +98,10 @@ impl Evaluator {
         }
         let mut index = 0;
         while let Some(other) = self.graph.node(target).conjuncts.get(index).copied() {
+            if self.is_early_answer(target, other, reference) {
+                index += 1;
+                continue;
+            }
             let base = occurrences.get(index).map_or(base, |&occurrence| {
                 self.graph.push_info(ConjunctInfo { occurrence, ..info })
             });
@@ -98,7 +110,10 @@ impl Evaluator {
             if info.hosted == Hosted::Askable {
                 attributes::note_askable(&mut self.graph, node, info);
             }
-            self.unify(node, mapped)?;
+            self.in_context(
+                |eval| eval.conjunct_context(node, target, other, reference),
+                |eval| eval.unify(node, mapped),
+            )?;
             index += 1;
         }
         let copied = if subscribes { usize::MAX } else { index };
@@ -152,7 +167,7 @@ impl Evaluator {
         }
         match self.ensure(target) {
             Ok(()) => {}
-            Err(Stop::Wait(_)) if !self.questions.any_open() => return Ok(None),
+            Err(Stop::Wait(_)) if !self.expects_answers() => return Ok(None),
             Err(stop) => return Err(stop),
         }
         let data = self.graph.node(target);
@@ -169,6 +184,7 @@ impl Evaluator {
     }
 
     /// Derives the info of a field's conjunct from that of the enclosing literal.
+    #[inline]
     pub(super) fn child_info(
         &mut self,
         info: InfoId,
@@ -180,6 +196,12 @@ impl Evaluator {
         if data.via == NO_NODE && data.hosted == Hosted::No && data.within == ExprId::NONE {
             return info;
         }
+        self.derive_info(info, arc, parent, declared)
+    }
+
+    #[inline(never)]
+    fn derive_info(&mut self, info: InfoId, arc: Node, parent: Node, declared: bool) -> InfoId {
+        let data = self.graph.info(info);
         let mut child = ConjunctInfo {
             within: ExprId::NONE,
             ..data
@@ -197,7 +219,7 @@ impl Evaluator {
                         .is_none()
                 {
                     // Only the original's arc is needed here, so its errors and waits are ignored.
-                    let _ = self.ensure_arcs(via);
+                    let _ = self.untimed(|eval| eval.ensure_arcs(via));
                 }
                 let via = self.graph.deref(via);
                 // An instance of a template is no copy, even if the template is reached through an

@@ -239,10 +239,7 @@ impl Evaluator {
             self.graph.clear(node, Flags::TEMPLATE);
         }
         let info = cycles::inherited_info(&mut self.graph, &self.schedule);
-        self.graph
-            .node_mut(node)
-            .conjuncts
-            .push(Conjunct { expr, env, info });
+        self.bind(node, Conjunct { expr, env, info });
         self.memo.inline.insert((expr, env, fork), node);
         self.log.note_operand(self.reading.node, node);
         if cycles::recurs(&self.graph, node) {
@@ -268,11 +265,14 @@ impl Evaluator {
             .binding(id)
             .map_or(ExprId::NONE, |lowered| lowered.value);
         let info = cycles::inherited_info(&mut self.graph, &self.schedule);
-        self.graph.node_mut(node).conjuncts.push(Conjunct {
-            expr: value,
-            env: frame,
-            info,
-        });
+        self.bind(
+            node,
+            Conjunct {
+                expr: value,
+                env: frame,
+                info,
+            },
+        );
         self.memo.lets.insert((id, frame), node);
         node
     }
@@ -282,7 +282,7 @@ impl Evaluator {
         let mut node = self.graph.deref(node);
         let mut found = None;
         if self.graph.node(node).phase != Phase::Settled {
-            match self.ensure_arcs(node) {
+            match self.untimed(|eval| eval.ensure_arcs(node)) {
                 Ok(()) => {}
                 Err(Stop::Wait(wait)) => {
                     let now = self.graph.deref(node);
@@ -319,6 +319,7 @@ impl Evaluator {
             }
             node = self.graph.deref(node);
         }
+        self.read_clock(node, |clocks, graph, node| clocks.selectable(graph, node));
         if let Some(original) = cycles::aliased_ancestor(&self.graph, node) {
             return self.select(original, label, expr, at);
         }
@@ -333,6 +334,7 @@ impl Evaluator {
                 .filter(|arc| self.graph.node(*arc).presence == Presence::Member);
         }
         if let Some(arc) = found {
+            self.read_presence(arc);
             if let Some(bottom) = self.error_of_selection(node, arc, at) {
                 return Ok(Target::Bottom(bottom));
             }
@@ -399,6 +401,9 @@ impl Evaluator {
     /// The result of selecting a missing field: an error, or unknown if an answer may add it.
     fn absent(&mut self, node: Node, label: Label, expr: ExprId, at: Node) -> Run<Target> {
         self.record(node, Seen::Absent(label));
+        self.read_clock(node, |clocks, graph, node| {
+            clocks.absent(graph, node, label)
+        });
         let data = self.graph.node(node);
         if data.bottom != BottomId::NONE {
             let bottom = data.bottom;
@@ -534,7 +539,7 @@ impl Evaluator {
         at: Node,
     ) -> Run<Target> {
         let kinds = match base {
-            Target::Node(node, _) => match self.ensure(node) {
+            Target::Node(node, _) => match self.try_settle(node) {
                 Err(Stop::Limit) => return Err(Stop::Limit),
                 Ok(()) | Err(Stop::Wait(_)) => self.graph.kinds(node),
             },

@@ -6,19 +6,20 @@ use crate::graph::{Flags, FrameId, NO_NODE, Operand, Phase, Run, Stop, Wait};
 use crate::limits::LimitExceeded;
 use crate::program::ExprId;
 use crate::rules::errors;
-use crate::schedule::{pending, queue};
+use crate::schedule::{Clocks, pending, queue};
 
 impl Evaluator {
     /// Settles a node. `Err` says what it waits for; it is tried again when that has happened.
     pub(crate) fn ensure(&mut self, node: Node) -> Run<()> {
         let node = self.graph.deref(node);
-        if self.graph.has(node, Flags::FROZEN) {
-            return Ok(());
+        if !self.graph.has(node, Flags::FROZEN) {
+            match self.attempt(node) {
+                Err(Stop::Wait(_)) if self.read_draft(node)? => {}
+                result => result?,
+            }
         }
-        match self.attempt(node) {
-            Err(Stop::Wait(_)) if self.read_draft(node)? => Ok(()),
-            result => result,
-        }
+        self.read_clock(node, Clocks::value);
+        Ok(())
     }
 
     /// Whether the running task may read an unsettled node as a draft. Makes it one if that is
@@ -101,7 +102,9 @@ impl Evaluator {
         );
         let pending = self.pending_work(node);
         let log = self.log.begin(None);
-        let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || self.advance(node));
+        let result = stacker::maybe_grow(128 * 1024, 4 * 1024 * 1024, || {
+            self.untimed(|eval| eval.advance(node))
+        });
         self.log.end(log, result.is_ok());
         self.reading = reading;
         self.tracer.end_reads(outer);
@@ -151,6 +154,7 @@ impl Evaluator {
             || data.flags.contains(Flags::FROZEN)
             || self.read_draft(node)?
         {
+            self.read_clock(node, Clocks::members);
             return Ok(());
         }
         Err(Stop::Wait(Wait::Settled(node)))
@@ -220,7 +224,10 @@ impl Evaluator {
 
     /// Like [`Self::ensure`], for a caller that goes on if the node has to wait.
     pub(super) fn try_settle(&mut self, node: Node) -> Run<()> {
-        match self.ensure(node) {
+        if self.graph.node(self.graph.deref(node)).phase == Phase::Settled {
+            return Ok(());
+        }
+        match self.untimed(|eval| eval.ensure(node)) {
             Err(Stop::Wait(_)) => Ok(()),
             result => result,
         }

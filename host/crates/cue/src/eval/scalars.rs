@@ -12,6 +12,10 @@ use crate::{Kinds, Node, Value};
 impl Evaluator {
     /// Unifies a node with a scalar.
     pub(super) fn unify_scalar(&mut self, node: Node, scalar: Scalar, expr: ExprId) -> Run<()> {
+        if self.graph.timeline.is_active {
+            let now = self.graph.timeline.now();
+            self.schedule.clocks.note_scalar(&self.graph, node, now);
+        }
         if let Some(old) = self.graph.node(node).scalar {
             if !self.graph.scalars.same(old, scalar) {
                 let reason = Reason::Conflict(Culprit::Scalar(old), Culprit::Scalar(scalar));

@@ -69,7 +69,7 @@ impl Evaluator {
         let is_reference = |task: &Task| matches!(task, Task::Conjunct(conjunct) if self.program.code.is_reference(conjunct.expr));
         self.graph.has(whole, Flags::UNROOTED)
             && !self.graph.has(whole, Flags::ON_STACK)
-            && self.questions.any_open()
+            && self.expects_answers()
             && self
                 .graph
                 .state(whole)

@@ -256,10 +256,20 @@ impl Evaluator {
                 .remove(&((node, Some(task.code())), wait));
         }
         self.graph.finality.running.push((node, task));
-        let result = self.run_task(node, task);
+        let result = self.in_context(
+            |eval| eval.task_context(node, task),
+            |eval| {
+                eval.run_task(node, task)?;
+                if eval.graph.timeline.is_active {
+                    eval.note_finished(node, task);
+                }
+                Ok(())
+            },
+        );
         self.graph.finality.running.pop();
         if let Err(Stop::Wait(wait)) = result {
             self.graph.finality.set_wait(node, task, wait);
+            self.graph.timeline.note_waiting(node, task);
         }
         result
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
+use crate::graph::timeline::Subject;
 use crate::graph::{
     Conjunct, ConjunctInfo, Flags, FrameId, Graph, InfoId, Run, StructInfo, Task, state,
 };
@@ -84,6 +85,7 @@ impl Evaluator {
 
     /// Unifies a literal again for another occurrence, so that its fields have evidence there too.
     fn repeat_evidence(&mut self, node: Node, literal: StructId, conjunct: Conjunct) -> Run<()> {
+        let now = self.graph.timeline.now();
         // The literals of the node are scanned twice.
         self.graph
             .count_visits(2 * self.graph.node(node).structs.len());
@@ -103,16 +105,23 @@ impl Evaluator {
             .code
             .struct_literal(literal)
             .is_some_and(|literal| literal.embeds);
-        let known = structs.iter().filter(again).any(|StructInfo { info, .. }| {
-            let own = self.graph.info(*info);
-            // An embedding may have a default, so the enclosing branch matters.
-            (own.occurrence == occurrence
-                || self
-                    .graph
-                    .occurrences
-                    .is_literal_of(own.occurrence, occurrence))
-                && (own.within == within || !embeds)
-        });
+        let known = structs
+            .iter()
+            .filter(again)
+            .any(|StructInfo { frame, info, .. }| {
+                let own = self.graph.info(*info);
+                // An embedding may have a default, so the enclosing branch matters.
+                (own.occurrence == occurrence
+                    || self
+                        .graph
+                        .occurrences
+                        .is_literal_of(own.occurrence, occurrence))
+                    && (own.within == within || !embeds)
+                    && !self
+                        .graph
+                        .timeline
+                        .races(node, Subject::Literal(*frame, *info), now)
+            });
         let Some(StructInfo { frame, .. }) = structs.iter().find(again).copied().filter(|_| !known)
         else {
             return Ok(());

@@ -57,8 +57,14 @@ impl Graph {
 
     #[inline]
     pub(crate) fn is_released(&self, node: Node) -> bool {
-        let released = &self.finality.released;
-        !released.is_empty() && released.contains(&super::versions::canonical(self, node))
+        !self.finality.released.is_empty() && self.find_released(node)
+    }
+
+    #[cold]
+    fn find_released(&self, node: Node) -> bool {
+        self.finality
+            .released
+            .contains(&super::versions::canonical(self, node))
     }
 
     /// Whether neither a node nor anything around it can add to its fields any more.

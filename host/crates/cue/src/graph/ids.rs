@@ -56,6 +56,10 @@ ids! {
     DatumId,
     /// The answers, owners and marks that a value was made from.
     TraceId,
+    /// A step in the timeline.
+    StepId,
+    /// A step at which logical time can advance.
+    EventId,
 }
 
 /// Entries by id. Nothing is removed or changed, so every id stays valid.

@@ -59,6 +59,7 @@ impl Graph {
         frame: FrameId,
         info: InfoId,
     ) {
+        self.timeline.note_literal(node, frame, info);
         let constrains = self
             .code()
             .struct_literal(literal)

@@ -9,6 +9,7 @@
 //! | [`BottomData`] | `Bottom` |
 
 pub(crate) mod bottom;
+mod clock;
 mod conjunct;
 mod constraints;
 mod copies;
@@ -24,6 +25,7 @@ mod occurrences;
 mod operand;
 pub(crate) mod paths;
 mod scalars;
+pub(crate) mod sets;
 pub(crate) mod spans;
 pub(crate) mod state;
 mod store;
@@ -31,12 +33,14 @@ mod tally;
 mod task_index;
 mod tasks;
 mod terms;
+pub(crate) mod timeline;
 mod values;
 pub(crate) mod versions;
 mod waits;
 
 pub use bottom::ErrorCode;
 pub(crate) use bottom::{BottomData, Culprit, Reason};
+pub(crate) use clock::{Clock, Time, Wake};
 pub(crate) use conjunct::{Conjunct, ConjunctInfo, CycleType, Datum, Followed, Hosted, Reference};
 pub(crate) use constraints::{Bound, Check, Matcher, Pattern, Validator};
 pub(crate) use copies::Skipped;
@@ -45,7 +49,7 @@ pub(crate) use flags::Flags;
 pub use ids::QuestionId;
 pub(crate) use ids::{
     BottomId, DatumId, FrameId, Id, InfoId, MAP_ENTRY, NO_NODE, OccurrenceId, ROOT, ReferenceId,
-    Table, TraceId,
+    StepId, Table, TraceId,
 };
 pub(crate) use node::{NodeData, Phase, StructInfo};
 pub(crate) use occurrences::Closing;

@@ -112,15 +112,16 @@ impl Graph {
     #[inline]
     pub(crate) fn state_mut(&mut self, node: Node) -> &mut NodeState {
         if self.node(node).state.is_none() {
-            self.add_state(node);
+            self.count_heap(size_of::<NodeState>() + size_of::<RareState>());
         }
-        self.node_mut(node).state.get_or_insert_default()
+        self.node_mut(node)
+            .state
+            .get_or_insert_with(Self::new_state)
     }
 
     #[inline(never)]
-    fn add_state(&mut self, node: Node) {
-        self.count_heap(size_of::<NodeState>() + size_of::<RareState>());
-        self.node_mut(node).state.get_or_insert_default();
+    fn new_state() -> Box<NodeState> {
+        Box::default()
     }
 
     pub(crate) fn has(&self, node: Node, flag: Flags) -> bool {
@@ -143,8 +144,17 @@ impl Graph {
     }
 
     /// Follows forwarding from a node to the fork that replaced it.
+    #[inline]
     pub(crate) fn deref(&self, node: Node) -> Node {
-        let mut node = node;
+        if self.node(node).forward == NO_NODE {
+            node
+        } else {
+            self.last_fork(node)
+        }
+    }
+
+    #[inline(never)]
+    fn last_fork(&self, mut node: Node) -> Node {
         for _ in 0..64 {
             let next = self.node(node).forward;
             if next == NO_NODE {

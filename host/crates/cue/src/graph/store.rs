@@ -16,6 +16,7 @@ use super::scalars::{Scalar, Scalars};
 use super::tally::Tally;
 use super::task_index::TaskIndex;
 use super::terms::Term;
+use super::timeline::Timeline;
 use crate::intern::{Label, LabelKind};
 use crate::program::{Code, ExprId, Program};
 use crate::{Map, Node};
@@ -33,6 +34,7 @@ pub(crate) struct Graph {
     /// Present while the session skips copies.
     pub copies: Option<Copies>,
     pub finality: Finality,
+    pub timeline: Timeline,
     pub(super) program: Arc<Program>,
     pub(super) nodes: Vec<NodeData>,
     /// What an id without a node reads as.
@@ -65,6 +67,7 @@ impl Graph {
             checks_given_data: false,
             copies: None,
             finality: Finality::default(),
+            timeline: Timeline::new(),
             nodes: Vec::new(),
             absent: NodeData {
                 phase: Phase::Settled,
@@ -252,7 +255,8 @@ impl Graph {
             + self.infos.bytes()
             + self.references.bytes()
             + self.bottoms.bytes()
-            + self.data.bytes();
+            + self.data.bytes()
+            + self.timeline.memory();
         let maps = (self.wide.len() + self.alias_frames.len()) * MAP_ENTRY;
         self.heap.saturating_add(
             nodes + tables + maps + self.scalars.memory() + self.occurrences.memory(),

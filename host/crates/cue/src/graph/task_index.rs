@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::ids::MAP_ENTRY;
 use super::store::Graph;
 use super::tasks::{Task, TaskCode, Tasks};
+use super::timeline::Subject;
 use crate::intern::{Label, Text};
 use crate::program::{Code, Declared, Expr, ExprId, StructId};
 use crate::{Map, Node};
@@ -32,6 +33,7 @@ pub(super) struct TaskIndex {
 impl Graph {
     /// Adds a task behind the others.
     pub(crate) fn push_task(&mut self, node: Node, task: Task) {
+        self.timeline.note(node, Subject::Task(task));
         let tasks = &mut self.state_mut(node).tasks;
         tasks.push(task);
         if tasks.is_indexed {
@@ -137,6 +139,14 @@ impl Graph {
                 .filter(|task| task.code() == code)
                 .collect(),
         }
+    }
+
+    /// The labels that a task may declare. `Label::NONE` stands for any.
+    pub(crate) fn labels_of_task(&self, task: TaskCode) -> impl Iterator<Item = Label> {
+        self.keys(task).into_iter().map(|key| match key {
+            Key::Label(label) => label,
+            Key::Prefix(_) | Key::Any => Label::NONE,
+        })
     }
 
     /// The keys under which a task is indexed.

@@ -7,7 +7,7 @@ use super::ids::{FrameId, InfoId};
 use crate::program::{ComprehensionId, ExprId, Slot, StructId};
 
 /// Work of a node that has to compute something first.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Task {
     /// An expression that is not a literal.
     Conjunct(Conjunct),
@@ -56,6 +56,11 @@ impl Task {
     /// Whether it is a comprehension, a computed label or a pattern of a struct.
     pub fn is_declaration(self) -> bool {
         !matches!(self, Self::Conjunct(_) | Self::List(_))
+    }
+
+    /// Whether it runs in the second of each pair of passes, after the references.
+    pub fn is_second(self) -> bool {
+        matches!(self, Self::Comprehension { .. } | Self::Dynamic { .. })
     }
 
     pub fn env(self) -> FrameId {

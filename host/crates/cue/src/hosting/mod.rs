@@ -13,7 +13,6 @@ mod given;
 pub(crate) mod owners;
 mod questions;
 mod sensitive;
-mod sets;
 mod tracer;
 mod traces;
 mod watched;

@@ -81,6 +81,10 @@ impl Questions {
         self.by_field.get(&(owner, path.to_vec())).copied()
     }
 
+    pub fn iter(&self) -> impl Iterator<Item = (QuestionId, &QuestionState)> {
+        (0..).map(QuestionId).zip(&self.all)
+    }
+
     pub fn count(&self) -> u32 {
         self.all.len() as u32
     }

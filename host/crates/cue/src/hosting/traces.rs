@@ -1,6 +1,6 @@
 //! Traces: the owners, questions and marks that a value depends on, interned.
 
-use super::sets::{SetId, Sets};
+use crate::graph::sets::{SetId, Sets};
 use crate::graph::{Table, TraceId};
 use crate::{Map, Node, QuestionId, Set};
 

@@ -44,21 +44,20 @@ impl FieldOrder {
     pub(crate) fn arcs(&self, graph: &Graph, node: Node) -> Vec<Node> {
         let node = graph.deref(node);
         let data = graph.node(node);
-        if data.arcs.len() <= 1 || data.kinds == Kinds::LIST || !needs_sorting(graph, data) {
+        if data.arcs.len() <= 1 || data.kinds == Kinds::LIST {
             return data.arcs.to_vec();
         }
+        if !needs_sorting(graph, data) {
+            return View::with(graph, node, 0, |view| view.arcs.to_vec());
+        }
+        let sorted = |node, followed| {
+            View::with(graph, node, followed, |view| {
+                self.cached(graph, view, &view.arcs)
+            })
+        };
         let (original, followed, more) = sharing::follow(graph, node);
         if original != node {
-            let fields = graph.node(original);
-            let order = self
-                .cached(
-                    graph,
-                    View {
-                        data: fields,
-                        followed: more,
-                    },
-                    &fields.arcs,
-                )
+            let order = sorted(original, more)
                 .into_iter()
                 .filter_map(|arc| graph.find_arc(node, graph.node(arc).label));
             let order: Vec<Node> = order.collect();
@@ -67,28 +66,22 @@ impl FieldOrder {
             }
         }
         // The original need not be evaluated.
-        self.cached(
-            graph,
-            View {
-                data,
-                followed: followed + more,
-            },
-            &data.arcs,
-        )
+        sorted(node, followed + more)
     }
 
     pub(crate) fn arcs_with(&self, graph: &Graph, node: Node, constraints: &[Node]) -> Vec<Node> {
-        let data = graph.node(node);
-        let mut arcs = data.arcs.to_vec();
-        // Skip constraints whose label already has an arc.
-        let known: Set<Label> = arcs.iter().map(|arc| graph.node(*arc).label).collect();
-        arcs.extend(
-            constraints
-                .iter()
-                .copied()
-                .filter(|node| !known.contains(&graph.node(*node).label)),
-        );
-        self.cached(graph, View { data, followed: 0 }, &arcs)
+        View::with(graph, node, 0, |data| {
+            let mut arcs = data.arcs.to_vec();
+            // Skip constraints whose label already has an arc.
+            let known: Set<Label> = arcs.iter().map(|arc| graph.node(*arc).label).collect();
+            arcs.extend(
+                constraints
+                    .iter()
+                    .copied()
+                    .filter(|node| !known.contains(&graph.node(*node).label)),
+            );
+            self.cached(graph, data, &arcs)
+        })
     }
 
     fn cached(&self, graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<Node> {

@@ -6,8 +6,8 @@
 use std::collections::VecDeque;
 
 use super::iteration::{Ranks, rank_named};
-use super::view::DynamicArcs;
-use crate::graph::{FrameId, Graph, NodeData, Term};
+use super::view::{DynamicArcs, View};
+use crate::graph::{Conjunct, FrameId, Graph, NodeData, Term};
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, LoweredClause, Operands, StructId};
 use crate::{Map, Node, Set};
 
@@ -21,7 +21,7 @@ enum Queued {
 
 struct Replay<'g> {
     graph: &'g Graph,
-    data: &'g NodeData,
+    data: View<'g>,
     ranks: &'g mut Ranks,
     queue: VecDeque<Queued>,
     computed: DynamicArcs,
@@ -35,7 +35,7 @@ struct Replay<'g> {
 /// The frames of a literal, by the frame in which it, or the comprehension around it, is written.
 type Copies = Map<(StructId, FrameId), Vec<FrameId>>;
 
-pub(super) fn rank(graph: &Graph, data: &NodeData, computed: DynamicArcs, ranks: &mut Ranks) {
+pub(super) fn rank(graph: &Graph, data: View<'_>, computed: DynamicArcs, ranks: &mut Ranks) {
     let mut targets: Map<_, VecDeque<_>> = Map::default();
     for origin in data.state.iter().flat_map(|state| &state.origins) {
         targets
@@ -50,10 +50,10 @@ pub(super) fn rank(graph: &Graph, data: &NodeData, computed: DynamicArcs, ranks:
         queue: VecDeque::new(),
         computed,
         targets,
-        copies: copies(graph, data),
+        copies: copies(graph, &data),
         inserted: Set::default(),
     };
-    replay.conjuncts(data);
+    replay.conjuncts(&data.conjuncts);
     replay.drain();
     // What is left comes from disjunctions, or from more references than a node remembers.
     for one in &data.structs {
@@ -103,7 +103,7 @@ impl Replay<'_> {
                 // `and` brings the elements of a list, and `close` brings its argument.
                 Queued::Call(expr, operands, env) => {
                     for target in self.targets.remove(&expr).unwrap_or_default() {
-                        self.conjuncts(graph.node(target));
+                        self.conjuncts(&self.data.conjuncts_of(graph, target));
                     }
                     for argument in graph.code().operand_ids(operands).skip(1) {
                         if graph.code().is_reference(argument) {
@@ -139,12 +139,12 @@ impl Replay<'_> {
             .get_mut(&reference)
             .and_then(VecDeque::pop_front)
         {
-            self.conjuncts(self.graph.node(target));
+            self.conjuncts(&self.data.conjuncts_of(self.graph, target));
         }
     }
 
-    fn conjuncts(&mut self, of: &NodeData) {
-        for conjunct in &of.conjuncts {
+    fn conjuncts(&mut self, all: &[Conjunct]) {
+        for conjunct in all {
             self.value(conjunct.expr, conjunct.env);
         }
     }

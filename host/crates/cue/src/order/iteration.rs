@@ -1,6 +1,7 @@
 //! The order in which a `for` clause visits the fields of a struct.
 
-use super::{insertion, view};
+use super::insertion;
+use super::view::{self, View};
 use crate::graph::{Graph, StructInfo};
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, Expr, ExprId, StructId, StructLiteral};
@@ -26,7 +27,10 @@ impl Ranks {
 /// The arcs in the order in which the literals mention them. Computed labels are placed by
 /// [`insertion`].
 pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
-    let data = graph.node(node);
+    View::with(graph, node, 0, |data| arcs_of(graph, data))
+}
+
+fn arcs_of(graph: &Graph, data: View<'_>) -> Vec<Node> {
     let mut arcs = data.arcs.to_vec();
     let literals = || {
         data.structs
@@ -35,7 +39,7 @@ pub(crate) fn arcs(graph: &Graph, node: Node) -> Vec<Node> {
     };
     if literals().any(|literal| literal.deferred || !literal.constraints.is_empty()) {
         let mut ranks = Ranks::default();
-        let computed = view::dynamic_arcs(graph, data);
+        let computed = view::dynamic_arcs(graph, &data);
         if computed.is_empty() {
             literals().for_each(|literal| rank_named(graph, literal, &mut ranks));
         } else {

@@ -122,7 +122,7 @@ fn field_conjuncts(
 ) -> Vec<(ExprId, Option<ExprId>)> {
     let mut inserted = Ranks::default();
     if !computed.is_empty() {
-        insertion::rank(graph, &data, computed.clone(), &mut inserted);
+        insertion::rank(graph, data, computed.clone(), &mut inserted);
     }
     let mut rows = Vec::new();
     let row = |label: Label,
@@ -141,9 +141,8 @@ fn field_conjuncts(
     };
     let path = |info: InfoId| provenance::path_to(graph, &data, info);
     for (number, arc) in arcs.iter().enumerate() {
-        let arc = graph.node(*arc);
-        let declared = arc
-            .conjuncts
+        let (conjuncts, arc) = (data.conjuncts_of(graph, *arc), graph.node(*arc));
+        let declared = conjuncts
             .iter()
             .filter_map(|conjunct| fields.of(conjunct.expr).first());
         let first = declared
@@ -151,7 +150,7 @@ fn field_conjuncts(
             .min()
             .unwrap_or((true, usize::MAX, 0));
         rows.extend(
-            arc.conjuncts
+            conjuncts
                 .iter()
                 .map(|conjunct| row(arc.label, number, first, conjunct.expr, path(conjunct.info))),
         );

@@ -5,7 +5,7 @@ use pravo_diag::Span;
 use super::positions;
 use super::provenance::{self, Conjunction};
 use super::view::{ArcIndex, DynamicArcs, View};
-use crate::graph::{Flags, Graph, StructInfo, spans};
+use crate::graph::{Conjunct, Flags, Graph, StructInfo, spans};
 use crate::program::{Declared, ExprId, NOWHERE, StructId};
 use crate::{Map, Node};
 
@@ -85,35 +85,18 @@ fn of_data(
     arcs: &[Node],
     operands: &Conjunction,
 ) -> Vec<OrderSource> {
-    let mut by_reference: Map<Option<ExprId>, Vec<(ExprId, usize)>> = Map::default();
-    for (at, arc) in arcs.iter().enumerate() {
-        for conjunct in graph
-            .node(*arc)
-            .conjuncts
-            .iter()
-            .filter(|conjunct| conjunct.expr.is_datum())
-        {
-            let reference = provenance::reference_path(
-                graph,
-                graph.info(conjunct.info).references,
-                data.followed,
-            )
-            .1
-            .filter(|expr| graph.code().is_reference(*expr));
-            by_reference
-                .entry(reference)
-                .or_default()
-                .push((conjunct.expr, at));
-        }
+    let mut by_reference: Map<Option<ExprId>, Vec<usize>> = Map::default();
+    for (conjunct, at) in data_conjuncts(graph, data, arcs) {
+        let (_, first) =
+            provenance::reference_path(graph, graph.info(conjunct.info).references, data.followed);
+        let reference = first.filter(|expr| graph.code().is_reference(*expr));
+        by_reference.entry(reference).or_default().push(at);
     }
     let mut groups: Vec<_> = by_reference.into_iter().collect();
     groups.sort_unstable();
-    let source = |(reference, mut given): (Option<ExprId>, Vec<(ExprId, usize)>)| {
-        // Datum ids ascend in the order of the data's fields.
-        given.sort_unstable();
+    let source = |(reference, given): (Option<ExprId>, Vec<usize>)| {
         let position = reference.map_or(NOWHERE, |expr| spans::of_expr(graph, expr));
         let explicit = reference.is_some_and(|reference| operands.has_reference(reference));
-        let given = given.into_iter().map(|(_, at)| at).collect();
         let (file, position) = (position.file.0, (position.file.0, position.start));
         OrderSource {
             literal: None,
@@ -127,6 +110,33 @@ fn of_data(
         }
     };
     groups.into_iter().map(source).collect()
+}
+
+/// The conjuncts of some arcs that are data, each with the index of its arc. The answers to questions
+/// of the arcs themselves come last.
+fn data_conjuncts(graph: &Graph, data: View<'_>, arcs: &[Node]) -> Vec<(Conjunct, usize)> {
+    let (mut given, mut answers) = (Vec::new(), Vec::new());
+    for (at, &arc) in arcs.iter().enumerate() {
+        let field = graph.node(arc);
+        for &conjunct in field.conjuncts.iter().filter(|one| one.expr.is_datum()) {
+            if !graph.timeline.is_own_answer(arc, conjunct) {
+                given.push((conjunct, at));
+            } else if field.label.is_regular() {
+                answers.push((conjunct, at));
+            }
+        }
+    }
+    // Datum ids ascend in the order of the data's fields.
+    given.sort_unstable_by_key(|(conjunct, at)| (conjunct.expr, *at));
+    if let Some(sorter) = data.sorter {
+        given = sorter.sorted(
+            given
+                .into_iter()
+                .map(|(one, at)| ((one, at), sorter.step_of(arcs[at], one))),
+        );
+    }
+    given.extend(answers);
+    given
 }
 
 /// The indices of the sources, with those of a comprehension repeated for each iteration.

@@ -1,11 +1,13 @@
 //! The inputs of an ordering: a node, its arcs by label, and its dynamic fields.
 
+use std::borrow::Cow;
 use std::collections::VecDeque;
 
-use crate::Map;
-use crate::graph::{Graph, NodeData, StructInfo};
+use super::arrival::Sorter;
+use crate::graph::{Conjunct, Graph, NodeData, StructInfo};
 use crate::intern::Label;
 use crate::program::{Declared, ExprId};
+use crate::{Map, Node};
 
 /// A node to be ordered.
 #[derive(Clone, Copy)]
@@ -14,6 +16,34 @@ pub(super) struct View<'n> {
     /// How many leading references of each conjunct's path were followed by structure sharing, and
     /// are skipped.
     pub followed: usize,
+    pub sorter: Option<&'n Sorter<'n>>,
+}
+
+impl View<'_> {
+    /// Calls `order` with the view of a node.
+    pub fn with<T>(
+        graph: &Graph,
+        node: Node,
+        followed: usize,
+        order: impl FnOnce(View<'_>) -> T,
+    ) -> T {
+        let sorter = Sorter::of(graph, node);
+        let sorted = sorter.as_ref().map(|sorter| sorter.node(node));
+        order(View {
+            data: sorted.as_ref().unwrap_or(graph.node(node)),
+            followed,
+            sorter: sorter.as_ref(),
+        })
+    }
+
+    /// The conjuncts of one of its fields, or of a node that it refers to.
+    pub fn conjuncts_of<'g>(&self, graph: &'g Graph, node: Node) -> Cow<'g, [Conjunct]> {
+        let all = &graph.node(node).conjuncts;
+        match self.sorter {
+            Some(sorter) if all.len() > 1 => Cow::Owned(sorter.conjuncts(node)),
+            _ => Cow::Borrowed(all),
+        }
+    }
 }
 
 impl std::ops::Deref for View<'_> {

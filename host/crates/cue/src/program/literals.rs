@@ -19,7 +19,7 @@ pub enum Presence {
 }
 
 /// The value of a field, pattern or element.
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Slot {
     /// The value.
     pub value: ExprId,

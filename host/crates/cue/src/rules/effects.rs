@@ -47,6 +47,7 @@ pub(crate) struct Effect {
 pub(crate) struct Expansion {
     pub kinds: Kinds,
     pub members: Vec<Member<EffectId>>,
+    targets: Vec<Node>,
     pub is_hosted: bool,
     pub has_data: bool,
     pub is_opaque: bool,
@@ -234,6 +235,11 @@ impl Effects {
                 _ => affected.computed.push(*member),
             }
         }
+        for target in &expansion.targets {
+            stacker::maybe_grow(64 * 1024, 1024 * 1024, || {
+                self.inherit(graph, node, *target)
+            });
+        }
     }
 
     pub fn expand(&mut self, graph: &mut Graph, id: EffectId) -> Arc<Expansion> {
@@ -276,6 +282,7 @@ impl Effects {
         let expansion = Arc::new(Expansion {
             kinds: outline.kinds,
             members,
+            targets: outline.targets,
             is_hosted: outline.is_hosted,
             has_data: outline.has_data,
             is_opaque: outline.is_opaque,

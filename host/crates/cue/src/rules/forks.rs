@@ -4,6 +4,7 @@ use thin_vec::ThinVec;
 
 use super::branches::Branch;
 use crate::Node;
+use crate::graph::timeline::Subject;
 use crate::graph::{
     ChosenBranch, Conjunct, Datum, DefaultMode, Flags, Forks, FrameId, Graph, versions,
 };
@@ -92,6 +93,7 @@ pub(crate) fn create(
         });
         graph.state_mut(fork).choices = own;
         versions::set_canonical(graph, fork, canonical);
+        graph.timeline.note(fork, Subject::Fork);
         live.push(fork);
     }
     graph.state_mut(node).forks = Some(Box::new(Forks {

@@ -51,10 +51,12 @@ pub(crate) fn note_origin(graph: &mut Graph, node: Node, target: Node, conjunct:
                 .state(node)
                 .is_some_and(|state| state.origins.iter().any(leads)));
     let expr = conjunct.expr;
-    let state = graph.state_mut(node);
-    if state.origins.len() < ORIGINS {
-        state::push_lean(&mut state.origins, Followed { target, bare, expr });
+    let origins = &mut graph.state_mut(node).origins;
+    let (followed, position) = (Followed { target, bare, expr }, origins.len());
+    if position < ORIGINS {
+        state::push_lean(origins, followed);
     }
+    graph.timeline.note_reference(node, followed, position);
 }
 
 /// Whether a node has followed a reference to a target, or too many to tell.

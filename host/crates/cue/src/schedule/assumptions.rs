@@ -96,8 +96,16 @@ impl Schedule {
                 is_broken |= self.assume(graph, link);
             }
             has_assumed |= is_broken;
+            // An apply has no such cycle where it can answer from its records.
+            let is_through_host = cycle
+                .links
+                .iter()
+                .any(|link| matches!(link, Link::Release(_)));
             for (node, task) in cycle.members.iter().filter(|_| is_broken) {
                 if let Some(task) = task {
+                    if !is_through_host {
+                        self.clocks.note_cycle(graph, *node, *task);
+                    }
                     self.assumptions
                         .first
                         .entry(*node)

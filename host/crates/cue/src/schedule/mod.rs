@@ -46,9 +46,11 @@
 //!
 //! A loop visits fields in the order in which tasks have added them, and addresses can depend on
 //! that. So a more exact analysis must not let a task finish sooner than it does today. It belongs
-//! in [`risk`], which only applies within cycles.
+//! in [`risk`], which only applies within cycles. Where the host is involved, [`clocks`] take the
+//! place of the real order.
 
 mod assumptions;
+mod clocks;
 pub(crate) mod deadlocks;
 pub(crate) mod declarations;
 mod parked;
@@ -59,10 +61,14 @@ pub(crate) mod reach;
 mod risk;
 mod rivals;
 pub(crate) mod sealing;
+pub(crate) mod sole_answers;
+pub(crate) mod sources;
 mod state;
 mod wait_graph;
+pub(crate) mod wakes;
 mod weakest_links;
 
+pub(crate) use clocks::Clocks;
 pub(crate) use declarations::SEARCH_DEPTH;
 pub(crate) use risk::Risk;
 pub(crate) use state::Schedule;

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use crate::graph::{Conjunct, Datum, Flags, FrameId, Graph, Phase, Scalar, Term};
+use crate::graph::{Conjunct, Datum, Flags, FrameId, Graph, Phase, Scalar, Task, Term, Wait};
 use crate::hosting::owners;
 use crate::intern::Label;
 use crate::program::{
@@ -13,6 +13,7 @@ use crate::program::{
     LoweredClause, Operands, Presence, Slot, StructId,
 };
 use crate::schedule::reach;
+use crate::schedule::sealing::{self, Work};
 use crate::{Kinds, Node};
 
 /// How many values one outline may look at, and how deeply they may be nested.
@@ -128,6 +129,8 @@ pub(crate) struct Outline {
     pub members: Vec<Member>,
     /// The arguments of calls, which their results may contain.
     pub arguments: Vec<Potential>,
+    /// The incomplete nodes that it refers to. Skipped code may have added to those too.
+    pub targets: Vec<Node>,
     /// Whether it may be a new instance of a hosted template, other than a function call.
     pub is_hosted: bool,
     /// Whether it may have members that no code spells out.
@@ -152,6 +155,7 @@ impl Outline {
             lists_members,
             steps: 0,
             depth: 0,
+            unsealed: Vec::new(),
         };
         let outline = search.outline(value);
         graph.count_visits(search.steps);
@@ -178,6 +182,8 @@ struct Search<'g> {
     lists_members: bool,
     steps: usize,
     depth: u32,
+    /// The nodes for which [`Self::add_pending`] is running.
+    unsealed: Vec<Node>,
 }
 
 impl Search<'_> {
@@ -186,6 +192,7 @@ impl Search<'_> {
             kinds: Kinds::TOP,
             members: Vec::new(),
             arguments: Vec::new(),
+            targets: Vec::new(),
             is_hosted: false,
             has_data: false,
             is_opaque: false,
@@ -260,6 +267,10 @@ impl Search<'_> {
             && graph.is_composite(node)
             && graph.error_code(node).is_none()
             && !graph.has(node, Flags::OPEN_ENDED | Flags::UNKNOWN);
+        if self.lists_members && !is_template && !is_complete {
+            out.targets.push(node);
+            self.add_pending(node, out);
+        }
         if is_template
             || !is_complete
             || graph
@@ -277,6 +288,37 @@ impl Search<'_> {
             );
         }
         data.kinds
+    }
+
+    /// Adds what the comprehensions that still wait may give to a node. Those that would reach it
+    /// only through a computed label are left out, because such a label could be any.
+    fn add_pending(&mut self, node: Node, out: &mut Outline) {
+        if self.unsealed.contains(&node) {
+            return;
+        }
+        let mut pending = Vec::new();
+        sealing::any_blocker(self.graph, Wait::Sealed(node), |blocker| {
+            if let Work::Task(Task::Comprehension { id, env, .. }) = blocker.work {
+                pending.push((
+                    Potential::Declaration(Declared::Comprehension(id.0), Scope::Frame(env)),
+                    blocker.path,
+                ));
+            }
+            false
+        });
+        self.unsealed.push(node);
+        for (task, path) in pending {
+            let mut values = vec![task];
+            for label in path {
+                let members = values.iter().flat_map(|value| self.outline(value).members);
+                values = members
+                    .filter(|member| member.key == Key::Label(label))
+                    .map(|member| member.value)
+                    .collect();
+            }
+            self.add_either(values, out);
+        }
+        self.unsealed.pop();
     }
 
     fn add_expr(&mut self, expr: ExprId, scope: &Scope, out: &mut Outline) -> Kinds {

@@ -32,9 +32,12 @@ pub(super) enum Work {
 /// Whether no ancestor can add a conjunct to a node any more.
 #[inline]
 pub(crate) fn is_sealed(graph: &Graph, node: Node) -> bool {
-    graph.seals_fields(graph.node(node).parent)
-        || graph.is_released(node)
-        || !Search::new(graph, &mut |_| true).above(node, Path::new(), 0)
+    graph.seals_fields(graph.node(node).parent) || !is_blocked(graph, node)
+}
+
+#[inline(never)]
+fn is_blocked(graph: &Graph, node: Node) -> bool {
+    !graph.is_released(node) && Search::new(graph, &mut |_| true).above(node, Path::new(), 0)
 }
 
 /// Whether a node is sealed, and so are the nodes that it refers to.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use super::assumptions::Assumptions;
+use super::clocks::Clocks;
 use super::parked::Parked;
 use crate::graph::{BottomId, Conjunct, FrameId, InfoId, MAP_ENTRY};
 use crate::program::ExprId;
@@ -26,6 +27,7 @@ pub(crate) struct Schedule {
     /// Where the running task came from.
     running: InfoId,
     pub assumptions: Assumptions,
+    pub clocks: Clocks,
     /// The choices that a question about a hosted node in one of their variants has waited for.
     pub hosting_choices: Set<Node>,
     /// Fields that were taken as absent although they could still be added.
@@ -71,6 +73,10 @@ impl Schedule {
         self.depth -= 1;
     }
 
+    pub(crate) fn has_woken_nodes(&self) -> bool {
+        !self.queue.is_empty()
+    }
+
     pub(crate) fn running(&self) -> InfoId {
         self.running
     }
@@ -92,5 +98,6 @@ impl Schedule {
     pub(crate) fn memory(&self) -> usize {
         (self.queue.capacity() + self.wanted.capacity()) * 2 * size_of::<Node>()
             + self.assumptions.entries() * MAP_ENTRY
+            + self.clocks.memory()
     }
 }

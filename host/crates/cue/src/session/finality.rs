@@ -116,6 +116,7 @@ impl Session {
     /// values that are least likely to change are assumed to be final, and [`Self::take_changed`]
     /// says if that was wrong. Returns whether another run can make progress.
     pub fn break_cycles(&mut self, mut needs: impl FnMut(&Self, QuestionId) -> Vec<Node>) -> bool {
+        self.eval.start_timeline();
         let mut waits = self
             .eval
             .wait_graph(Extent::Parts)

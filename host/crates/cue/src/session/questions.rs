@@ -79,6 +79,7 @@ impl Session {
 
     /// Answers a question, once.
     pub fn answer(&mut self, question: QuestionId, answer: Answer, marks: Marks) {
+        self.eval.start_timeline();
         for waiter in self.eval.questions.answer(question, answer, marks) {
             self.eval.schedule.enqueue(&mut self.eval.graph, waiter);
         }

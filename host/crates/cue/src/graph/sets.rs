@@ -20,6 +20,7 @@ struct Trie {
     /// 0 for a leaf.
     height: u32,
     halves: [SetId; 2],
+    len: u32,
 }
 
 /// All sets of a session.
@@ -51,18 +52,19 @@ impl Sets {
     }
 
     /// The set of one member.
-    pub(super) fn one(&mut self, member: u32) -> SetId {
+    pub(crate) fn one(&mut self, member: u32) -> SetId {
         self.number(Trie {
             member,
             height: 0,
             halves: [EMPTY; 2],
+            len: 1,
         })
     }
 
     fn fork(&mut self, height: u32, halves: [SetId; 2]) -> SetId {
         match halves {
             [half, EMPTY] | [EMPTY, half] => half,
-            [left, _] => {
+            [left, right] => {
                 let member = self.tree(left).member;
                 // Keep only the prefix, so that equal sets get the same id.
                 let member = member
@@ -72,6 +74,7 @@ impl Sets {
                     member,
                     height,
                     halves,
+                    len: self.len(left) + self.len(right),
                 })
             }
         }
@@ -99,7 +102,7 @@ impl Sets {
     }
 
     /// The union of two sets.
-    pub(super) fn union(&mut self, one: SetId, other: SetId) -> SetId {
+    pub(crate) fn union(&mut self, one: SetId, other: SetId) -> SetId {
         if one == other || other == EMPTY {
             return one;
         }
@@ -113,8 +116,16 @@ impl Sets {
         self.fork(height, halves)
     }
 
+    pub(crate) fn len(&self, set: SetId) -> u32 {
+        self.tree(set).len
+    }
+
+    pub(crate) fn is_subset(&self, part: SetId, whole: SetId) -> bool {
+        self.difference(part, whole, 0, &mut Vec::new())
+    }
+
     /// Adds the members of `one` that `other` lacks. Returns false once there are more than `most`.
-    pub(super) fn difference(
+    pub(crate) fn difference(
         &self,
         one: SetId,
         other: SetId,
@@ -140,13 +151,22 @@ impl Sets {
     }
 
     /// The members that have a bit set. No member may have a higher one.
-    pub(super) fn members_from_bit(&self, set: SetId, bit: u32) -> Vec<u32> {
-        let [_, upper] = self.halves(set, bit + 1);
-        self.members(upper)
+    pub(crate) fn members_from_bit(&self, set: SetId, bit: u32) -> Vec<u32> {
+        self.members(self.with_bit(set, bit))
+    }
+
+    /// The same as a set.
+    pub(crate) fn with_bit(&self, set: SetId, bit: u32) -> SetId {
+        self.halves(set, bit + 1)[1]
+    }
+
+    /// The members that do not have a bit set. No member may have a higher one.
+    pub(crate) fn below_bit(&self, set: SetId, bit: u32) -> SetId {
+        self.halves(set, bit + 1)[0]
     }
 
     /// The members in order.
-    pub(super) fn members(&self, set: SetId) -> Vec<u32> {
+    pub(crate) fn members(&self, set: SetId) -> Vec<u32> {
         let mut members = Vec::new();
         self.difference(set, EMPTY, usize::MAX, &mut members);
         members

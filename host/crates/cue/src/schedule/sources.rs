@@ -1,0 +1,148 @@
+//! Finds which hosted nodes depend on which, as far as that shows before the first answer.
+//!
+//! A plan answers in the order of these dependencies, but an apply has some answers from the start.
+//! Fields follow the plan's order in both.
+
+use crate::graph::sets::SetId;
+use crate::graph::{Flags, Graph, Wait};
+use crate::hosting::{NodeSet, Questions, Tracer, owners};
+use crate::{Map, Node, QuestionId};
+
+/// A value that reads more hosted nodes than this is left out, since many bodies may share it.
+const MOST_OWNERS: usize = 32;
+
+#[derive(Clone, Copy, PartialEq, Eq, Hash)]
+enum Vertex {
+    /// A hosted node.
+    Owner(Node),
+    /// A node without its fields.
+    Value(Node),
+    /// A node with all that is below it.
+    Tree(Node),
+    /// The `@reference()` lists of a struct and of those around it, such as `$depends_on`.
+    Lists(Node),
+}
+
+struct Search<'s> {
+    graph: &'s Graph,
+    tracer: &'s Tracer,
+    questions: &'s Questions,
+    first_questions: Map<Node, QuestionId>,
+    found: Map<Vertex, SetId>,
+}
+
+/// See [`Start::sources`](crate::graph::timeline::Start::sources).
+pub(crate) fn of_questions(graph: &Graph, tracer: &Tracer, questions: &Questions) -> Vec<SetId> {
+    let owners = || {
+        questions
+            .iter()
+            .map(|(id, question)| (id, graph.deref(question.owner)))
+    };
+    let mut first_questions = Map::default();
+    for (id, owner) in owners() {
+        first_questions.entry(owner).or_insert(id);
+    }
+    let mut search = Search {
+        graph,
+        tracer,
+        questions,
+        first_questions,
+        found: Map::default(),
+    };
+    owners()
+        .map(|(_, owner)| search.sources(Vertex::Owner(owner)))
+        .collect()
+}
+
+impl Search<'_> {
+    fn sources(&mut self, vertex: Vertex) -> SetId {
+        if let Some(known) = self.found.get(&vertex) {
+            return *known;
+        }
+        let timeline = &self.graph.timeline;
+        let mut all = SetId::default();
+        if let Vertex::Owner(owner) = vertex
+            && let Some(question) = self.first_questions.get(&owner)
+        {
+            all = timeline.source(*question);
+        }
+        let edges = self.edges(vertex);
+        if edges.is_empty() {
+            return all;
+        }
+        // This ends a cycle.
+        self.found.insert(vertex, all);
+        for next in edges {
+            let more = stacker::maybe_grow(64 * 1024, 1024 * 1024, || self.sources(next));
+            all = timeline.sets().union(all, more);
+        }
+        self.found.insert(vertex, all);
+        all
+    }
+
+    fn edges(&self, vertex: Vertex) -> Vec<Vertex> {
+        let graph = self.graph;
+        let arcs = |node| graph.node(node).arcs.iter().map(|arc| graph.deref(*arc));
+        let around = |node| graph.ancestors(node).nth(1).map(Vertex::Lists);
+        let members = |node| {
+            let is_member = |arc: &Node| {
+                let label = graph.node(*arc).label;
+                label.is_regular() || label.is_index()
+            };
+            arcs(node)
+                .filter(is_member)
+                .map(|arc| self.whole(arc))
+                .chain([Vertex::Value(node)])
+        };
+        match vertex {
+            Vertex::Owner(node) => members(node).chain(around(node)).collect(),
+            Vertex::Tree(node) => members(node).collect(),
+            Vertex::Value(node) => self.inputs(node),
+            Vertex::Lists(node) => arcs(node)
+                .filter(|arc| graph.has(*arc, Flags::REFERENCE))
+                .map(Vertex::Tree)
+                .chain(around(node))
+                .collect(),
+        }
+    }
+
+    fn whole(&self, node: Node) -> Vertex {
+        match self.graph.state(node).and_then(|state| state.owner) {
+            Some(owner) if self.graph.has(node, Flags::HOSTED) => {
+                Vertex::Owner(self.graph.deref(owner))
+            }
+            _ => Vertex::Tree(node),
+        }
+    }
+
+    /// What a node has read, waits for or points at.
+    fn inputs(&self, node: Node) -> Vec<Vertex> {
+        let (graph, traces, data) = (self.graph, &self.tracer.traces, self.graph.node(node));
+        let owner = |node| Vertex::Owner(graph.deref(node));
+        let read = traces.node_difference(
+            traces.get(data.trace).owners,
+            NodeSet::default(),
+            MOST_OWNERS,
+        );
+        let mut inputs = Vec::from_iter(read.into_iter().flatten().map(owner));
+        let Some(state) = graph.state(node) else {
+            return inputs;
+        };
+        inputs.extend(state.waits.iter().filter_map(|wait| match *wait {
+            Wait::Answer(question) => Some(owner(self.questions.get(question)?.owner)),
+            Wait::Settled(other) | Wait::Field(other, _) => Some(Vertex::Value(graph.deref(other))),
+            // A computed label could change any node, but seldom does.
+            Wait::Sealed(_) => None,
+        }));
+        if data.label.is_index() && graph.has(data.parent, Flags::REFERENCE) {
+            let targets = state
+                .origins
+                .iter()
+                .map(|origin| graph.deref(origin.target));
+            inputs.extend(targets.map(|target| {
+                owners::owner_of_field(graph, target).map_or_else(|| self.whole(target), owner)
+            }));
+        }
+        inputs
+    }
+}
