@@ -58,7 +58,7 @@ lint: lint-quick lint-compiled
 lint-quick: RUST_COMPONENTS = rustfmt
 lint-quick:
 	@$(ENVIRONMENT) cargo fmt --all --check
-	@! gofmt -d sdk/go tests/binaries tests/tfexec 2>&1 | grep .
+	@! gofmt -d sdk/go tests/binaries tests/guests/go tests/tfexec 2>&1 | grep .
 	@.ci/lint-scripts
 	@.ci/lint-typescript "$(TARGET_DIR)"
 

@@ -207,6 +207,34 @@ fn after_a_failed_create_the_object_is_adopted_or_created() {
 }
 
 #[test]
+fn a_half_made_object_comes_with_the_command_that_replaces_it() {
+    let advice = [
+        "its create failed",
+        "pravo apply --adopt --replace 'search_index.a'",
+    ];
+    for adopts_first in [false, true] {
+        let sandbox = name_taken(1);
+        sandbox.pravo(APPLY).exits(1).says(&advice);
+        if adopts_first {
+            sandbox
+                .pravo("apply --auto-approve --adopt")
+                .exits(0)
+                .says(&advice)
+                .prints(&["0 destroyed"]);
+        }
+        let replaced = sandbox
+            .pravo("apply --auto-approve --adopt --replace search_index.a")
+            .exits(0)
+            .prints(&["1 added, 0 changed, 1 destroyed"]);
+        assert!(
+            !replaced.stderr.contains("--replace"),
+            "{}",
+            replaced.stderr
+        );
+    }
+}
+
+#[test]
 fn an_empty_identity_is_never_recorded() {
     let careless = r#"resource "search_token" "a" { careless = true }"#;
     let sandbox = project(careless);

@@ -116,6 +116,7 @@ func interruptible[Result any](run func(context.Context) Result) Result {
 // check ends the instance after an error that no diagnostic can carry. pravo shows what it prints.
 func check(err error) {
 	if err != nil {
+		logs.Reset()
 		println(err.Error())
 		os.Exit(1)
 	}

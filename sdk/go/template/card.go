@@ -2,9 +2,11 @@ package main
 
 import (
 	"context"
-	"crypto/rand"
-	"fmt"
+	"errors"
+	"net/http"
+	"net/url"
 
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema"
 	"github.com/hashicorp/terraform-plugin-framework/resource/schema/planmodifier"
@@ -13,32 +15,34 @@ import (
 	"github.com/hashicorp/terraform-plugin-framework/types"
 )
 
-// card is a resource that exists only in the state. A real one would call a service in each method.
-type card struct{}
-
-type cardModel struct {
-	ID         types.String `tfsdk:"id"`
-	Name       types.String `tfsdk:"name"`
-	Salutation types.String `tfsdk:"salutation"`
-	Text       types.String `tfsdk:"text"`
+// card manages greeting cards through a REST API.
+type card struct {
+	client *client
 }
 
-func (m *cardModel) write() {
-	m.Text = types.StringValue(fmt.Sprintf("%s, %s!", m.Salutation.ValueString(), m.Name.ValueString()))
+type cardModel struct {
+	ID   types.String `tfsdk:"id"`
+	Name types.String `tfsdk:"name"`
+	Word types.String `tfsdk:"word"`
+}
+
+func (m cardModel) path() string {
+	return "/cards/" + url.PathEscape(m.ID.ValueString())
 }
 
 func newCard() resource.Resource {
-	return card{}
+	return &card{}
 }
 
-func (card) Metadata(_ context.Context, req resource.MetadataRequest, resp *resource.MetadataResponse) {
+func (*card) Metadata(_ context.Context, req resource.MetadataRequest, resp *resource.MetadataResponse) {
 	resp.TypeName = req.ProviderTypeName + "_card"
 }
 
-func (card) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
+func (*card) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.SchemaResponse) {
 	resp.Schema.Description = "A card that greets somebody."
 	resp.Schema.Attributes = map[string]schema.Attribute{
 		"id": schema.StringAttribute{
+			Description:   "The ID that the service gave the card.",
 			Computed:      true,
 			PlanModifiers: []planmodifier.String{stringplanmodifier.UseStateForUnknown()},
 		},
@@ -47,35 +51,75 @@ func (card) Schema(_ context.Context, _ resource.SchemaRequest, resp *resource.S
 			Required:      true,
 			PlanModifiers: []planmodifier.String{stringplanmodifier.RequiresReplace()},
 		},
-		"salutation": schema.StringAttribute{
-			Description: "How the card begins. The default is Hello.",
+		"word": schema.StringAttribute{
+			Description: "The word to greet them with. The default is Hello.",
 			Optional:    true,
 			Computed:    true,
 			Default:     stringdefault.StaticString("Hello"),
 		},
-		"text": schema.StringAttribute{Description: "What the card says.", Computed: true},
 	}
 }
 
-func (card) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
+// Configure is also called before the provider has a client.
+func (c *card) Configure(_ context.Context, req resource.ConfigureRequest, _ *resource.ConfigureResponse) {
+	c.client, _ = req.ProviderData.(*client)
+}
+
+func (c *card) Create(ctx context.Context, req resource.CreateRequest, resp *resource.CreateResponse) {
 	var model cardModel
 	if resp.Diagnostics.Append(req.Plan.Get(ctx, &model)...); resp.Diagnostics.HasError() {
 		return
 	}
-	model.ID = types.StringValue(rand.Text())
-	model.write()
+	body := map[string]string{"name": model.Name.ValueString(), "word": model.Word.ValueString()}
+	var created struct{ ID string }
+	if err := c.client.send(ctx, http.MethodPost, "/cards", body, &created); err != nil {
+		resp.Diagnostics.AddError("Cannot create the card", err.Error())
+		return
+	}
+	model.ID = types.StringValue(created.ID)
 	resp.Diagnostics.Append(resp.State.Set(ctx, model)...)
 }
 
-func (card) Read(context.Context, resource.ReadRequest, *resource.ReadResponse) {}
+func (c *card) Read(ctx context.Context, req resource.ReadRequest, resp *resource.ReadResponse) {
+	var model cardModel
+	if resp.Diagnostics.Append(req.State.Get(ctx, &model)...); resp.Diagnostics.HasError() {
+		return
+	}
+	var found struct{ Name, Word string }
+	switch err := c.client.send(ctx, http.MethodGet, model.path(), nil, &found); {
+	case errors.Is(err, errNotFound):
+		resp.State.RemoveResource(ctx)
+	case err != nil:
+		resp.Diagnostics.AddError("Cannot read the card", err.Error())
+	default:
+		model.Name, model.Word = types.StringValue(found.Name), types.StringValue(found.Word)
+		resp.Diagnostics.Append(resp.State.Set(ctx, model)...)
+	}
+}
 
-func (card) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
+func (c *card) Update(ctx context.Context, req resource.UpdateRequest, resp *resource.UpdateResponse) {
 	var model cardModel
 	if resp.Diagnostics.Append(req.Plan.Get(ctx, &model)...); resp.Diagnostics.HasError() {
 		return
 	}
-	model.write()
+	body := map[string]string{"word": model.Word.ValueString()}
+	if err := c.client.send(ctx, http.MethodPatch, model.path(), body, nil); err != nil {
+		resp.Diagnostics.AddError("Cannot update the card", err.Error())
+		return
+	}
 	resp.Diagnostics.Append(resp.State.Set(ctx, model)...)
 }
 
-func (card) Delete(context.Context, resource.DeleteRequest, *resource.DeleteResponse) {}
+func (c *card) Delete(ctx context.Context, req resource.DeleteRequest, resp *resource.DeleteResponse) {
+	var model cardModel
+	if resp.Diagnostics.Append(req.State.Get(ctx, &model)...); resp.Diagnostics.HasError() {
+		return
+	}
+	if err := c.client.send(ctx, http.MethodDelete, model.path(), nil, nil); err != nil && !errors.Is(err, errNotFound) {
+		resp.Diagnostics.AddError("Cannot delete the card", err.Error())
+	}
+}
+
+func (*card) ImportState(ctx context.Context, req resource.ImportStateRequest, resp *resource.ImportStateResponse) {
+	resource.ImportStatePassthroughID(ctx, path.Root("id"), req, resp)
+}

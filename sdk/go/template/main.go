@@ -7,10 +7,15 @@ import (
 	"log"
 
 	"github.com/hashicorp/terraform-plugin-framework/datasource"
+	"github.com/hashicorp/terraform-plugin-framework/path"
 	"github.com/hashicorp/terraform-plugin-framework/provider"
+	"github.com/hashicorp/terraform-plugin-framework/provider/schema"
 	"github.com/hashicorp/terraform-plugin-framework/providerserver"
 	"github.com/hashicorp/terraform-plugin-framework/resource"
+	"github.com/hashicorp/terraform-plugin-framework/types"
 )
+
+const defaultEndpoint = "https://api.example.com"
 
 func main() {
 	options := providerserver.ServeOpts{Address: "registry.terraform.io/example/greeting"}
@@ -29,11 +34,23 @@ func (cardProvider) Metadata(_ context.Context, _ provider.MetadataRequest, resp
 	resp.TypeName = "greeting"
 }
 
-// Schema declares the provider's own configuration, such as the URL of a service.
-func (cardProvider) Schema(context.Context, provider.SchemaRequest, *provider.SchemaResponse) {}
+func (cardProvider) Schema(_ context.Context, _ provider.SchemaRequest, resp *provider.SchemaResponse) {
+	resp.Schema.Attributes = map[string]schema.Attribute{
+		"endpoint": schema.StringAttribute{
+			Description: "The URL of the service. The default is " + defaultEndpoint + ".",
+			Optional:    true,
+		},
+	}
+}
 
-// Configure is where an API client is created. Its requests go through pravo, which adds the credentials.
-func (cardProvider) Configure(context.Context, provider.ConfigureRequest, *provider.ConfigureResponse) {
+// Configure creates the client that every resource gets.
+func (cardProvider) Configure(ctx context.Context, req provider.ConfigureRequest, resp *provider.ConfigureResponse) {
+	var endpoint types.String
+	resp.Diagnostics.Append(req.Config.GetAttribute(ctx, path.Root("endpoint"), &endpoint)...)
+	if endpoint.IsNull() {
+		endpoint = types.StringValue(defaultEndpoint)
+	}
+	resp.ResourceData = &client{endpoint: endpoint.ValueString()}
 }
 
 func (cardProvider) Resources(context.Context) []func() resource.Resource {

@@ -1,6 +1,7 @@
 //! Tests that use the SDK as a provider author would.
 
 mod defaults;
+mod examples;
 mod harness;
 mod planning;
 /// What `pravo provider new` wrote in version 0.1.0. It must never be edited.

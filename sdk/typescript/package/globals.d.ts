@@ -1,4 +1,6 @@
-/** The globals of a provider beyond the ECMAScript standard. Those of Node.js and browsers, such as `fetch` and `URL`, do not exist. */
+/** The globals of a provider beyond the ECMAScript standard. Others, such as `Buffer` and `process`, do not exist. */
+
+/// <reference path="./web.d.ts" />
 
 declare class TextEncoder {
   encode(text?: string): Uint8Array<ArrayBuffer>;
@@ -7,7 +9,7 @@ declare class TextEncoder {
 /** Decodes only UTF-8. */
 declare class TextDecoder {
   constructor(label?: "utf-8", options?: { fatal?: boolean; ignoreBOM?: boolean });
-  decode(input?: ArrayBuffer | ArrayBufferView): string;
+  decode(input?: ArrayBuffer | ArrayBufferView, options?: { stream?: boolean }): string;
 }
 
 /** Writes to pravo's log. */
@@ -26,6 +28,8 @@ declare const performance: { now(): number };
 declare function setTimeout(task: (value: undefined) => void, milliseconds?: number): number;
 declare function setTimeout<A extends unknown[]>(task: (...values: A) => void, milliseconds?: number, ...values: A): number;
 declare function clearTimeout(id: number | undefined): void;
+declare const setInterval: typeof setTimeout;
+declare const clearInterval: typeof clearTimeout;
 declare function queueMicrotask(task: () => void): void;
 declare function atob(base64: string): string;
 declare function btoa(binary: string): string;

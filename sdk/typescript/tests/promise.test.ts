@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { QueuedPromise, runMicrotasks, takeUnhandled } from "../package/src/component/promise.ts";
+import { QueuedPromise, runMicrotasks, trackRejections } from "../package/src/component/promise.ts";
 
 const Queued = QueuedPromise as unknown as PromiseConstructor;
+const unhandled = new Map<object, unknown>();
+trackRejections(unhandled, true);
 
 /** Starts chains that race each other, so that the log also shows how many microtasks each takes. */
 function start(P: PromiseConstructor): string[] {
@@ -41,7 +43,7 @@ test("promises settle like the built-in ones, and in the same order", async () =
   runMicrotasks();
   assert.equal(expected.length, 12);
   assert.deepEqual(actual, expected);
-  assert.deepEqual(takeUnhandled(), []);
+  assert.deepEqual([...unhandled.values()], []);
 });
 
 test("a rejection that nothing handles is reported once", () => {
@@ -50,5 +52,5 @@ test("a rejection that nothing handles is reported once", () => {
   runMicrotasks();
   late.catch(String);
   runMicrotasks();
-  assert.deepEqual([takeUnhandled(), takeUnhandled()], [["lost"], []]);
+  assert.deepEqual([...unhandled.values()], ["lost"]);
 });

@@ -225,7 +225,7 @@ test("a kept value follows its element in a list", async () => {
       { port: 80, note: "web", id: "b" },
     ],
   };
-  const config = { rules: [{ port: 1 }, { port: 8080, note: "web" }, { port: 22 }] };
+  const config = { rules: [{ port: 1, note: "web" }, { port: 80, note: "site" }, { port: 22 }] };
   const { planned } = await new Lab(defineProvider({ resources: { wall } })).plan("wall", prior, config);
   assert.deepEqual(
     planned.rules?.map(({ id }) => id),

@@ -1,4 +1,5 @@
-//! Building providers in Go. The contract suite and `network::go` test what the components do.
+//! Building providers in Go. The contract suite, `clients` and `network::go` test what the
+//! components do.
 
 use super::*;
 
@@ -35,7 +36,8 @@ fn the_tests_of_the_adapter_pass() {
 
 #[test]
 fn the_template_is_tested_published_and_applied() {
-    let (Some(sandbox), Some(elsewhere)) = (project(), project()) else {
+    let (Some(sandbox), Some(elsewhere), Some(cards)) = (project(), project(), Cards::start())
+    else {
         return;
     };
     let sources = sandbox.files();
@@ -72,24 +74,9 @@ fn the_template_is_tested_published_and_applied() {
 
     sandbox.write("main.cue", example("cue"));
     sandbox.pravo("init --approve").exits(0);
-    sandbox.pravo(APPLY).exits(0);
-    prints(&sandbox, "output card.text", "Hello, Ann!");
-    sandbox
-        .pravo("plan --refresh=all --detailed-exitcode")
-        .exits(0);
-    sandbox.pravo("destroy --auto-approve").exits(0);
-
-    let source = sandbox.read("greeting/card.go").unwrap();
-    sandbox.write(
-        "greeting/card.go",
-        source.replace("\tmodel.write()", "\tpanic(\"no ink\")"),
-    );
-    sandbox.pravo("provider build greeting").exits(0);
-    sandbox.pravo("init --upgrade").exits(0);
-    sandbox.pravo(APPLY).exits(1).says(&[
-        "it panicked at example/greeting/card.go:",
-        ": no ink; this is a bug",
-    ]);
+    prints(&sandbox, "plan", "\"Hello\"");
+    std::fs::remove_file(sandbox.path().join("pravo.lock")).unwrap();
+    contract::holds(&sandbox, &cards, "greeting");
 }
 
 #[test]
@@ -124,24 +111,16 @@ fn what_cannot_be_built_is_explained() {
 }
 
 #[test]
-fn the_contract_holds() {
+fn a_release_renames_its_type_and_adds_a_default() {
     let (Some(sandbox), Some(cards)) = (project(), Cards::start()) else {
         return;
     };
-    for file in ["card.go", "card_test.go"] {
-        std::fs::remove_file(sandbox.path().join("greeting").join(file)).unwrap();
-    }
     sandbox.write(
-        "greeting/main.go",
-        include_str!("../../binaries/cards/main.go"),
+        "main.cue",
+        cards
+            .card(r#"name: "Ann""#)
+            .replace("provider.wasm", COMPONENT),
     );
-    contract::holds(&sandbox, &cards, "greeting");
-}
-
-#[test]
-fn a_release_renames_its_type_and_adds_a_default() {
-    let Some(sandbox) = project() else { return };
-    sandbox.write("main.cue", example("cue"));
     keeps_its_card(
         &sandbox,
         &[

@@ -1,6 +1,7 @@
 //! Providers in Rust, Go, TypeScript and Python, built with the real toolchains and run against a
 //! service on loopback.
 
+mod clients;
 mod contract;
 mod go;
 mod packages;
@@ -18,7 +19,7 @@ use serde_json::{Value, json};
 
 const APPLY: &str = "apply --auto-approve";
 
-/// The service of `cards.py`.
+/// The service of `cards.py`, or of another script next to it.
 struct Cards {
     _script: Script,
     port: u16,
@@ -26,9 +27,13 @@ struct Cards {
 
 impl Cards {
     fn start() -> Option<Self> {
+        Self::serving("cards.py")
+    }
+
+    fn serving(script: &str) -> Option<Self> {
         let (script, port) = Script::start(
             Command::new(program("python3")?)
-                .arg(repository().join("tests/tests/languages/cards.py")),
+                .arg(repository().join("tests/tests/languages").join(script)),
         );
         Some(Self {
             _script: script,

@@ -106,8 +106,8 @@ fn mistakes_fail_the_build() {
         (
             source,
             "await http.delete(",
-            "await fetch(",
-            "Cannot find name 'fetch'",
+            "await Buffer.from(",
+            "Cannot find name 'Buffer'",
         ),
         (
             source,
@@ -153,9 +153,10 @@ fn the_component_keeps_values_and_objects() {
         &sandbox,
         "greeting/package.json",
         r#""net":"#,
-        r#""random": true, "clock": true, "env": ["PROBE"], "net":"#,
+        r#""random": true, "env": ["PROBE"], "net":"#,
     );
-    sandbox.pravo("provider build greeting").exits(0);
+    let built = sandbox.pravo("provider build greeting").exits(0);
+    assert!(!built.stderr.contains("update-sdk"), "{}", built.stderr);
     sandbox.write("provider.wasm", component(&sandbox));
     sandbox.write("main.cue", cards.root(""));
     sandbox.pravo("init --approve").exits(0);

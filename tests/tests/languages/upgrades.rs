@@ -234,3 +234,31 @@ fn a_delete_that_does_nothing_is_reported() {
     project.write("scenarios/one/kept", "card\nremoved\n");
     project.test("--record").exits(0);
 }
+
+#[test]
+fn a_replay_restores_a_renamed_secret() {
+    let Some(project) = Project::new("replayed") else {
+        return;
+    };
+    // The service returns the word, so the recording has a stand-in for it.
+    let first = FIRST.replace(
+        r#"default = "Hello""#,
+        r#"sensitive, default = "open-sesame""#,
+    );
+    project.sandbox.write("first.wasm", project.build(&first));
+    let renamed = first
+        .replace("version = 0", "version = 1")
+        .replace("    word: String", "    phrase: String")
+        .replace("card.word", "card.phrase")
+        .replace(
+            r#"["new_secret"] = stored["old_secret"]"#,
+            r#"["phrase"] = stored["word"]"#,
+        );
+    project.write("src/lib.rs", &renamed);
+    project.write("scenarios/one/main.cue", &project.root(CARD));
+    project.test("--record").exits(0);
+    project
+        .test("--from first.wasm")
+        .exits(0)
+        .prints(&["one from 0.1.0: ok"]);
+}

@@ -6,6 +6,7 @@ mod credentials;
 mod go;
 mod grants;
 mod http;
+mod names;
 mod proxies;
 mod pull_requests;
 mod scenarios;

@@ -153,6 +153,22 @@ impl Project {
         sdk_copy::update(&self.directory, sdk, force)
     }
 
+    /// A warning if the project has a copy of the SDK from another release.
+    #[doc(hidden)]
+    pub fn sdk_warning(&self) -> Option<Diagnostic> {
+        let sdk = self.language.toolchain().sdk().ok()?;
+        sdk_copy::is_outdated(&self.directory, &sdk).then(|| {
+            Diagnostic::warning(
+                "provider.sdk",
+                "the project's copy of the SDK comes from another release of pravo",
+            )
+            .with_detail("The build uses that copy, and an old one lacks later corrections.")
+            .with_help(
+                "unless it comes from a newer pravo, run pravo provider update-sdk in the project",
+            )
+        })
+    }
+
     /// Attaches the manifest to a component that a toolchain has built, writes it into the project,
     /// and returns its path.
     pub(crate) fn write_component(

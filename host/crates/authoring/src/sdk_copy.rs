@@ -57,6 +57,15 @@ pub(crate) fn exists(project: &Path) -> bool {
     project.join(DIRECTORY).join(CHECKSUMS).is_file()
 }
 
+/// Whether the project has a copy that was written with other files than these. Edits do not count.
+pub(crate) fn is_outdated(project: &Path, sdk: &[File]) -> bool {
+    exists(project)
+        && recorded(&project.join(DIRECTORY)).is_ok_and(|recorded| {
+            sdk.iter()
+                .any(|file| recorded.get(&file.path) != Some(&hash(&file.contents)))
+        })
+}
+
 pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkUpdate, Diagnostic> {
     let directory = project.join(DIRECTORY);
     if directory.is_symlink() {

@@ -27,7 +27,7 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
     let shared = &guest.shared;
     let output = guest.output.take();
     let (kind, what) = classify(error, guest, &output);
-    let printed = printable_end(output.trim_end(), MAX_DETAIL);
+    let printed = printable_end(crate::panic::without_log(&output).trim_end(), MAX_DETAIL);
     // The causes include the guest's backtrace, but not the host's.
     let causes: Vec<_> = error.chain().map(|cause| cause.to_string()).collect();
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);

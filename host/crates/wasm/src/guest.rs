@@ -159,6 +159,9 @@ pub(crate) struct Call {
     pub(crate) waiting: Waiting,
     /// A request that pravo refused, or else the latest one if it got no response.
     pub(crate) failed_request: Option<pravo_net::egress::Error>,
+    /// The method and the `https` URL of the latest request, if that is `failed_request` and was
+    /// without TLS.
+    pub(crate) failed_without_tls: Option<(String, String)>,
     /// The removal of a file that no grant covers.
     pub(crate) refused_removal: Option<String>,
     /// The object that the guest has saved last.

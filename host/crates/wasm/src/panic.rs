@@ -16,6 +16,19 @@ pub(crate) fn describe(output: &str) -> Option<String> {
     Some(one_line(&what, 8 * MAX_TEXT))
 }
 
+/// The output from the start of a panic in Go. Builds of pravo 0.5 and earlier print their debug
+/// log before that.
+pub(crate) fn without_log(output: &str) -> &str {
+    let start = output.split_once("\n\ngoroutine ").and_then(|(before, _)| {
+        before
+            .rfind("\npanic: ")
+            .or_else(|| before.rfind("\nfatal error: "))
+    });
+    start
+        .and_then(|start| output.get(start + 1..))
+        .unwrap_or(output)
+}
+
 fn of_rust(output: &str) -> Option<(&str, &str)> {
     let (_, rest) = output.rsplit_once(" panicked at ")?;
     let (place, rest) = rest.split_once('\n')?;
@@ -56,6 +69,8 @@ mod tests {
             describe(go).unwrap(),
             "it panicked at example/card.go:12: no ID"
         );
+        assert_eq!(Some(without_log(go)), go.strip_prefix("noise\n"));
+        assert_eq!(without_log(rust), rust);
         let long = rust.replace("ID", &"x".repeat(MAX_TEXT));
         assert_eq!(describe(&long).unwrap(), "it panicked at src/lib.rs:7:9");
         assert_eq!(describe("the server panicked at noon\npanic: no\n"), None);

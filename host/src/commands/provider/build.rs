@@ -4,6 +4,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_authoring::Project;
+use pravo_diag::SourceMap;
 
 use super::scenarios::Release;
 use super::{inspect, scenarios};
@@ -20,7 +21,7 @@ pub(super) async fn test(
     from: Option<&str>,
     mode: scenarios::Mode,
 ) -> Outcome {
-    let project = open(context, directory)?;
+    let project = open_to_build(context, directory)?;
     // The build may overwrite this file.
     let earlier = match from {
         Some(name) => Some(Release::load(context, name).await?),
@@ -42,7 +43,21 @@ pub(super) async fn test(
 
 /// Builds the component and returns its path.
 fn build(context: &CommandContext, directory: &Path) -> Result<PathBuf, Failure> {
-    open(context, directory)?.build().map_err(Failure::of)
+    open_to_build(context, directory)?
+        .build()
+        .map_err(Failure::of)
+}
+
+/// Opens a project, and warns if the build will not use this pravo's SDK.
+pub(super) fn open_to_build(
+    context: &CommandContext,
+    directory: &Path,
+) -> Result<Project, Failure> {
+    let project = open(context, directory)?;
+    if let Some(warning) = project.sdk_warning() {
+        context.terminal.report(&[warning], &SourceMap::default());
+    }
+    Ok(project)
 }
 
 pub(super) fn open(context: &CommandContext, directory: &Path) -> Result<Project, Failure> {

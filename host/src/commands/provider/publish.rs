@@ -18,7 +18,7 @@ pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> O
     let destination = destination(to)?;
     let source = context.directory().join(source);
     let component = if source.is_dir() {
-        build::open(context, &source)?
+        build::open_to_build(context, &source)?
             .build_to_publish()
             .map_err(Failure::of)?
     } else {

@@ -3,6 +3,7 @@
 package host
 
 import (
+	"context"
 	"maps"
 	"net/textproto"
 	"runtime"
@@ -21,7 +22,6 @@ type Request struct {
 	Header      textproto.MIMEHeader
 	Body        []byte
 	Timeout     time.Duration // if zero, only the host's limit applies
-	Retry       bool          // whether the host may repeat the request where that is safe
 	TLS         TLS
 }
 
@@ -39,18 +39,32 @@ type Response struct {
 	Body   []byte
 }
 
+// An Outcome has either a response or an error.
+type Outcome struct {
+	Response    *Response
+	Err         error
+	MayFitAlone bool // the response was too large, but shared the limit with others
+}
+
 // An httpError says why there is no response. It implements [net.Error].
 type httpError struct {
 	code    uint8
 	message string
 }
 
-// timeoutCode is the position of timeout in the WIT enum.
-const timeoutCode = 5
+// Positions in the WIT enum.
+const (
+	timeoutCode  = 5
+	tooLargeCode = 8
+)
 
 func (e *httpError) Error() string   { return e.message }
 func (e *httpError) Timeout() bool   { return e.code == timeoutCode }
 func (e *httpError) Temporary() bool { return e.Timeout() }
+
+func (e *httpError) Is(target error) bool {
+	return e.Timeout() && target == context.DeadlineExceeded
+}
 
 type header struct {
 	_           structs.HostLayout
@@ -93,28 +107,31 @@ type response struct {
 	body    abi.Bytes
 }
 
-//go:wasmimport pravo:provider/http@0.2.0 send
-func send(request, result unsafe.Pointer)
+//go:wasmimport pravo:provider/http@0.2.0 send-all
+func sendAll(address, length uint32, results unsafe.Pointer)
 
-// Send has the host send a request. No goroutine runs until the response has arrived.
-func Send(req *Request) (*Response, error) {
+// SendAll has the host send requests concurrently, and each only once, as Go would. No goroutine runs until all
+// responses have arrived.
+func SendAll(requests []*Request) []Outcome {
 	var pins abi.Pins
 	defer runtime.KeepAlive(&pins)
-	lowered := req.lower(&pins)
+	lowered := abi.Lower(&pins, requests, func(r *Request) request { return r.lower(&pins) })
 
 	abi.Borrow()
 	defer abi.Release()
-	var r result[response]
-	send(unsafe.Pointer(&lowered), unsafe.Pointer(&r))
-	if r.failed {
-		code, message := r.failure()
-		return nil, &httpError{code, message}
-	}
-	resp := &Response{Status: int(r.value.status), Header: textproto.MIMEHeader{}, Body: abi.LiftBytes(r.value.body)}
-	for _, h := range r.value.headers.View() {
-		resp.Header.Add(abi.LiftString(h.name), abi.LiftString(h.value))
-	}
-	return resp, nil
+	var results abi.List[result[response]]
+	sendAll(lowered.Address, lowered.Length, unsafe.Pointer(&results))
+	return abi.Lift(results, func(r result[response]) Outcome {
+		if r.failed {
+			code, message := r.failure()
+			return Outcome{Err: &httpError{code, message}, MayFitAlone: code == tooLargeCode && len(requests) > 1}
+		}
+		resp := &Response{Status: int(r.value.status), Header: textproto.MIMEHeader{}, Body: abi.LiftBytes(r.value.body)}
+		for _, h := range r.value.headers.View() {
+			resp.Header.Add(abi.LiftString(h.name), abi.LiftString(h.value))
+		}
+		return Outcome{Response: resp}
+	})
 }
 
 func (r *Request) lower(pins *abi.Pins) request {
@@ -130,7 +147,6 @@ func (r *Request) lower(pins *abi.Pins) request {
 		headers:   abi.Pin(pins, headers),
 		body:      abi.Option[body]{IsSome: len(r.Body) > 0, Value: body{bytes: pins.Bytes(r.Body)}},
 		timeoutMs: abi.Option[uint64]{IsSome: r.Timeout > 0, Value: uint64(r.Timeout.Milliseconds()) + 1},
-		retry:     r.Retry,
 		tls:       abi.Option[tlsOptions]{IsSome: r.TLS != TLS{}, Value: r.TLS.lower(pins)},
 	}
 }

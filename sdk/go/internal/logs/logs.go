@@ -17,21 +17,29 @@ import (
 // budget is how much one call may log. The host fails a call that logs twice as much.
 const budget = 512 << 10
 
-var spent int
+var (
+	spent int
+	// last is the call's latest message, if it could be the reason for an exit.
+	last string
+)
 
-// Reset renews the budget for the next call.
+// Reset prepares for the next call.
 func Reset() {
-	spent = 0
+	spent, last = 0, ""
 }
 
-// Forward logs one write to a standard stream. It reports whether that was an entry of tflog or hclog, which may hold
-// whole requests and is therefore kept out of the output that pravo shows after a crash.
-func Forward(b []byte) (isEntry bool) {
-	isEntry = bytes.HasPrefix(b, []byte(`{"@`))
-	if spent >= budget {
-		return isEntry
+// Forward logs one write to a standard stream. It may hold a whole response, so it is kept out of the output that
+// pravo shows after a crash. The runtime prints a panic without passing through here.
+func Forward(b []byte) {
+	message := string(bytes.TrimSpace(b))
+	label, isEntry := labelOf(message), strings.HasPrefix(message, `{"@`)
+	if last = ""; !isEntry && (label == "" || label == "error") {
+		last = message
 	}
-	level, message := host.Debug, string(bytes.TrimSpace(b))
+	if spent >= budget {
+		return
+	}
+	level := levelOf(label)
 	if entry := map[string]any(nil); isEntry && json.Unmarshal(b, &entry) == nil {
 		level, message = levelOf(entry["@level"]), format(entry)
 	}
@@ -39,7 +47,23 @@ func Forward(b []byte) (isEntry bool) {
 		level, message = host.Warn, "the rest of this call's log is too long and was dropped"
 	}
 	host.Log(level, message)
-	return isEntry
+}
+
+// PrintLast is called before an exit, so that pravo shows the message of [log.Fatal].
+func PrintLast() {
+	if last != "" {
+		println(last)
+	}
+}
+
+// labelOf returns the level in the first brackets of a message, as in "15:04:05 [WARN] text", or else "".
+func labelOf(message string) string {
+	_, rest, _ := strings.Cut(message, "[")
+	switch label, _, _ := strings.Cut(rest, "]"); label {
+	case "TRACE", "DEBUG", "INFO", "WARN", "ERROR":
+		return strings.ToLower(label)
+	}
+	return ""
 }
 
 func levelOf(name any) host.Level {

@@ -11,6 +11,9 @@ import (
 	"pravo.dev/sdk/go/internal/host"
 )
 
+// withSystem tells the host that the authorities after it add to the system's.
+const withSystem = "# and the system's authorities\n"
+
 // convertTLS refuses the settings that decide whom to trust in a way that the host cannot follow.
 func convertTLS(config *tls.Config, hostname string) (host.TLS, error) {
 	if config.VerifyPeerCertificate != nil || config.VerifyConnection != nil {
@@ -26,6 +29,13 @@ func convertTLS(config *tls.Config, hostname string) (host.TLS, error) {
 			return host.TLS{}, err
 		}
 		settings.Roots = encode("CERTIFICATE", roots...)
+		switch hasSystem := includesSystem(config.RootCAs); {
+		case hasSystem && len(roots) > 0:
+			settings.Roots = withSystem + settings.Roots
+		case !hasSystem && len(roots) == 0 && !settings.Insecure:
+			// An empty pool trusts nobody, but the host would fall back to the system's authorities.
+			return host.TLS{}, &tls.CertificateVerificationError{Err: x509.UnknownAuthorityError{}}
+		}
 	}
 	client, err := clientCertificate(config)
 	if err != nil || client == nil || len(client.Certificate) == 0 {
@@ -60,3 +70,6 @@ func encode(label string, blocks ...[]byte) string {
 //
 //go:linkname poolCertificates crypto/x509.poolCertificates
 func poolCertificates(*x509.CertPool) ([][]byte, error)
+
+//go:linkname includesSystem crypto/x509.includesSystem
+func includesSystem(*x509.CertPool) bool

@@ -11,8 +11,6 @@ import (
 	"io"
 	"net/http"
 	"net/textproto"
-	"runtime"
-	"time"
 
 	"pravo.dev/sdk/go/internal/host"
 )
@@ -23,12 +21,7 @@ func RoundTrip(t *http.Transport, req *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Goroutines are not preempted, so a loop of requests would keep timers from cancelling the context.
-	runtime.Gosched()
-	if err := req.Context().Err(); err != nil {
-		return nil, err
-	}
-	response, err := host.Send(request)
+	response, err := send(req.Context(), request)
 	if err != nil {
 		return nil, err
 	}
@@ -59,8 +52,6 @@ func convert(t *http.Transport, req *http.Request) (_ *host.Request, err error) 
 		URL:    url.String(),
 		Header: textproto.MIMEHeader(req.Header),
 	}
-	// Providers have their own policies for repeating writes.
-	request.Retry = request.Method == http.MethodGet || request.Method == http.MethodHead
 	if req.Body != nil {
 		defer req.Body.Close()
 		if request.Body, err = io.ReadAll(req.Body); err != nil {
@@ -69,9 +60,6 @@ func convert(t *http.Transport, req *http.Request) (_ *host.Request, err error) 
 	}
 	if req.Host != "" && req.Host != url.Host && req.Host != url.Hostname() {
 		return nil, unsupported("send a Host header that differs from the URL")
-	}
-	if deadline, ok := req.Context().Deadline(); ok {
-		request.Timeout = max(time.Until(deadline), time.Millisecond)
 	}
 	if url.Scheme == "https" && t.TLSClientConfig != nil {
 		request.TLS, err = convertTLS(t.TLSClientConfig, url.Hostname())

@@ -104,6 +104,9 @@ function problemOf(attribute: Attribute, { owner, within }: Place): string | und
   if (owner !== "resource" && (replace || keepPrior || identity || writeOnly)) {
     return "replace, keepPrior, identity and writeOnly work only in a resource";
   }
+  if (attribute.equivalent && (owner !== "resource" || identity || writeOnly || within === "set")) {
+    return "equivalent works only in a resource, and not with identity or writeOnly, or inside the elements of a set";
+  }
   if (owner === "provider" && isProvided(attribute)) {
     return "a provider's configuration cannot have computed attributes";
   }

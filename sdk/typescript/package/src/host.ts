@@ -1,21 +1,19 @@
 /** The services of the host, which is pravo in a component and `Lab` in a test. */
 
 import type { HttpRequest, RawResponse } from "./http.ts";
+import type { Tasks } from "./tasks.ts";
 
 export type LogLevel = "trace" | "debug" | "info" | "warn" | "error";
 
 export interface Host {
-  /** Rejects with an `HttpError` if there is no response. */
-  send(request: HttpRequest): Promise<RawResponse>;
-  /** Resolves to `false` if the operator interrupted the run. */
-  sleep(milliseconds: number): Promise<boolean>;
+  readonly tasks: Tasks;
+  /** Rejects with an `HttpError` if there is no response. Only `fetch` passes a signal. */
+  send(request: HttpRequest, signal?: AbortSignal): Promise<RawResponse>;
   log(level: LogLevel, message: string): void;
   progress(message: string): void;
   stopping(): boolean;
   projectId(): string | null;
   env(name: string): string | undefined;
-  /** Resolves when no request is under way, and the code that waited for the responses has run. */
-  idle(): Promise<void>;
   /** Rejects if the call can make no more progress, so that it still ends with its partial result. */
   readonly stalled: Promise<never>;
 }
@@ -58,7 +56,7 @@ export function projectId(): string | null {
   return host().projectId();
 }
 
-/** An environment variable. It is only visible if `needs` lists it under `env`. */
+/** An environment variable. It is only visible if `needs` lists it under `env`, and asking for another one gives a warning. */
 export function env(name: string): string | undefined {
   return host().env(name);
 }

@@ -3,6 +3,7 @@
 import { ProviderError } from "./diagnostics.ts";
 import { host } from "./host.ts";
 import { parseJson, stringifyJson } from "./json.ts";
+import { noteCaller } from "./stack.ts";
 
 export interface RequestOptions {
   readonly headers?: Readonly<Record<string, string>>;
@@ -118,7 +119,7 @@ export class HttpResponse implements RawResponse {
   }
 }
 
-export function isWrite({ method }: HttpRequest): boolean {
+export function isWrite({ method }: Pick<HttpRequest, "method">): boolean {
   return !["GET", "HEAD", "OPTIONS"].includes(method);
 }
 
@@ -147,11 +148,17 @@ function prepare(method: string, url: string, { headers = {}, query = {}, json, 
 
 async function request(method: string, url: string, options: RequestOptions = {}): Promise<HttpResponse> {
   const prepared = prepare(method, url, options);
-  const response = new HttpResponse(prepared, await host().send(prepared));
-  if (!response.ok && !options.allow?.includes(response.status)) {
-    throw response.toError();
+  const caller = new Error();
+  try {
+    const response = new HttpResponse(prepared, await host().send(prepared));
+    if (!response.ok && !options.allow?.includes(response.status)) {
+      throw response.toError();
+    }
+    return response;
+  } catch (thrown) {
+    noteCaller(thrown, caller);
+    throw thrown;
   }
-  return response;
 }
 
 /** Sends requests. A status other than 2xx throws an {@link HttpError}, unless `allow` lists it. */

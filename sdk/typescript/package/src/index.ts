@@ -8,6 +8,7 @@ export {
   type Context,
   type DataSource,
   defineProvider,
+  type PlanContext,
   type Provider,
   type Reporter,
   type Resource,

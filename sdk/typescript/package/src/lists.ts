@@ -64,15 +64,16 @@ function counterparts(attributes: readonly Named[], old: readonly Value[], desir
   );
   pairBy(configured, () => true);
 
-  // An edited element is recognised by a value that no other element has, such as its name.
-  for (const named of configured) {
+  // An edited element is recognised by a value that no other element has, such as its name. A flag is no such value, and neither is an
+  // option next to required attributes.
+  const required = configured.filter(([, attribute]) => attribute.mode === "required");
+  for (const named of (required.length > 0 ? required : configured).filter(([, { type }]) => type.kind !== "boolean")) {
     const sides = [groups(old, [named]), groups(desired, [named])];
     const unset = keyOf([named], { [named[0]]: (named[1].default ?? null) as Value });
     pairBy([named], (key) => key !== unset && sides.every((side) => side.get(key)?.length === 1));
   }
 
   // Several required attributes may name an element together.
-  const required = configured.filter(([, attribute]) => attribute.mode === "required");
   pairBy(required, () => required.length > 0);
   return found;
 }

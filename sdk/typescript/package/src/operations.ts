@@ -1,13 +1,13 @@
 /** The operations of the component protocol, on decoded values. The component and `Lab` both call these. */
 
-import { type Diagnostic, diagnose, type Path, ProviderError } from "./diagnostics.ts";
+import { type Diagnostic, diagnose, hasErrors, type Path, ProviderError } from "./diagnostics.ts";
 import { host } from "./host.ts";
 import { parseJson } from "./json.ts";
-import { planObject, replacements, withDefaults, withWriteOnly } from "./plan.ts";
+import { amended, planObject, replacements, respelled, withDefaults, withWriteOnly } from "./plan.ts";
 import { type AnyDataSource, type AnyDescribed, type AnyProvider, type AnyResource, objectType, type Reporter } from "./provider.ts";
 import type { Attributes } from "./schema.ts";
 import { problems } from "./validate.ts";
-import { conform, conformAttribute, expose, isEntries, isKnown, knownPart, mapEntries, part, type Value } from "./values.ts";
+import { conform, conformAttribute, expose, isEntries, isKnown, knownPart, mapEntries, part, UNKNOWN, type Value } from "./values.ts";
 
 /** A result and its diagnostics. A failed operation has no value, or a partial one. */
 export interface Outcome<T> {
@@ -28,15 +28,20 @@ export interface Change {
   readonly private: Uint8Array;
 }
 
-/** Runs the provider's code, and collects its warnings and errors. */
+/** Runs the provider's code, and collects its warnings and errors. It succeeds only if the work that it has started does. */
 async function attempt<T>(operation: (reporter: Reporter, diagnostics: Diagnostic[]) => Promise<T>): Promise<Outcome<T>> {
   const diagnostics: Diagnostic[] = [];
   const warn: Reporter["warn"] = (summary, detail = "", path = []) => void diagnostics.push({ severity: "warning", summary, detail, path });
+  const { stalled, tasks } = host();
+  let [value, errors]: [T | undefined, Diagnostic[]] = [undefined, []];
   try {
-    return { value: await Promise.race([operation({ warn }, diagnostics), host().stalled]), diagnostics };
+    value = await Promise.race([operation({ warn }, diagnostics), stalled]);
   } catch (thrown) {
-    return { value: undefined, diagnostics: [...diagnostics, ...diagnose(thrown)] };
+    errors = diagnose(thrown);
   }
+  // Even after a failure, a concurrent request may still create the object and save it.
+  const late = await tasks.finish(errors.length > 0);
+  return { value: hasErrors(late) ? undefined : value, diagnostics: [...diagnostics, ...errors, ...late] };
 }
 
 const asState = (owner: AnyDescribed, value: Value) => expose(objectType(owner), value, "state") as never;
@@ -79,10 +84,27 @@ export function upgrade(resource: AnyResource, version: number, json: string): P
   });
 }
 
-export function plan(resource: AnyResource, prior: Value, config: Value): Promise<Outcome<{ planned: Value; replace: Path[] }>> {
-  return attempt(async () => {
-    const planned = config === null ? null : planObject(objectType(resource), prior, config);
-    return { planned, replace: prior === null || planned === null ? [] : replacements(objectType(resource), prior, config, planned) };
+export function plan(
+  resource: AnyResource,
+  configuration: unknown,
+  prior: Value,
+  config: Value,
+): Promise<Outcome<{ planned: Value; replace: Path[] }>> {
+  return attempt(async (reporter) => {
+    if (config === null) {
+      return { planned: null, replace: [] };
+    }
+    const [type, requested] = [objectType(resource), new Set<string>()];
+    let planned = planObject(type, prior, config);
+    if (resource.plan && isKnown(config)) {
+      const context = { ...reporter, configuration, replace: (name: string) => void requested.add(name) };
+      const result = await resource.plan(asState(resource, prior), asPlanned(resource, withWriteOnly(type, planned, config)), context);
+      planned = amended(type, planned, withDefaults(type, config), returned(result, "plan"));
+    }
+    const attributes = mapEntries(type.attributes, (attribute, name) => (requested.has(name) ? { ...attribute, replace: true } : attribute));
+    // A computed attribute that becomes unknown counts as a change only at the hook's request.
+    const recomputed = [...requested].filter((name) => part(planned, name) === UNKNOWN).map((name) => [name]);
+    return { planned, replace: prior === null ? [] : [...replacements({ ...type, attributes }, prior, config, planned), ...recomputed] };
   });
 }
 
@@ -100,7 +122,7 @@ export function read(resource: AnyResource, configuration: unknown, recorded: St
     const value = mapEntries(resource.attributes, (attribute, name) =>
       isStillMissing(name) ? null : conformAttribute(attribute, object, name, "result"),
     );
-    return { value, private: context.private };
+    return { value: respelled(objectType(resource), value, recorded.value), private: context.private };
   });
 }
 
@@ -132,26 +154,24 @@ export async function apply(
   change: Change,
   checkpoint?: (object: Stored) => void,
 ): Promise<Outcome<Stored>> {
-  const { attributes } = resource;
+  const [{ attributes }, { tasks }] = [resource, host()];
   let saved: Value | undefined;
-  const save = (object: unknown, source: "partial" | "result", diagnostics: Diagnostic[]) => {
-    saved = salvage(attributes, object, saved ?? change.prior ?? change.planned, source, diagnostics);
-    return saved;
-  };
   const context = { configuration, private: change.private };
   const outcome = await attempt(async (reporter, diagnostics) => {
+    const usable = (object: unknown, source: "partial" | "result") =>
+      respelled(objectType(resource), salvage(attributes, object, saved ?? change.prior ?? change.planned, source, diagnostics), change.planned);
     const partial = (object: unknown) => {
-      const value = save(object, "partial", diagnostics);
-      checkpoint?.({ value, private: context.private });
+      // Work that was abandoned must not save into another operation.
+      if (tasks.stage !== "closed") {
+        saved = usable(object, "partial");
+        checkpoint?.({ value: saved, private: context.private });
+      }
     };
-    try {
-      const result = await perform(resource, change, Object.assign(context, reporter, { partial }));
-      return change.planned === null ? null : save(result, "result", diagnostics);
-    } catch (thrown) {
-      // A request that runs concurrently with the failed one may still create the object and save it.
-      await host().idle();
-      throw thrown;
-    }
+    const result = await perform(resource, change, Object.assign(context, reporter, { partial }));
+    const value = change.planned === null ? null : usable(result, "result");
+    // Work that was not awaited may still fail. The result of an update is then untrue, but that of a create has the object's ID.
+    saved = change.prior === null ? value : saved;
+    return value;
   });
   const value = outcome.value === undefined ? saved : outcome.value;
   return { value: value === undefined ? undefined : { value, private: context.private }, diagnostics: outcome.diagnostics };

@@ -1,9 +1,9 @@
-/** Plans a resource from its schema, as the Rust SDK and Terraform's plugin framework do. */
+/** Plans a resource from its schema, as the Rust SDK and Terraform's plugin framework do. Add each correction to tests/planning.json. */
 
-import type { Path } from "./diagnostics.ts";
+import { formatPath, type Path, ProviderError } from "./diagnostics.ts";
 import { aligned } from "./lists.ts";
 import { type Attribute, isProvided, nestedAttributes, type Type } from "./schema.ts";
-import { conform, equal, expose, isEntries, isKnown, mapElements, mapEntries, part, UNKNOWN, type Value } from "./values.ts";
+import { conform, elementPath, equal, expose, isEntries, isKnown, mapElements, mapEntries, part, UNKNOWN, type Value } from "./values.ts";
 
 /** Returns an attribute's new value, or `undefined` to keep the value and descend into it. */
 type Rule = (attribute: Attribute, value: Value, other: Value) => Value | undefined;
@@ -33,25 +33,64 @@ export function withWriteOnly(type: Type, planned: Value, config: Value): Value 
   return rewrite(type, planned, withDefaults(type, config), (attribute, _, configured) => (attribute.writeOnly ? configured : undefined));
 }
 
+/** A value with the earlier spelling of each attribute that still means the same. */
+export function respelled(type: Type, value: Value, earlier: Value): Value {
+  return rewrite(type, value, earlier, ({ equivalent, type }, one, other) => {
+    if (!equivalent || [one, other].some((side) => side === null || !isKnown(side)) || equal(type, one, other)) {
+      return undefined;
+    }
+    return equivalent(expose(type, one, "planned") as never, expose(type, other, "planned") as never) ? other : undefined;
+  });
+}
+
+const keepAll: Rule = (attribute, value, recorded) => (attribute.writeOnly ? null : value === null && isProvided(attribute) ? recorded : undefined);
+
+const keepMarked: Rule = (attribute, value, recorded) => {
+  const { type, keepPrior, identity, replace, writeOnly } = attribute;
+  if (writeOnly) {
+    return null;
+  }
+  if (value === null && isProvided(attribute)) {
+    return recorded !== null && (keepPrior || identity || replace) ? recorded : UNKNOWN;
+  }
+  // It is configured as before, but would replace the object if a part of it became unknown.
+  return replace === true && equal(type, rewrite(type, value, recorded, keepAll), recorded) ? recorded : undefined;
+};
+
 /** If anything differs from the record, computed attributes that are not configured become unknown, unless they keep their value. */
 export function planObject(type: Type, prior: Value, config: Value): Value {
-  const desired = withDefaults(type, config);
+  const desired = respelled(type, withDefaults(type, config), prior);
   const counterparts = aligned(type, prior, desired);
-  const fill = (keeps: (attribute: Attribute, recorded: Value) => boolean) =>
-    rewrite(type, desired, counterparts, (attribute, value, recorded) => {
+  return equal(type, rewrite(type, desired, counterparts, keepAll), prior) ? prior : rewrite(type, desired, counterparts, keepMarked);
+}
+
+/** A plan with the computed values in the result of a resource's `plan`. Those that it has removed become unknown. */
+export function amended(type: Type, planned: Value, config: Value, result: Value, path: Path = []): Value {
+  if (type.kind === "object" && isEntries(planned) && isEntries(result)) {
+    return mapEntries(type.attributes, (attribute, name) => {
+      const [before, configured, after] = [part(planned, name), part(config, name), part(result, name)];
       if (attribute.writeOnly) {
         return null;
       }
-      if (value !== null || !isProvided(attribute)) {
-        return undefined;
+      if (configured !== null || !isProvided(attribute)) {
+        return amended(attribute.type, before, configured, after, [...path, name]);
       }
-      return keeps(attribute, recorded) ? recorded : UNKNOWN;
+      // The hook does not see an attribute that the record lacks.
+      const wasMissing = before === null && !attribute.nullable;
+      return result[name] === undefined && !wasMissing ? UNKNOWN : conform(attribute.type, after, "partial", [...path, name]);
     });
-  const unchanged = fill(() => true);
-  if (equal(type, unchanged, prior)) {
-    return prior;
   }
-  return fill(({ keepPrior, identity, replace }, recorded) => recorded !== null && Boolean(keepPrior || identity || replace));
+  if ((type.kind === "list" || type.kind === "map") && planned && result && Object.keys(planned).length === Object.keys(result).length) {
+    return mapElements(planned, (element, key) => amended(type.element, element, part(config, key), part(result, key), elementPath(type, path, key)));
+  }
+  if (!equal(type, planned, conform(type, result, "partial", path))) {
+    throw new ProviderError(
+      "The plan differs from the configuration",
+      `plan has changed ${formatPath(path)}, but may only set computed values.`,
+      path,
+    );
+  }
+  return planned;
 }
 
 /** The paths of the changes that force a replacement. A change within a list or map is reported for the whole collection. */
@@ -63,6 +102,10 @@ export function replacements(type: Type, prior: Value, config: Value, planned: V
       if (equal(attribute.type, after, before) || (configured === null && after === UNKNOWN)) {
         return [];
       }
+      // Nor is it one if an edited element of a list has lost its recorded values.
+      if (path.some((step) => typeof step === "number") && isKnown(configured) && isOnlyRecomputed(attribute.type, before, after)) {
+        return [];
+      }
       return forces(attribute, before, after) ? [[...path, name]] : replacements(attribute.type, before, configured, after, [...path, name]);
     });
   }
@@ -70,8 +113,16 @@ export function replacements(type: Type, prior: Value, config: Value, planned: V
     return [];
   }
   const keys = [prior, planned].flatMap((value) => (typeof value === "object" ? Object.keys(value ?? {}) : []));
-  const isForced = (key: string) => replacements(type.element, part(prior, key), part(config, key), part(planned, key)).length > 0;
-  return keys.some(isForced) ? [path] : [];
+  const isForced = (key: string) =>
+    replacements(type.element, part(prior, key), part(config, key), part(planned, key), [...path, type.kind === "list" ? Number(key) : { key }])
+      .length > 0;
+  // An unknown collection may also gain an element.
+  return keys.some(isForced) || (planned === UNKNOWN && replacements(type.element, null, UNKNOWN, UNKNOWN).length > 0) ? [path] : [];
+}
+
+function isOnlyRecomputed(type: Type, prior: Value, planned: Value): boolean {
+  const restored = rewrite(type, planned, prior, (_, value, recorded) => (value === UNKNOWN ? recorded : undefined));
+  return equal(type, restored, prior);
 }
 
 /** A function cannot decide about an unknown value. If it asks for a replacement once the value is known, pravo stops the apply. */

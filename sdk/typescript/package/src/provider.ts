@@ -32,6 +32,12 @@ export interface ApplyContext<A extends Attributes, C> extends ResourceContext<C
   partial(attributes: Partial<State<A>>): void;
 }
 
+/** Passed to `plan`. */
+export interface PlanContext<A extends Attributes, C> extends Context<C> {
+  /** Replaces the object if this attribute changes. */
+  replace(attribute: keyof A & string): void;
+}
+
 interface Described<A extends Attributes> {
   readonly attributes: A;
   /** Shown by `pravo provider docs`, in Markdown. */
@@ -59,6 +65,11 @@ export interface Resource<A extends Attributes, C = unknown> extends Described<A
   /** Templates for the keys that relate its objects to others, such as `{ inside: ["acme folder:{folder}"] }`. */
   readonly relations?: Readonly<Partial<Record<Relation, readonly string[]>>>;
 
+  /**
+   * Returns the plan with the computed attributes that can be known in advance, and without those that will change. `prior` is `null` for a
+   * new object. It is deferred until all configured values are known, and must give the same result again during the apply.
+   */
+  plan?(prior: State<A> | null, planned: Planned<A>, context: PlanContext<A, C>): Awaitable<Planned<A>>;
   /** Creates the object, and returns the plan with its computed attributes filled in. */
   create(planned: Planned<A>, context: ApplyContext<A, C>): Awaitable<State<A>>;
   /** Returns the object as it is now. Return `null` only if the service says that it no longer exists; throw if you cannot tell. */

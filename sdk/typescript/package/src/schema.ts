@@ -89,6 +89,8 @@ interface Configurable<T> {
   readonly validate?: Check<T>;
   /** Whether a change replaces the object. A function is called only with known values that differ. */
   readonly replace?: boolean | ((prior: T | null, planned: T | null) => boolean);
+  /** Whether two values mean the same to the service. The record then keeps its spelling. It is called only with known values that differ. */
+  readonly equivalent?: (one: T, other: T) => boolean;
 }
 
 interface Provided {
@@ -100,7 +102,7 @@ interface Provided {
 
 type Options<S extends Stages> = Common & Configurable<NoInfer<S>["planned"]>;
 /** The value is passed to `create` and `update`, but never stored. */
-type WriteOnly<S extends Stages> = Omit<Options<S>, "replace" | "identity"> & { readonly writeOnly: true };
+type WriteOnly<S extends Stages> = Omit<Options<S>, "replace" | "identity" | "equivalent"> & { readonly writeOnly: true };
 type Unset = null | undefined;
 
 /** An attribute that the user must set. */

@@ -1,18 +1,20 @@
 /** Tests a provider in Node.js, without WebAssembly or a network. */
 
-import { AsyncLocalStorage } from "node:async_hooks";
 import { describe } from "./describe.ts";
 import { type Diagnostic, formatPath, hasErrors, type Path } from "./diagnostics.ts";
-import { type Host, provideHost } from "./host.ts";
 import { HttpError, type HttpRequest, type RawResponse } from "./http.ts";
 import { parseJson, stringifyJson } from "./json.ts";
+import { declaresVariable, undeclaredVariable } from "./needs.ts";
 import * as operations from "./operations.ts";
 import { type AnyDescribed, type AnyProvider, type Members, member, objectType, type Provider } from "./provider.ts";
 import type { Attributes, Config, Planned, State, Type } from "./schema.ts";
+import type { LabHost } from "./testing/globals.ts";
 import { whyNotListed } from "./testing/listed.ts";
-import { declaredListings, declaredReads } from "./testing/manifest.ts";
+import { Loop } from "./testing/loop.ts";
+import { declaredListings, declaredNeeds, declaredReads } from "./testing/manifest.ts";
 import { whyNotRead } from "./testing/reads.ts";
 import { conform, equal, expose, isKnown, part, UNKNOWN, type Value } from "./values.ts";
+import { interrupted } from "./wait.ts";
 
 /** A request, as a fake server receives it. */
 export interface TestRequest extends HttpRequest {
@@ -36,6 +38,7 @@ export interface LabOptions<A extends Attributes> {
   readonly server?: (request: TestRequest) => TestResponse | Promise<TestResponse>;
   /** Allows further requests before the apply, besides those that package.json lists under `pravo.needs.reads`. */
   readonly isRead?: (request: TestRequest) => boolean;
+  /** The provider sees only those that package.json lists under `pravo.needs.env`. */
   readonly env?: Readonly<Record<string, string>>;
 }
 
@@ -61,9 +64,6 @@ export interface LabPlan<A extends Attributes> {
 
 type Of<M extends Members, Name extends keyof M> = M[Name]["attributes"];
 
-const hosts = new AsyncLocalStorage<Host>();
-provideHost(() => hosts.getStore());
-
 /** Performs the same steps as pravo. A step throws a {@link LabError} if the provider fails, contradicts its plan, or writes before the apply. */
 export class Lab<A extends Attributes, C, R extends Members, D extends Members> {
   /** The warnings, progress messages and requests so far. */
@@ -75,9 +75,11 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
 
   readonly #provider: AnyProvider;
   readonly #options: LabOptions<A>;
+  readonly #needs = declaredNeeds();
   readonly #reads = declaredReads();
   readonly #listings = declaredListings();
   readonly #stored = new WeakMap<object, Uint8Array>();
+  #skipped = 0;
   #configured: Promise<{ configuration: unknown }> | undefined;
 
   constructor(provider: Provider<A, C, R, D>, options: LabOptions<A> = {}) {
@@ -154,7 +156,8 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   async #plan(name: string, recorded: object | null, raw: object) {
     const resource = this.#resource(name);
     const [prior, config] = [this.#load(name, recorded), await this.#validate(resource, raw)];
-    const { planned, replace } = await this.#call(() => operations.plan(resource, prior.value, config));
+    const configuration = resource.plan && (await this.#configuration());
+    const { planned, replace } = await this.#call(() => operations.plan(resource, configuration, prior.value, config));
     const change = { prior: prior.value, planned, config, private: prior.private };
     const inPlace = equal(objectType(resource), planned, prior.value) ? "none" : "update";
     return { action: recorded === null ? "create" : replace.length > 0 ? "replace" : inPlace, change, replace } as const;
@@ -162,7 +165,7 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
 
   async #apply(name: string, change: operations.Change): Promise<never> {
     const [resource, configuration] = [this.#resource(name), await this.#configuration()];
-    const { value, diagnostics } = await hosts.run(this.#host(true), () => operations.apply(resource, configuration, change));
+    const { value, diagnostics } = await this.#run(true, () => operations.apply(resource, configuration, change));
     const recorded = value && this.#store(name, value);
     const contradiction = value && !hasErrors(diagnostics) && contradicted(objectType(resource), change.planned, value.value, []);
     if (contradiction) {
@@ -188,7 +191,7 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   }
 
   async #call<T>(operation: () => Promise<operations.Outcome<T>>): Promise<T> {
-    const { value, diagnostics } = await hosts.run(this.#host(false), operation);
+    const { value, diagnostics } = await this.#run(false, operation);
     this.#report(diagnostics);
     return value as T;
   }
@@ -201,26 +204,35 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     }
   }
 
-  #host(mayWrite: boolean): Host {
-    let underWay = 0;
-    return {
-      send: (request) => {
-        underWay++;
-        return this.#send(request, mayWrite).finally(() => underWay--);
-      },
-      idle: async () => {
-        do {
-          await new Promise(setImmediate);
-        } while (underWay > 0);
-      },
-      sleep: async () => !this.interrupted,
+  #run<T>(mayWrite: boolean, operation: () => Promise<T>): Promise<T> {
+    const loop = new Loop();
+    let stall = () => {};
+    const host: LabHost = {
+      tasks: loop.tasks,
+      needs: this.#needs,
+      skipped: () => this.#skipped,
+      send: (request, signal) => loop.exchange(() => this.#send(request, mayWrite), signal),
       log: (level, message) => console.error(`${level}: ${message}`),
       progress: (message) => this.progress.push(message),
       stopping: () => this.interrupted,
       projectId: () => "test",
-      env: (name) => this.#options.env?.[name],
-      stalled: new Promise(() => {}),
+      env: (name) => {
+        if (declaresVariable(this.#needs, name)) {
+          return this.#options.env?.[name];
+        }
+        const warning = undeclaredVariable(name);
+        loop.tasks.warnings.set(name, warning);
+        host.log("warn", `${warning.summary}. ${warning.detail}`);
+        return undefined;
+      },
+      stalled: new Promise((_, reject) => {
+        stall = () => reject(interrupted());
+      }),
     };
+    const skip = (milliseconds: number) => {
+      this.#skipped += milliseconds;
+    };
+    return loop.run(host, operation, skip, stall);
   }
 
   async #send(sent: HttpRequest, mayWrite: boolean): Promise<RawResponse> {
@@ -235,9 +247,11 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
     if (refusal !== undefined && !isRead?.(request)) throw new HttpError("denied", `${request.method} ${pathname}: ${refusal}`);
     this.requests.push(request);
     const { status = 200, headers = {}, json, body = json === undefined ? "" : stringifyJson(json) } = await server(request);
+    const named = Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value] as const);
+    const lacksType = json !== undefined && !named.some(([name]) => name === "content-type");
     return {
       status,
-      headers: Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]),
+      headers: lacksType ? [...named, ["content-type", "application/json"]] : named,
       body: typeof body === "string" ? new TextEncoder().encode(body) : body,
     };
   }

@@ -21,7 +21,7 @@ export function interrupted(): ProviderError {
 
 /** Pauses, and throws if the operator interrupts the run. */
 export async function sleep(milliseconds: number): Promise<void> {
-  if (!(await host().sleep(milliseconds))) {
+  if (!(await host().tasks.sleep(milliseconds))) {
     throw interrupted();
   }
 }
@@ -29,7 +29,7 @@ export async function sleep(milliseconds: number): Promise<void> {
 /** Polls with increasing pauses until the result is ready, and reports progress. `what` completes "waiting for …". */
 export async function waitFor<T>(what: string, options: WaitOptions, poll: () => Poll<T> | Promise<Poll<T>>): Promise<T> {
   const { timeoutMs, firstPauseMs = 50, longestPauseMs = 5000 } = options;
-  const start = performance.now();
+  const [start, caller] = [performance.now(), new Error()];
   let [pause, slept, reported] = [Math.max(firstPauseMs, 1), 0, ""];
   for (;;) {
     const result = await poll();
@@ -44,7 +44,7 @@ export async function waitFor<T>(what: string, options: WaitOptions, poll: () =>
     if (result.pending !== reported) {
       progress(`waiting for ${what}: ${result.pending}`);
     }
-    if (!(await host().sleep(next))) {
+    if (!(await host().tasks.sleep(next, caller))) {
       throw ended("Interrupted while");
     }
     [pause, slept, reported] = [Math.max(pause, Math.min(pause * 2, longestPauseMs)), slept + next, result.pending];

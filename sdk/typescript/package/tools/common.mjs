@@ -1,6 +1,7 @@
 // What the build and test tools share. They run in the project's directory.
 
 import { spawnSync } from "node:child_process";
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import { dirname, join } from "node:path";
 
@@ -19,6 +20,11 @@ export function node(...args) {
 export function checkTypes(project) {
   const typescript = dirname(createRequire(import.meta.url).resolve("typescript/package.json"));
   node(join(typescript, "bin", "tsc"), "--project", project);
+}
+
+/** The project's package.json. The decoder drops a byte order mark, as npm does. */
+export function projectFile() {
+  return JSON.parse(new TextDecoder().decode(readFileSync("package.json")));
 }
 
 /** Ends the process after esbuild has printed its errors. */

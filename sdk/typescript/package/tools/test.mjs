@@ -1,12 +1,26 @@
 // Checks the types of DIRECTORY/**/*.test.ts and runs them with Node's test runner. The default directory is `test`.
 
 import { readdirSync, rmSync } from "node:fs";
+import { builtinModules } from "node:module";
 import { join } from "node:path";
+import { fileURLToPath } from "node:url";
 import { build } from "esbuild";
-import { checkTypes, exit, node } from "./common.mjs";
+import { checkTypes, exit, node, projectFile } from "./common.mjs";
 
 const [directory = "test"] = process.argv.slice(2);
 const output = join("build", "test");
+
+/** The development dependencies that the provider does not import. Node.js loads those itself. */
+async function onlyForTests() {
+  const names = Object.keys(projectFile().devDependencies ?? {}).filter((name) => name !== "@pravo/sdk");
+  if (names.length === 0) {
+    return [];
+  }
+  // If the provider cannot be bundled, its build says why.
+  const bundled = await build({ entryPoints: ["src/provider.ts"], bundle: true, write: false, metafile: true, logLevel: "silent" }).catch(() => {});
+  const imported = Object.values(bundled?.metafile.inputs ?? {}).flatMap(({ imports }) => imports.map(({ original }) => `${original}/`));
+  return names.filter((name) => !imported.some((path) => path.startsWith(`${name}/`)));
+}
 
 const tests = readdirSync(directory, { recursive: true, encoding: "utf8" }).filter((name) => name.endsWith(".test.ts"));
 if (tests.length === 0) {
@@ -21,7 +35,10 @@ await build({
   outdir: output,
   outExtension: { ".js": ".mjs" },
   bundle: true,
-  platform: "node",
+  // Packages get the same variant as in the component. That for Node.js might open sockets instead of calling `fetch`.
+  platform: "browser",
+  external: ["node:*", ...builtinModules, ...(await onlyForTests())],
+  inject: [fileURLToPath(new URL("../src/testing/globals.ts", import.meta.url))],
   format: "esm",
   target: "node20",
   sourcemap: true,

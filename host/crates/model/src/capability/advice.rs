@@ -226,6 +226,12 @@ impl Denial {
                 )
             }
             Self::Unlisted(host, rule) => {
+                let message = match super::read::with_any_names(rule) {
+                    Some(wider) => format!(
+                        "{message} (or {wider:?} for any name, since * matches none with / # ? or %)"
+                    ),
+                    None => message,
+                };
                 return match grants.advice_listing(host, rule) {
                     Some(advice) => format!("{message}, as in {advice}"),
                     None => message,

@@ -3,6 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
+use percent_encoding::percent_decode_str;
 use serde::{Deserialize, Serialize};
 
 use super::aws_actions::Action;
@@ -11,11 +12,18 @@ use super::{CapabilityError, Host, HttpRequest};
 /// The maximum length of a rule, in bytes.
 const MAX_LENGTH: usize = 2048;
 
+/// The wildcard for an encoded name. Braces are encoded in a request, so this is never a literal.
+const ANY_NAME: &str = "{*}";
+
+/// How many times a name may be percent-encoded.
+const MAX_ENCODINGS: usize = 4;
+
 /// A request that may be sent before the apply: `METHOD [host]/path[?name=value&…]`, or an action
 /// of AWS as `service:Action`.
 ///
-/// In the path, `*` matches one segment and a final `**` matches any number. The query must match
-/// exactly: each parameter once, in any order, and no others. There, `*` matches any value.
+/// In the path, `*` matches one segment and a final `**` matches any number. `{*}` also matches a
+/// segment with an encoded `/`, `#`, `?` or `%`. The query must match exactly: each parameter once,
+/// in any order, and no others. There, `*` matches any value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord, Serialize, Deserialize)]
 #[serde(try_from = "String", into = "String")]
 pub struct ReadRule(Rule);
@@ -52,6 +60,45 @@ pub fn is_one_segment(segment: &str) -> bool {
         && !["%2f", "%5c", "%2e", "%25", "%3f", "%23", "%00", ";", "\\"]
             .iter()
             .any(|part| lower.contains(part))
+}
+
+/// Whether a segment stays in its folder, even if servers decode it before they resolve the path.
+fn is_name(segment: &str) -> bool {
+    // Lenient decoders take overlong UTF-8 and `%u002e` for dots.
+    if segment.is_empty()
+        || segment.contains([';', '\\'])
+        || segment.to_ascii_lowercase().contains("%u")
+        || percent_decode_str(segment).decode_utf8().is_err()
+    {
+        return false;
+    }
+    let is_dots = |part: &str| {
+        let start = part.split([';', '?', '#']).next().unwrap_or(part);
+        matches!(start.trim_matches(' '), "." | "..")
+    };
+    let mut name = segment.to_owned();
+    for _ in 0..=MAX_ENCODINGS {
+        let decoded = percent_decode_str(&name).decode_utf8_lossy().into_owned();
+        if decoded == name {
+            return !name.contains(|c: char| c.is_ascii_control())
+                && !name.split(['/', '\\']).any(is_dots);
+        }
+        name = decoded;
+    }
+    false
+}
+
+/// A rule with `{*}` for the names in its path that `*` does not match, if it has any.
+pub(super) fn with_any_names(rule: &str) -> Option<String> {
+    let (target, query) = rule.split_at(rule.find('?').unwrap_or(rule.len()));
+    let segments = target.split('/').map(|segment| {
+        if is_name(segment) && !is_one_segment(segment) {
+            ANY_NAME
+        } else {
+            segment
+        }
+    });
+    Some(Vec::from_iter(segments).join("/") + query).filter(|wider| wider != rule)
 }
 
 impl ReadRule {
@@ -102,6 +149,7 @@ impl Pattern {
             if !segments.next().is_some_and(|segment| {
                 segment == pattern
                     || (pattern == "*" && !segment.is_empty() && is_one_segment(segment))
+                    || (pattern == ANY_NAME && is_name(segment))
             }) {
                 return false;
             }

@@ -61,6 +61,12 @@ pub enum SettingError {
     Conflict(#[from] CapabilityError),
 }
 
+/// A host that a configuration names.
+struct Named {
+    pin: Host,
+    is_https: bool,
+}
+
 impl HostSetting {
     /// The attributes that it reads, with dots for nested ones.
     pub fn attributes(&self) -> impl Iterator<Item = &str> {
@@ -220,7 +226,7 @@ impl HostSetting {
         terms: &Terms,
         config: &Value,
         variables: Variables<'_>,
-    ) -> Result<Vec<Host>, SettingError> {
+    ) -> Result<Vec<Named>, SettingError> {
         let (port, found) = (self.configured_port(config)?, self.values(config)?);
         if found.len() > MAX_HOSTS {
             return Err(self.invalid(format!("it lists more than {MAX_HOSTS} hosts")));
@@ -234,6 +240,7 @@ impl HostSetting {
             let (scheme, host) = self
                 .parse(text, port)
                 .map_err(|reason| self.invalid(reason))?;
+            let is_https = scheme.as_deref() == Some("https");
             let is_plain = scheme.map_or(terms.plain_http && host.is_loopback(), |scheme| {
                 scheme == "http"
             });
@@ -249,7 +256,7 @@ impl HostSetting {
                 .map_or(Ok(()), |address| pin.check_address(address, true))
                 .map_err(|denial| self.invalid(denial.to_string()))?;
             pin.check_terms().map_err(|reason| self.invalid(reason))?;
-            Ok(pin)
+            Ok(Named { pin, is_https })
         };
         texts.iter().copied().chain(default).map(pin).collect()
     }
@@ -332,7 +339,16 @@ impl Grants {
         config: &Value,
         variables: Variables<'_>,
     ) -> Result<BTreeSet<Host>, SettingError> {
-        let mut pins = BTreeSet::new();
+        let named = self.named_by(config, variables)?;
+        Ok(named.into_iter().map(|named| named.pin).collect())
+    }
+
+    fn named_by(
+        &self,
+        config: &Value,
+        variables: Variables<'_>,
+    ) -> Result<Vec<Named>, SettingError> {
+        let mut pins = Vec::new();
         for terms in self
             .net
             .iter()
@@ -365,13 +381,28 @@ impl Grants {
         config: &Value,
         variables: Variables<'_>,
     ) -> Result<Grants, SettingError> {
-        let (mut grants, pins) = (self.clone(), self.pins_for(config, variables)?);
-        for pin in &pins {
+        let (mut grants, pins) = (self.clone(), self.named_by(config, variables)?);
+        let explicit = self
+            .net
+            .iter()
+            .filter(|host| host.terms().setting.is_none());
+        let plain: Vec<&Host> = pins
+            .iter()
+            .filter(|named| !named.is_https)
+            .map(|named| &named.pin)
+            .chain(explicit)
+            .filter(|host| !host.terms().tcp)
+            .collect();
+        for Named { pin, .. } in &pins {
             if !self.net.iter().any(|approved| approved.covers(pin)) {
                 return Err(SettingError::NotApproved(pin.clone()));
             }
             grants.net.insert(pin.with_terms(Terms {
                 setting: None,
+                // For a grant with a credential, `plain_http` decides.
+                tls_only: !(pin.terms().tcp
+                    || pin.terms().has_credential()
+                    || plain.iter().any(|host| host.includes(pin))),
                 ..pin.terms().clone()
             }));
         }

@@ -51,6 +51,11 @@ pub struct Terms {
     #[doc(hidden)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub requests: Option<BTreeSet<ReadRule>>,
+    /// Whether only a setting with an `https` URL grants the host. It follows from the provider's
+    /// configuration, so it is neither written nor approved.
+    #[doc(hidden)]
+    #[serde(skip)]
+    pub tls_only: bool,
 }
 
 impl Terms {

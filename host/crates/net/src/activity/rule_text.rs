@@ -37,7 +37,8 @@ impl<'a> RuleText<'a> {
             match (pattern, segments.next().copied()) {
                 ("**", _) => return true,
                 ("*", Some(segment))
-                    if !matches!(segment, "" | "**") && !segment.contains("%2F") => {}
+                    if !matches!(segment, "" | "**" | "{*}") && !segment.contains("%2F") => {}
+                ("{*}", Some(segment)) if !matches!(segment, "" | "**") => {}
                 (_, Some(segment)) if decoded(segment) == decoded(pattern) => {}
                 _ => return false,
             }

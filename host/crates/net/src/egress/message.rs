@@ -25,6 +25,9 @@ pub struct Request {
     /// The time limit of each attempt, up to the end of the response. It cannot exceed the limit
     /// `request-time`.
     pub timeout: Option<Duration>,
+    /// Whether `timeout` is for all attempts together, and the pauses that a server asks for.
+    #[doc(hidden)]
+    pub timeout_is_total: bool,
     /// Whether the request may be retried if that is safe.
     pub retry: bool,
     /// The path of a file that receives the body of a 2xx response.
@@ -51,6 +54,7 @@ impl Request {
             headers: Headers::new(),
             body: Body::Bytes(Bytes::new()),
             timeout: None,
+            timeout_is_total: false,
             retry: false,
             save_to: None,
             tls: TlsOptions::default(),

@@ -4,7 +4,7 @@
 use std::net::Ipv4Addr;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
-use std::time::Duration;
+use std::time::{Duration, Instant};
 
 use http::Method;
 use http::header::{self, HeaderMap, HeaderName, HeaderValue};
@@ -27,6 +27,9 @@ use pravo_model::text::one_line;
 const IDENTITY: &str = "identity";
 const MAX_URL: usize = 32 << 10;
 
+/// The first line of a provider's authorities if they add to the system's. PEM allows such text.
+const WITH_SYSTEM: &str = "# and the system's authorities\n";
+
 /// A request that has passed all rules. Only this module can create one.
 pub(super) struct Checked {
     pub(super) route: Arc<Route>,
@@ -38,6 +41,7 @@ pub(super) struct Checked {
     /// Whether the request only reads.
     pub(super) is_read: bool,
     pub(super) timeout: Option<Duration>,
+    pub(super) timeout_is_total: bool,
     pub(super) retry: bool,
     pub(super) replace_only_placeholders: bool,
     pub(super) save_to: Option<String>,
@@ -52,6 +56,14 @@ pub(super) struct Checked {
 }
 
 impl Checked {
+    /// The time until the provider's deadline, if it has set one at `start`.
+    pub(super) fn time_left(&self, start: Instant) -> Option<Duration> {
+        let total = self.timeout.filter(|_| self.timeout_is_total)?;
+        // Whole milliseconds read better in a message.
+        let spent = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
+        Some(total.saturating_sub(Duration::from_millis(spent)))
+    }
+
     /// The settings of the request's connection. `identity` is the operator's client certificate.
     pub(super) async fn connector(
         &self,
@@ -173,7 +185,10 @@ pub(super) fn own_trust(own: &TlsOptions) -> Trust {
     } else {
         own.roots
             .as_deref()
-            .map_or(Trust::System, |pem| Trust::Only(pem.into()))
+            .map_or(Trust::System, |pem| match pem.strip_prefix(WITH_SYSTEM) {
+                Some(added) => Trust::SystemAnd(added.into()),
+                None => Trust::Only(pem.into()),
+            })
     }
 }
 
@@ -341,6 +356,7 @@ fn check_within(
     let Request {
         body,
         timeout,
+        timeout_is_total,
         retry,
         save_to,
         replace_only_placeholders,
@@ -355,6 +371,7 @@ fn check_within(
         body,
         is_read,
         timeout,
+        timeout_is_total,
         retry,
         replace_only_placeholders,
         save_to,
@@ -459,6 +476,11 @@ fn check_binding(
         return Err(ErrorCode::Denied
             .because(format!("{reason}, unless its grant has plain_http: true"))
             .caused_by(Cause::PlainHttp(route.host.clone())));
+    }
+    if route.host.terms().tls_only && url.scheme() != "https" {
+        return denied(
+            "the provider's settings name this host with https, so it gets no request without TLS",
+        );
     }
     if own_tls {
         check_own_tls(route)?;

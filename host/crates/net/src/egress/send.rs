@@ -236,8 +236,15 @@ impl<'a> Sender<'a> {
         let (mut retries, start) = (Retries::default(), Instant::now());
         let pause = self.throttle(&request.host).pause_left();
         if !pause.is_zero() {
+            let pause = pause + retries.stagger();
+            let left = request.time_left(start).filter(|left| *left <= pause);
             // After an interrupt, the throttle reports the error.
-            self.sleep(pause + retries.stagger()).await;
+            if self.sleep(left.unwrap_or(pause)).await && left.is_some() {
+                return Err(ErrorCode::Timeout.because(
+                    "it was not sent, because the server has asked for a pause that ends after \
+                     the provider's deadline",
+                ));
+            }
         }
         loop {
             let credential = self
@@ -249,7 +256,7 @@ impl<'a> Sender<'a> {
                 .in_turn(
                     &request.route,
                     &request.host,
-                    request.timeout,
+                    request.time_left(start).or(request.timeout),
                     self.exchange(request, &credential, &mut memory),
                 )
                 .await;
@@ -300,7 +307,10 @@ impl<'a> Sender<'a> {
                 .next(asked)
                 .filter(|_| retry::may_repeat(request, outcome))
         };
-        let Some(wait) = wait else { return Ok(false) };
+        let is_in_time = |wait: &Duration| request.time_left(start).is_none_or(|left| *wait < left);
+        let Some(wait) = wait.filter(is_in_time) else {
+            return Ok(false);
+        };
         if start.elapsed().saturating_add(wait) >= NOTICEABLE {
             // The provider has chosen the URL, which may hold a secret, so only the grant is named.
             let host = &request.route.host;

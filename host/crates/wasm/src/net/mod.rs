@@ -63,12 +63,22 @@ impl Guest {
         } else {
             Effect::None
         };
+        let only = match requests.as_slice() {
+            [request] if is_terraform => Some((request.method.clone(), request.url.clone())),
+            _ => None,
+        };
+        // In builds of pravo 0.5 and earlier, logging a request first sends a copy without TLS. The
+        // refusal of that copy says nothing about the object.
+        if self.call.failed_without_tls.take() == only && only.is_some() {
+            self.call.failed_request = None;
+        }
         let outcomes: Vec<_> = self
             .with_sender(if_cut_off, |sender| {
                 let sending = futures::stream::iter(requests).map(move |request| {
                     let mut request = convert::request(request);
                     request.keep_encoding = keep_encoding;
                     request.replace_only_placeholders = is_terraform;
+                    request.timeout_is_total = is_terraform;
                     sender.send(request).boxed()
                 });
                 sending.buffered(at_once).collect().boxed()
@@ -78,6 +88,11 @@ impl Guest {
         if !outcomes.is_empty() && !self.call.failed_request.as_ref().is_some_and(is_refusal) {
             let errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
             self.call.failed_request = errors.max_by_key(|error| is_refusal(error)).cloned();
+            self.call.failed_without_tls = only
+                .filter(|_| self.call.failed_request.is_some())
+                .and_then(|(method, url)| {
+                    Some((method, format!("https:{}", url.strip_prefix("http:")?)))
+                });
         }
         // No component may ignore a list's refusal, so another failure must not hide it.
         let mut errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());

@@ -81,16 +81,14 @@ func Chdir(path string) error
 func writeFile(fd int, b []byte) (int, error)
 
 //go:linkname forwardLog pravo.dev/sdk/go/internal/logs.Forward
-func forwardLog(b []byte) (isEntry bool)
+func forwardLog(b []byte)
 
 func Write(fd int, b []byte) (int, error) {
 	if fd != Stdout && fd != Stderr {
 		return writeFile(fd, b)
 	}
-	if forwardLog(b) {
-		return len(b), nil
-	}
-	return originalWrite(fd, b)
+	forwardLog(b)
+	return len(b), nil
 }
 
 // Go has no versions of the following for WASI. A provider that mentions them should still compile, since it may

@@ -26,8 +26,7 @@ function lowerPath(path: Path) {
 }
 
 function lowerDiagnostic({ severity, summary, detail, path }: Diagnostic) {
-  // Stack traces name the bundle by componentize-qjs's own label.
-  const readable = (text: string) => String(text).toWellFormed().replaceAll("componentize-qjs:user.js", "build/provider.js");
+  const readable = (text: string) => String(text).toWellFormed();
   return { severity, summary: readable(summary), detail: readable(detail), path: lowerPath(path) };
 }
 
@@ -36,14 +35,14 @@ function lowerObject(object: operations.Stored) {
 }
 
 /** Runs an operation, and returns the WIT record that has its result in `field`. `start` throws if the request cannot be decoded. */
-function respond<T>(field: string, start: () => Promise<operations.Outcome<T>>, lower: (value: T) => unknown) {
+function respond<T>(field: string, start: () => Promise<operations.Outcome<T>>, lower: (value: T) => unknown, withCallers = true) {
   const { value, diagnostics } = block(() => {
     try {
       return start();
     } catch (thrown) {
       return Promise.resolve({ value: undefined, diagnostics: diagnose(thrown) });
     }
-  });
+  }, withCallers);
   return { [field]: value === undefined ? null : lower(value), diagnostics: diagnostics.map(lowerDiagnostic) };
 }
 
@@ -69,8 +68,9 @@ class Configured {
     return requests.map((request) =>
       respond(
         "planned",
-        () => operations.plan(resource, lift(resource, request.prior), lift(resource, request.config)),
+        () => operations.plan(resource, this.configuration, lift(resource, request.prior), lift(resource, request.config)),
         ({ planned, replace }) => ({ planned: encode(planned), private: request.private, requiresReplace: replace.map(lowerPath) }),
+        resource.plan !== undefined,
       ),
     );
   }
@@ -105,7 +105,7 @@ class Configured {
 export function serve(provider: AnyProvider, version: string) {
   const schema = encode(describe(provider, version));
   const validate = (owner: AnyDescribed, config: Bytes) =>
-    respond("value", () => operations.validate(owner, lift(owner, config)), String).diagnostics;
+    respond("value", () => operations.validate(owner, lift(owner, config)), String, false).diagnostics;
   return {
     Configured,
     schema: () => schema,
@@ -113,7 +113,7 @@ export function serve(provider: AnyProvider, version: string) {
     validate: (kind: string, name: string, config: Bytes) =>
       validate(kind === "data" ? member(provider.dataSources, name) : member(provider.resources, name), config),
     upgrade: ({ typeName, schemaVersion, json }: { typeName: string; schemaVersion: bigint; json: Bytes }) =>
-      respond("value", () => operations.upgrade(member(provider.resources, typeName), Number(schemaVersion), decodeUtf8(json)), encode),
+      respond("value", () => operations.upgrade(member(provider.resources, typeName), Number(schemaVersion), decodeUtf8(json)), encode, false),
     callFunction: unsupported,
     configure: (config: Bytes) =>
       respond(

@@ -1,28 +1,25 @@
-/** Installs the globals that `globals.d.ts` declares, before any of the provider's modules is loaded. */
+/** Installs the globals that `globals.d.ts` declares, before any of the provider's modules is loaded. `web/globals.ts` adds those of `fetch`. */
 
 import random from "wasi:random/random@0.2.0";
+import { formatValue } from "../format.ts";
 import { host, type LogLevel, log } from "../host.ts";
-import { stringifyJson } from "../json.ts";
+import { requireNeed } from "../needs.ts";
+import { provideSourceMap } from "../stack.ts";
+import { watchRaces } from "../tasks.ts";
+import { build, toSource } from "./build.ts";
 import "./clock.ts";
-import { addTimer, removeTimer } from "./loop.ts";
+import { currentTasks } from "./loop.ts";
 import { QueuedPromise } from "./promise.ts";
 import { Utf8Decoder, Utf8Encoder } from "./text.ts";
 
-function format(value: unknown): string {
-  try {
-    return typeof value === "object" && !(value instanceof Error) ? stringifyJson(value) : String(value);
-  } catch {
-    return Object.prototype.toString.call(value);
-  }
-}
-
 function logger(level: LogLevel): (...values: unknown[]) => void {
-  return (...values) => log(level, values.map(format).join(" "));
+  return (...values) => log(level, values.map(formatValue).join(" "));
 }
 
 function getRandomValues<T extends ArrayBufferView>(array: T): T {
   // While modules load, this fails: a value drawn during the build would be the same for every user.
   host();
+  requireNeed(build.needs, "random");
   new Uint8Array(array.buffer, array.byteOffset, array.byteLength).set(random.getRandomBytes(BigInt(array.byteLength)));
   return array;
 }
@@ -35,16 +32,32 @@ function randomUUID(): string {
   return hex.replace(/^(.{8})(.{4})(.{4})(.{4})/, "$1-$2-$3-$4-");
 }
 
+function timer(repeats: boolean) {
+  return (task: (...values: unknown[]) => void, delay = 0, ...values: unknown[]) =>
+    currentTasks().addTimer(delay, { fire: () => void task(...values), repeats });
+}
+
+function clearTimer(id: number): void {
+  currentTasks().removeTimer(id);
+}
+
 Object.assign(globalThis, {
   Promise: QueuedPromise,
   queueMicrotask: (task: () => void) => void Promise.resolve().then(() => void task()),
-  setTimeout: (task: (...values: unknown[]) => void, delay = 0, ...values: unknown[]) => addTimer(Number(delay), () => void task(...values)),
-  clearTimeout: removeTimer,
+  setTimeout: timer(false),
+  setInterval: timer(true),
+  clearTimeout: clearTimer,
+  clearInterval: clearTimer,
   TextEncoder: Utf8Encoder,
   TextDecoder: Utf8Decoder,
   console: { debug: logger("debug"), log: logger("info"), info: logger("info"), warn: logger("warn"), error: logger("error") },
   crypto: { getRandomValues, randomUUID },
 });
+
+watchRaces();
+provideSourceMap(toSource);
+// Each call of an async function takes several frames.
+Error.stackTraceLimit = 32;
 
 // The built-in generator is seeded during the build, so every instance would repeat the same sequence.
 Math.random = () => Number(new DataView(getRandomValues(new Uint8Array(8)).buffer).getBigUint64(0) >> 11n) / 2 ** 53;

@@ -68,3 +68,9 @@ declare module "wasi:clocks/wall-clock@0.2.0" {
   const wallClock: { now(): { seconds: bigint; nanoseconds: number } };
   export default wallClock;
 }
+
+/** This package has no types of its own. */
+declare module "whatwg-url" {
+  export const URL: typeof globalThis.URL;
+  export const URLSearchParams: typeof globalThis.URLSearchParams;
+}

@@ -5,51 +5,44 @@ import http, { type Failure, type Request, type Response } from "pravo:provider/
 import project from "pravo:provider/project@0.2.0";
 import wait from "pravo:provider/wait@0.2.0";
 import environment from "wasi:cli/environment@0.2.0";
-import { diagnose, ProviderError } from "../diagnostics.ts";
+import { ProviderError } from "../diagnostics.ts";
 import { type Host, provideHost } from "../host.ts";
 import { HttpError, type HttpRequest, type RawResponse } from "../http.ts";
+import { declaresVariable, undeclaredVariable } from "../needs.ts";
 import type { Outcome } from "../operations.ts";
+import { Tasks } from "../tasks.ts";
 import { interrupted } from "../wait.ts";
-import { runMicrotasks, takeUnhandled } from "./promise.ts";
+import { build } from "./build.ts";
+import { timeLeft } from "./deadlines.ts";
+import { runMicrotasks, trackRejections } from "./promise.ts";
 import { decodeUtf8, encodeUtf8 } from "./text.ts";
-
-interface Timer {
-  readonly due: number;
-  readonly fire: () => void;
-  readonly interrupt: (() => void) | undefined;
-}
 
 interface Queued {
   readonly request: Request;
+  readonly signal: AbortSignal | undefined;
   readonly resolve: (response: RawResponse) => void;
   readonly reject: (error: HttpError) => void;
 }
 
-const timers = new Map<number, Timer>();
 const requests: Queued[] = [];
-const onIdle: (() => void)[] = [];
-let lastTimer = 0;
-/** The milliseconds slept so far. Timers use this instead of a clock, which would need a grant. */
-let slept = 0;
+/** What modules start while they load belongs to the first operation. */
+let tasks = new Tasks();
+trackRejections(tasks.unhandled, false);
 
-export function addTimer(milliseconds: number, fire: () => void, interrupt?: () => void): number {
-  timers.set(++lastTimer, { due: slept + (Number.isFinite(milliseconds) ? Math.max(Math.ceil(milliseconds), 0) : 0), fire, interrupt });
-  return lastTimer;
+export function currentTasks(): Tasks {
+  return tasks;
 }
 
-export function removeTimer(id: number): void {
-  timers.delete(id);
-}
-
-/** Runs an operation to its end. Requests that it did not await are still sent, and rejections that it did not handle are errors. */
-export function block<T>(operation: () => Promise<Outcome<T>>): Outcome<T> {
+/** Runs an operation to its end. `withCallers` gives better stack traces, but makes promises slower. */
+export function block<T>(operation: () => Promise<Outcome<T>>, withCallers: boolean): Outcome<T> {
   const stalled = Promise.withResolvers<never>();
   const host = createHost(stalled.promise);
   provideHost(() => host);
+  trackRejections(tasks.unhandled, withCallers);
   let finish: (() => Outcome<T>) | undefined;
   operation().then(
     (outcome) => {
-      finish = () => ({ ...outcome, diagnostics: [...outcome.diagnostics, ...takeUnhandled().flatMap(diagnose)] });
+      finish = () => outcome;
     },
     (crash: unknown) => {
       finish = () => {
@@ -57,39 +50,49 @@ export function block<T>(operation: () => Promise<Outcome<T>>): Outcome<T> {
       };
     },
   );
-  for (runMicrotasks(); finish === undefined || requests.length > 0; runMicrotasks()) {
+  for (runMicrotasks(); finish === undefined; runMicrotasks()) {
+    const delay = tasks.nextDelay();
     if (requests.length > 0) {
       sendQueued();
-    } else if (onIdle.length > 0) {
-      onIdle.shift()?.();
-    } else if (timers.size > 0) {
-      fireNextTimer();
-    } else {
+    } else if (delay !== undefined) {
+      tasks.fireNext(delay > 0 && !wait.sleep(BigInt(delay)));
+    } else if (!tasks.reportIdle()) {
       stalled.reject(imported.stopping() ? interrupted() : new ProviderError("The provider is stuck", "It awaits a promise that never settles."));
     }
   }
-  timers.clear();
+  tasks = new Tasks();
   return finish();
-}
-
-function fireNextTimer(): void {
-  const [id, timer] = [...timers].reduce((first, other) => (other[1].due < first[1].due ? other : first));
-  timers.delete(id);
-  if (timer.due === slept || wait.sleep(BigInt(timer.due - slept))) {
-    slept = timer.due;
-    // As a promise, so that an exception becomes an error of the call.
-    void Promise.resolve().then(timer.fire);
-  } else {
-    timer.interrupt?.();
-  }
 }
 
 /** Requests that were started together, as by `Promise.all`, are sent concurrently. */
 function sendQueued(): void {
-  const batch = requests.splice(0);
-  for (const [index, result] of http.sendAll(batch.map(({ request }) => request)).entries()) {
-    result.tag === "ok" ? batch[index]?.resolve(liftResponse(result.val)) : batch[index]?.reject(liftFailure(result.val));
+  const batch = requests.splice(0).filter(({ signal }) => !signal?.aborted);
+  const limits = batch.map(({ signal }) => Math.max(timeLeft(signal, tasks), 0));
+  const limited = batch.map(({ request }, index) =>
+    Number.isFinite(limits[index]) ? { ...request, timeoutMs: BigInt(limits[index] ?? 0) } : request,
+  );
+  const start = performance.now();
+  const results = http.sendAll(limited);
+  const deliver = (tag?: "ok") => {
+    for (const [index, result] of results.entries()) {
+      if (tag === undefined || result.tag === tag) {
+        result.tag === "ok" ? batch[index]?.resolve(liftResponse(result.val)) : batch[index]?.reject(liftFailure(result.val));
+      }
+    }
+  };
+  // Libraries limit the time of a `fetch` with a timer, which could not fire while the host was at work.
+  if (batch.some(({ signal }) => signal)) {
+    const reached = limits.filter((limit, index) => Number.isFinite(limit) && results[index]?.tag === "err" && results[index].val.code === "timeout");
+    tasks.now += Math.max(Math.floor(performance.now() - start), ...reached);
+    // Of several responses, any may have arrived in time.
+    if (batch.length > 1) {
+      deliver("ok");
+    }
+    for (runMicrotasks(); tasks.isOverdue(); runMicrotasks()) {
+      tasks.fireNext();
+    }
   }
+  deliver();
 }
 
 function lowerRequest({ method, url, headers, body, timeoutMs, retry }: HttpRequest): Request {
@@ -115,21 +118,20 @@ function liftFailure({ code, message }: Failure): HttpError {
 
 function createHost(stalled: Promise<never>): Host {
   return {
-    send: (request) => new Promise((resolve, reject) => requests.push({ request: lowerRequest(request), resolve, reject })),
-    sleep: (milliseconds) =>
-      new Promise((resolve) =>
-        addTimer(
-          milliseconds,
-          () => resolve(true),
-          () => resolve(false),
-        ),
-      ),
+    tasks,
+    send: (request, signal) =>
+      new Promise((resolve, reject) => tasks.stage !== "closed" && requests.push({ request: lowerRequest(request), signal, resolve, reject })),
     log: (level, message) => imported.log(level, message),
     progress: (message) => imported.progress(message),
     stopping: () => imported.stopping(),
     projectId: () => project.id(),
-    env: (name) => environment.getEnvironment().find(([other]) => other === name)?.[1],
-    idle: () => new Promise((resolve) => onIdle.push(resolve)),
+    env(name) {
+      const value = environment.getEnvironment().find(([other]) => other === name)?.[1];
+      if (value === undefined && !declaresVariable(build.needs, name)) {
+        tasks.warnings.set(name, undeclaredVariable(name));
+      }
+      return value;
+    },
     stalled,
   };
 }

@@ -5,11 +5,14 @@
  * to generators, and this class replaces the global `Promise`.
  */
 
+import { noteCaller } from "../stack.ts";
+
 type Callback = ((value: unknown) => unknown) | null | undefined;
 type Settle = (value: unknown) => void;
 
 let microtasks: (() => void)[] = [];
-const unhandled = new Map<object, unknown>();
+let unhandled = new Map<object, unknown>();
+let notesCallers = false;
 
 export function enqueue(task: () => void): void {
   microtasks.push(task);
@@ -26,24 +29,27 @@ export function runMicrotasks(): void {
   }
 }
 
-/** Returns and forgets the reasons of the rejections that nothing has handled. */
-export function takeUnhandled(): unknown[] {
-  const reasons = [...unhandled.values()];
-  unhandled.clear();
-  return reasons;
+/**
+ * Sets where the rejections that nothing has handled are kept. With `withCallers`, a rejection also notes where its promise was created, since
+ * QuickJS has no asynchronous stack traces.
+ */
+export function trackRejections(into: Map<object, unknown>, withCallers: boolean): void {
+  [unhandled, notesCallers] = [into, withCallers];
 }
 
 export class QueuedPromise {
   #state: "pending" | "fulfilled" | "rejected" = "pending";
   #result: unknown;
   #reactions: (() => void)[] = [];
+  #caller: Error | undefined;
 
-  constructor(executor: (resolve: Settle, reject: Settle) => void) {
+  constructor(executor: (resolve: Settle, reject: Settle) => void, isDerived = false) {
+    this.#caller = notesCallers && !isDerived ? new Error() : undefined;
     this.#follow(executor);
   }
 
   static resolve(value: unknown): QueuedPromise {
-    return value instanceof QueuedPromise ? value : new QueuedPromise((resolve) => resolve(value));
+    return value instanceof QueuedPromise ? value : new QueuedPromise((resolve) => resolve(value), true);
   }
 
   // biome-ignore lint/suspicious/noThenProperty: this is a promise
@@ -59,7 +65,7 @@ export class QueuedPromise {
       };
       unhandled.delete(this);
       this.#state === "pending" ? this.#reactions.push(react) : enqueue(react);
-    });
+    }, true);
   }
 
   /** Runs an executor or a thenable's `then`. Only the first of its calls and exceptions counts. */
@@ -101,6 +107,10 @@ export class QueuedPromise {
   #settle(state: "fulfilled" | "rejected", result: unknown): void {
     this.#state = state;
     this.#result = result;
+    if (state === "rejected" && this.#caller) {
+      noteCaller(result, this.#caller);
+    }
+    this.#caller = undefined;
     if (state === "rejected" && this.#reactions.length === 0) {
       unhandled.set(this, result);
     }

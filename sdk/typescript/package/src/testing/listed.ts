@@ -4,7 +4,7 @@ import type { HttpRequest } from "../http.ts";
 import { mayMutate } from "./graphql.ts";
 import type { Listing } from "./manifest.ts";
 import { findOverride, isDeclared, ruleFor, serverOf } from "./reads.ts";
-import { includesHost } from "./rules.ts";
+import { includesHost, withAnyNames } from "./rules.ts";
 
 /** Why a list refuses a request, or `undefined` if none does. Only pravo can judge a list with actions of AWS. */
 export function whyNotListed(request: HttpRequest, listings: readonly Listing[], reads: readonly string[]): string | undefined {
@@ -13,7 +13,7 @@ export function whyNotListed(request: HttpRequest, listings: readonly Listing[],
   if (lists.length === 0) return undefined;
   const isRead = isDeclared(request, url, reads) && !mayMutate(request);
   if (!isRead && !lists.every(({ requests }) => isDeclared(request, url, requests))) {
-    return `this request is not listed; add "${ruleFor(request, url)}" to the host's requests in package.json`;
+    return `this request is not listed; add "${withAnyNames(ruleFor(request, url))}" to the host's requests in package.json`;
   }
   const override = findOverride(request, url);
   return override && `${override} could hide a request that is not listed`;

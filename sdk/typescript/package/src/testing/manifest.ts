@@ -2,6 +2,7 @@
 
 import { existsSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
+import type { Needs } from "../needs.ts";
 
 /** A host that may only get certain requests. */
 export interface Listing {
@@ -10,13 +11,17 @@ export interface Listing {
 }
 
 /** `pravo.needs` in the nearest package.json. npm runs a project's tests in the directory of that file. */
-function manifest(directory = process.cwd()): { path: string; needs?: { reads?: unknown; net?: unknown } } {
+function manifest(directory = process.cwd()): { path: string; needs?: Needs } {
   const path = join(directory, "package.json");
   if (!existsSync(path)) {
     return dirname(directory) === directory ? { path } : manifest(dirname(directory));
   }
   // The decoder drops a byte order mark, as npm does.
   return { path, needs: JSON.parse(new TextDecoder().decode(readFileSync(path))).pravo?.needs };
+}
+
+export function declaredNeeds(): Needs {
+  return manifest().needs ?? {};
 }
 
 /** The hosts in `pravo.needs.net` that have a name and a list of requests. */

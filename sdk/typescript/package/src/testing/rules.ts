@@ -1,6 +1,10 @@
 /** Matches requests against the rules in `reads`. It must agree with host/crates/model/src/capability/read.rs. */
 
+import { isUtf8 } from "node:buffer";
 import { splitPair } from "./parameters.ts";
+
+/** How many times a name may be percent-encoded. */
+const MAX_ENCODINGS = 4;
 
 /** Whether `METHOD [host]/path[?query]` allows a request. A malformed rule or an action of AWS allows none. */
 export function matches(rule: string, method: string, host: string, { pathname, search }: URL): boolean {
@@ -27,7 +31,8 @@ function matchesPath(own: string, path: string): boolean {
   for (const [index, pattern] of patterns.entries()) {
     if (pattern === "**") return index === patterns.length - 1 && segments.slice(index).every(isOneSegment);
     const segment = segments[index];
-    if (segment !== pattern && !(pattern === "*" && segment && isOneSegment(segment))) return false;
+    const isWild = segment && ((pattern === "*" && isOneSegment(segment)) || (pattern === "{*}" && isName(segment)));
+    if (segment !== pattern && !isWild) return false;
   }
   return segments.length === patterns.length;
 }
@@ -35,6 +40,19 @@ function matchesPath(own: string, path: string): boolean {
 /** Whether every server treats this as a single segment, however it decodes paths. */
 function isOneSegment(segment: string): boolean {
   return !/^\.\.?$|%(2f|5c|2e|25|3f|23|00)|[;\\]/i.test(segment);
+}
+
+/** Whether a segment stays in its folder, even if servers decode it before they resolve the path. */
+function isName(segment: string): boolean {
+  const decode = (text: string) => text.replace(/%[\da-f]{2}/gi, unescape);
+  if (/[;\\]|%u/i.test(segment) || !isUtf8(Buffer.from(decode(segment), "latin1"))) return false;
+  const name = Array.from({ length: MAX_ENCODINGS }).reduce(decode, segment);
+  return decode(name) === name && !/[^ -~\x80-\xff]|(^|[/\\]) *\.\.? *($|[/\\;?#])/.test(name);
+}
+
+/** A rule with `{*}` for the names in its path that `*` does not match. */
+export function withAnyNames(rule: string): string {
+  return rule.replace(/^[^?]*/, (target) => target.replace(/[^/]+/g, (segment) => (isName(segment) && !isOneSegment(segment) ? "{*}" : segment)));
 }
 
 function matchesQuery(own: string, query: string): boolean {

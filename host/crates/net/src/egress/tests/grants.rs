@@ -209,3 +209,36 @@ async fn a_proxy_is_used_once_it_is_approved() {
         "{seen}"
     );
 }
+
+#[tokio::test]
+async fn a_host_from_an_https_setting_gets_only_tls() {
+    let server = Server::plain(&[Answer::status(200)]).await;
+    for (schemes, explicit, is_sent) in [
+        (&["https://"][..], None, false),
+        (&["HTTPS://"], None, false),
+        (&["http://"], None, true),
+        (&[""], None, true),
+        (&["https://", "http://"], None, true),
+        (&["https://"], Some(server.grant()), true),
+    ] {
+        let mut net = vec![
+            json!({"host": {"setting": "url"}}),
+            json!({"host": server.host(), "private": true, "from": {"setting": "url"}}),
+        ];
+        net.extend(explicit);
+        let client = Client::new(json!({"net": net}));
+        let urls = schemes
+            .iter()
+            .map(|scheme| format!("{scheme}{}", server.host()).into());
+        let config =
+            pravo_model::Value::object([("url", pravo_model::Value::List(urls.collect()))]);
+        client.egress.select_hosts(&config).unwrap();
+        let outcome = client.plan(server.get()).await;
+        if is_sent {
+            outcome.unwrap();
+        } else {
+            assert_fails(outcome, ErrorCode::Denied, "no request without TLS");
+            assert_eq!(server.connections(), 0);
+        }
+    }
+}

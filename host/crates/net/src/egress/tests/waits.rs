@@ -69,3 +69,22 @@ async fn a_rate_limit_is_reported_before_the_wait() {
     );
     assert_eq!(*user.notes.lock().unwrap(), [note]);
 }
+
+#[tokio::test]
+async fn no_wait_outlasts_a_deadline() {
+    let server = Server::plain(&[Answer::new(429, "retry-after: 60\r\n", b"")]).await;
+    let client = Client::of(&server);
+    let within = |milliseconds| Request {
+        timeout: Some(std::time::Duration::from_millis(milliseconds)),
+        timeout_is_total: true,
+        retry: true,
+        ..server.get()
+    };
+    assert_eq!(client.plan(within(50_000)).await.unwrap().status, 429);
+    assert_fails(
+        client.plan(within(1)).await,
+        ErrorCode::Timeout,
+        "was not sent",
+    );
+    assert_eq!(server.requests().len(), 1);
+}

@@ -16,3 +16,15 @@ func poolCertificates(pool *CertPool) ([][]byte, error) {
 	}
 	return certificates, nil
 }
+
+// Only the host has the system's authorities, so this pool merely stands for them, as it does on macOS.
+func loadSystemRoots() (*CertPool, error) {
+	pool := NewCertPool()
+	pool.systemPool = true
+	return pool, nil
+}
+
+//go:linkname includesSystem
+func includesSystem(pool *CertPool) bool {
+	return pool.systemPool
+}

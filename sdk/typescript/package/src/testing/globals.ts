@@ -1,0 +1,78 @@
+/**
+ * Makes the globals of Node.js behave like the component's during an operation. Tests and fake servers keep the originals.
+ *
+ * Libraries keep references to globals, so `tools/test.mjs` loads this before any other module.
+ */
+
+import { AsyncLocalStorage } from "node:async_hooks";
+import { replaceClock } from "../date.ts";
+import { fetchThroughHost } from "../fetch.ts";
+import { type Host, provideHost } from "../host.ts";
+import { type Needs, requireNeed } from "../needs.ts";
+import { watchRaces } from "../tasks.ts";
+
+export interface LabHost extends Host {
+  readonly needs: Needs;
+  /** The milliseconds of all pauses so far, by which the clocks are ahead. */
+  skipped(): number;
+}
+
+export const hosts = new AsyncLocalStorage<LabHost | undefined>();
+provideHost(() => hosts.getStore());
+watchRaces();
+
+/** Replaces a method during operations. `original` calls it with the same arguments. */
+function intercept(owner: object, name: string, replacement: (host: LabHost, original: () => unknown, ...values: never[]) => unknown): void {
+  const apply = (method: () => unknown, receiver: unknown, values: never[]) => {
+    const [host, original] = [hosts.getStore(), () => Reflect.apply(method, receiver, values)];
+    return host ? replacement(host, original, ...values) : original();
+  };
+  Reflect.set(owner, name, new Proxy(Reflect.get(owner, name), { apply }));
+}
+
+// Node.js loads these classes on first use, which must not count as the provider's doing.
+void Response;
+intercept(globalThis, "fetch", (_host, _original, input: Request, init: RequestInit) => fetchThroughHost(input, init));
+
+for (const kind of ["Timeout", "Interval"]) {
+  intercept(globalThis, `set${kind}`, ({ tasks }, _, task: (...values: unknown[]) => void, delay: unknown, ...values: unknown[]) =>
+    tasks.addTimer(delay, { fire: () => void task(...values), repeats: kind === "Interval" }),
+  );
+  intercept(globalThis, `clear${kind}`, ({ tasks }, original, id: number) => void (tasks.removeTimer(id) || original()));
+}
+intercept(globalThis, "queueMicrotask", (_host, _original, task: () => void) => void Promise.resolve().then(() => void task()));
+intercept(AbortSignal, "timeout", ({ tasks }, _, delay: number) => {
+  const controller = new AbortController();
+  tasks.addTimer(delay, { fire: () => controller.abort(new DOMException("The operation was aborted due to timeout", "TimeoutError")) });
+  return controller.signal;
+});
+
+intercept(Date, "now", ({ needs, skipped }, original) => {
+  requireNeed(needs, "clock");
+  return Number(original()) + skipped();
+});
+replaceClock(Date.now);
+intercept(performance, "now", ({ needs, skipped }, original) => (needs.clock ? Number(original()) : 0) + skipped());
+
+for (const [owner, name] of [
+  [Math, "random"],
+  [crypto, "getRandomValues"],
+  [crypto, "randomUUID"],
+] as const) {
+  intercept(owner, name, ({ needs }, original) => {
+    requireNeed(needs, "random");
+    return original();
+  });
+}
+
+// A listener would not do, because the test runner has its own, which fails the test instead of the operation.
+const rejected = new WeakMap<object, LabHost>();
+intercept(process, "emit", (host, original, event: string, reason: unknown, promise: object) => {
+  if (event !== "unhandledRejection") {
+    return original();
+  }
+  host.tasks.unhandled.set(promise, reason);
+  rejected.set(promise, host);
+  return true;
+});
+process.on("rejectionHandled", (promise) => rejected.get(promise)?.tasks.unhandled.delete(promise));
