@@ -22,7 +22,8 @@ Columns:
   trips    the longest series of state requests that did not overlap
   kB       the kilobytes to and from the state
   cpu s    the processor seconds of the tool and its providers
-  MB       their peak private memory
+  own      those of the tool alone
+  MB       the peak private memory of both
   s        the seconds on the clock
 
 The counts hold on a busy machine; the clock does not. Needs Linux and an unpacked filesystem mirror
@@ -172,6 +173,8 @@ def team_jobs(checkout: Checkout, peer: Tool) -> Iterator[Job]:
     run(ours, "init")
     settings["key0"] = "edited"
     yield Job("one update, first day", 5, run(ours, "plan", expect="1 to change"))
+    unrefreshed = run(colleague, "plan -refresh=false", expect="1 to change")
+    yield Job("one update, -refresh=false", 2, unrefreshed)
     run(ours, APPLY, expect="1 changed")
 
     (checkout.home / ".aws").mkdir(exist_ok=True)
@@ -198,7 +201,7 @@ def measure(tool: Tool, options: argparse.Namespace) -> Iterator[Row]:
         else:
             done = jobs(checkout, options.full)
         for job in done:
-            yield Row(tool, job)
+            yield Row(checkout.tool, job)
 
 
 def group_by_job(rows: list[Row]) -> list[list[Row]]:
@@ -212,7 +215,7 @@ def print_table(rows: list[Row], objects: int, delay_ms: float) -> None:
     print(f"{objects} objects, {delay_ms:g} ms for each request")
     print(
         f"{'':29}{'floor':>6} {'':24}{'api':>6}{'state':>6}{'commits':>8}{'trips':>6}"
-        f"{'kB':>7}{'cpu s':>7}{'MB':>6}{'s':>7}"
+        f"{'kB':>7}{'cpu s':>7}{'own':>6}{'MB':>6}{'s':>7}"
     )
     for group in group_by_job(rows):
         heading = f"{group[0].job.name:29}{group[0].job.floor:6}"
@@ -224,7 +227,8 @@ def print_table(rows: list[Row], objects: int, delay_ms: float) -> None:
 def format_figures(figures: Figures) -> str:
     return (
         f"{len(figures.api):6}{len(figures.state):6}{figures.commits:8}{figures.trips:6}"
-        f"{figures.kilobytes:7.0f}{figures.cpu_s:7.1f}{figures.megabytes:6.0f}{figures.seconds:7.1f}"
+        f"{figures.kilobytes:7.0f}{figures.cpu_s:7.1f}{figures.own_cpu_s:6.1f}"
+        f"{figures.megabytes:6.0f}{figures.seconds:7.1f}"
     )
 
 
@@ -250,6 +254,7 @@ def row_as_json(row: Row) -> dict[str, object]:
         "commits": figures.commits,
         "trips": figures.trips,
         "cpu_s": round(figures.cpu_s, 2),
+        "own_cpu_s": round(figures.own_cpu_s, 2),
         "seconds": round(figures.seconds, 2),
     }
 

@@ -252,6 +252,8 @@ class Process:
     code: int
     output: str
     cpu_s: float
+    own_cpu_s: float
+    """The part of that which the providers have not used."""
     megabytes: float
 
 
@@ -262,6 +264,7 @@ class Figures:
     api: list[Request]
     state: list[Request]
     cpu_s: float
+    own_cpu_s: float
     megabytes: float
     seconds: float
 
@@ -358,6 +361,7 @@ class Checkout:
             api=[request for request in requests if not request.is_for_state],
             state=[request for request in requests if request.is_for_state],
             cpu_s=sum(process.cpu_s for process in processes),
+            own_cpu_s=sum(process.own_cpu_s for process in processes),
             megabytes=max(process.megabytes for process in processes),
             seconds=seconds,
         )
@@ -389,12 +393,12 @@ def run_process(
         )
         try:
             megabytes = watch_memory(child.pid, limit_s)
-            cpu_s = processor_seconds(child.pid)
+            own_s, children_s = processor_seconds(child.pid)
         finally:
             os.killpg(child.pid, signal.SIGKILL)
             code = child.wait()
         output.seek(0)
-        return Process(code, without_colors(output.read()), cpu_s, megabytes)
+        return Process(code, without_colors(output.read()), own_s + children_s, own_s, megabytes)
 
 
 def watch_memory(pid: int, limit_s: int) -> float:
@@ -421,11 +425,11 @@ def private_megabytes(pid: int) -> float:
     return total
 
 
-def processor_seconds(pid: int) -> float:
-    """The user and system time of a process and of the children that it has waited for."""
+def processor_seconds(pid: int) -> tuple[float, float]:
+    """The user and system time of a process, and that of the children that it has waited for."""
     fields_after_name = Path(f"/proc/{pid}/stat").read_text().rpartition(")")[2].split()
-    ticks = sum(map(int, fields_after_name[11:15]))
-    return ticks / os.sysconf("SC_CLK_TCK")
+    seconds = [int(ticks) / os.sysconf("SC_CLK_TCK") for ticks in fields_after_name[11:15]]
+    return sum(seconds[:2]), sum(seconds[2:])
 
 
 def without_colors(text: str) -> str:

@@ -229,8 +229,16 @@ enum Command {
     )]
     Prune(prune::Arguments),
     /// Back up the state and its history to a new file
-    #[command(after_help = "Example:\n  pravo state backup monday.backup")]
+    #[command(
+        after_help = "Examples:\n  pravo state backup monday.backup\n  pravo state backup --at 7 earlier.backup"
+    )]
     Backup {
+        /// Back up the state as it was after this transaction
+        #[arg(long, value_name = "TXN")]
+        at: Option<u64>,
+        /// If the log is damaged, back up everything before its first unreadable entry
+        #[arg(long)]
+        partial: bool,
         /// The backup file, which must not exist yet
         #[arg(value_name = "FILE", value_hint = ValueHint::FilePath)]
         file: PathBuf,
@@ -354,7 +362,12 @@ pub(super) async fn run(
         Command::Rekey { decrypt } => store::rekey(context, state, decrypt),
         Command::MoveTo { store } => store::move_to(context, state, &store).await,
         Command::Prune(arguments) => prune::run(context, state, &arguments),
-        Command::Backup { file } => backup::backup(context, state.store(), &file),
+        Command::Backup { at, partial, file } => backup::backup(
+            context,
+            state,
+            pravo_state::BackupOptions { at, partial },
+            &file,
+        ),
         Command::Restore { file } => backup::restore(context, state.writable()?, &file),
         Command::Unfreeze => store::unfreeze(context, state.writable()?).await,
     }

@@ -78,7 +78,14 @@ impl Entry {
         entry.subject = plain_line(&address);
         (entry.headers, entry.is_import) =
             (headers(change, format.wording), change.import.is_some());
-        if is_brief_import(change, format) {
+        if is_restored(change, format) {
+            let subject = format
+                .wording
+                .subject(&change.address, change.kind, type_name);
+            entry.headers = vec![plain_line(&format!(
+                "{subject} will be restored from the history"
+            ))];
+        } else if is_brief_import(change, format) {
             let source = identity(type_name, body).map(|identity| format!(" from {identity}"));
             entry
                 .headers
@@ -113,9 +120,11 @@ impl Entry {
                 .extend(change.import.iter().map(|_| "imported".to_owned()));
         }
         if change.action != Action::NoOp || change.import.is_some() {
-            let remarks = unlisted_identity(type_name, body)
-                .into_iter()
-                .chain(entry.reason_remark(change));
+            let remarks = unlisted_identity(type_name, body).into_iter().chain(
+                entry
+                    .reason_remark(change)
+                    .filter(|_| !is_restored(change, format)),
+            );
             entry.opening = Some(opening(keyword(change.kind), type_name, &label, remarks));
         }
         if change.action == Action::Update
@@ -353,6 +362,11 @@ impl Entry {
 /// The verb of an entry that reports what has already happened.
 pub(super) const DRIFT: &str = "drift";
 
+/// Whether an undo writes an earlier record back, without a provider.
+fn is_restored(change: &ResourceChange, format: Format) -> bool {
+    format.is_undo && change.reason == Reason::Requested
+}
+
 /// Whether this imports a Kubernetes object as it is, which takes one line.
 pub(super) fn is_brief_import(change: &ResourceChange, format: Format) -> bool {
     let body = Body {
@@ -508,6 +522,7 @@ fn cause(
     format: Format,
 ) -> (&'static str, String) {
     let reason = match change.action {
+        _ if is_restored(change, format) => "it is restored from the history",
         Action::Update => return ("", diff.changed_paths()),
         Action::NoOp => {
             return change

@@ -43,7 +43,12 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
             .map(|invocation| Entry::of_invocation(invocation, format)),
     );
 
-    let mut entries = drift_entries(&plan.drift, format);
+    // Terraform shows no drift in a plan without changes. Its states have much that its own applies caused.
+    let hides_drift = format.wording.addresses.is_some()
+        && !format.full
+        && !plan.has_changes()
+        && values.is_empty();
+    let mut entries = drift_entries(if hides_drift { &[] } else { &plan.drift }, format);
     entries.extend(move_entries(&moves, format));
     entries.extend(paragraph(listed(
         imports,

@@ -247,7 +247,7 @@ pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, format: Form
     if !plan.held_back.is_empty() {
         lines.push(format!(
             "Held back: {}.",
-            plain_line(&some_of(&plan.held_back, 20))
+            plain_line(&wording.message(&some_of(&plan.held_back, 20)))
         ));
     }
     if !values.extra_reads.is_empty() {

@@ -164,6 +164,14 @@ async fn perform(
 /// while Terraform's state has more than pravo's.
 async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask) -> Outcome {
     let context = startup.enter()?;
+    if matches!(
+        (&task, &invocation.cli.command),
+        (StateTask::Run, Command::Plan(_))
+    ) {
+        context.base.check_tfstate_for_plan()?;
+        terragrunt::check(startup)?;
+        return crate::run_command(invocation, startup).await;
+    }
     let (status, command) = (context.base.tfstate_status()?, &invocation.cli.command);
     // In a synced state, `state rm` resolves a conflict. Taking the lock finds any other problem.
     let is_repair =

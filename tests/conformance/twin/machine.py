@@ -85,17 +85,19 @@ class Result:
     output: str
 
 
-def install(directory: Path, pravo: Path, terraform: Path, providers: Path) -> tuple[Tool, Tool]:
+def install(
+    directory: Path, pravo: Path, terraform: Path, providers: list[Path]
+) -> tuple[Tool, Tool]:
     """Creates pravo's link, and a mirror that has each provider from two publishers."""
     is_tofu = terraform.name == "tofu"
     link = directory / ("tofu" if is_tofu else "terraform")
     link.symlink_to(pravo)
     mirror = directory / "mirror"
     registry = mirror / ("registry.opentofu.org" if is_tofu else "registry.terraform.io")
-    originals = providers / "registry.terraform.io/hashicorp"
-    for platform in originals.glob("*/*/*"):
+    pattern = "registry.terraform.io/hashicorp/*/*/*"
+    for platform in (it for source in providers for it in source.glob(pattern)):
         for publisher in ["hashicorp", "fork"]:
-            package = registry / publisher / platform.relative_to(originals)
+            package = registry / publisher / platform.relative_to(platform.parents[2])
             package.parent.mkdir(parents=True, exist_ok=True)
             package.symlink_to(platform)
     settings = directory / "cli.tfrc"
@@ -104,7 +106,7 @@ def install(directory: Path, pravo: Path, terraform: Path, providers: Path) -> t
 
 
 def inherited_environment() -> dict[str, str]:
-    withheld = ("TF_", "GIT_", "PRAVO_SYNC_TFSTATE")
+    withheld = ("TF_", "GIT_", "VAULT_", "PRAVO_SYNC_TFSTATE")
     return {name: it for name, it in os.environ.items() if not name.startswith(withheld)}
 
 
@@ -120,6 +122,7 @@ class Machine:
         self.path = path
         self.setup = Setup()
         self.releases = 0
+        self.variables: dict[str, str] = {}
         # Both are kept for each root.
         self.files: dict[str, dict[str, str]] = {}
         self.requirements: dict[tuple[str, Tool], str] = {}
@@ -174,7 +177,7 @@ class Machine:
         return self.root / (".terraform" if is_shared else f".data-{tool.name}")
 
     def run(self, tool: Tool, arguments: list[str]) -> Result:
-        environment = inherited_environment() | ENVIRONMENT
+        environment = inherited_environment() | ENVIRONMENT | self.variables
         environment["TF_DATA_DIR"] = self.data_directory(tool).name
         environment["TF_CLI_CONFIG_FILE"] = str(tool.cli_configuration)
         if self.setup.has_variable:

@@ -7,15 +7,15 @@ from pathlib import Path
 
 from history import Step
 
-SOURCES = ["checkouts", "configuration", "history", "machine", "statefile", "unsynced"]
+SOURCES = ["checkouts", "configuration", "history", "logins", "machine", "statefile", "unsynced"]
 
 
 class Recordings:
-    def __init__(self, cache: Path, terraform: Path, providers: Path) -> None:
+    def __init__(self, cache: Path, terraform: Path, providers: list[Path]) -> None:
         digest = hashlib.sha256()
         for name in SOURCES:
             digest.update(Path(__file__).with_stem(name).read_bytes())
-        for program in [terraform, *sorted(providers.glob("*/*/*/*"))]:
+        for program in [terraform, *sorted(it for one in providers for it in one.glob("*/*/*/*"))]:
             digest.update(f"{program} {program.stat().st_mtime_ns}".encode())
         self.directory = cache / digest.hexdigest()[:16]
         self.directory.mkdir(parents=True, exist_ok=True)

@@ -20,7 +20,7 @@ from comparison import (
 from history import MIGRATE, Step, Stop
 from known import known_difference
 from machine import Event, Machine, Result, Snapshot, Tool
-from tally import Tally, catch_up_kinds, kinds
+from tally import SKIPPING_LOGIN, Tally, catch_up_kinds, kinds
 from unsynced import SPARE
 
 # The command that pravo's error has to name, and its further arguments.
@@ -240,6 +240,27 @@ class Replay:
             self.report(Difference("workspaces", "pravo's list", expected, listed))
         if self.machine.snapshot() != self.mixed.after:
             self.report(Difference("written", "`workspace list`", "the same bytes", "others"))
+
+
+class LoginReplay(Replay):
+    """Also checks that a login which has never applied plans and reads the same."""
+
+    def check_skipping(self, step: Step) -> None:
+        super().check_skipping(step)
+        variables = [it for it in step.arguments if it.startswith("-var=")]
+        if not variables:
+            return
+
+        def plan(*options: str) -> str:
+            arguments = ["plan", "-no-color", "-minimal-refresh", *variables, *options]
+            result = self.machine.run(self.pravo, arguments)
+            lines = re.findall(r"^(?:  #|Plan:|Refresh:|Graph:) .*", result.output, re.M)
+            return f"exit {result.code}, {lines}"
+
+        expected, found = plan(), plan("-var=login=newcomer")
+        if expected != found or "login changed" in found:
+            self.report(Difference("login", "the plan before the apply", expected, found))
+        self.tally.pravo[SKIPPING_LOGIN] += "not read" in found
 
 
 class UnsyncedReplay(Replay):

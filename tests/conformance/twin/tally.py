@@ -45,6 +45,8 @@ MINIMUMS = {
     "workspace select": 1,
     **{f"stop: {reason}": 1 for reason in Stop},
 }
+SKIPPING_LOGIN = "plan that skips with another login"
+LOGIN_MINIMUMS = {"apply": 3, SKIPPING_LOGIN: 3}
 # Shares of all commands.
 MINIMUM_FOR_EACH_TOOL = 0.25
 MAXIMUM_OF_EXCEPTIONS = 0.05
@@ -114,8 +116,8 @@ class Tally:
         for exception, count in sorted(self.exceptions.items()):
             yield f"{0:5}  {count:9}  known to differ: {exception}"
 
-    def gaps(self) -> Iterator[str]:
-        for kind, minimum in MINIMUMS.items():
+    def gaps(self, minimums: dict[str, int]) -> Iterator[str]:
+        for kind, minimum in minimums.items():
             if self.pravo[kind] < minimum:
                 yield f"pravo ran {self.pravo[kind]} of `{kind}`, but must run at least {minimum}"
         total = self.pravo["all"] + self.terraform["all"]

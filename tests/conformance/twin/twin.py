@@ -13,10 +13,11 @@ from pathlib import Path
 from checkouts import CheckoutHistory
 from comparison import Difference
 from history import History
+from logins import LoginHistory, running_vault
 from machine import Machine, install
 from recordings import Recordings
-from replay import Replay, UnsyncedReplay
-from tally import Tally
+from replay import LoginReplay, Replay, UnsyncedReplay
+from tally import LOGIN_MINIMUMS, MINIMUMS, Tally
 from unsynced import UnsyncedHistory
 
 # The seeds take these in turn.
@@ -26,6 +27,7 @@ FAMILIES: list[tuple[type[History], type[Replay]]] = [
     (CheckoutHistory, Replay),
     (UnsyncedHistory, UnsyncedReplay),
 ]
+LOGIN_FAMILIES: list[tuple[type[History], type[Replay]]] = [(LoginHistory, LoginReplay)]
 
 
 def program(name: str) -> Path:
@@ -56,6 +58,7 @@ def parse_options() -> argparse.Namespace:
         required=not mirror,
         help="a mirror with local, null and random (default: PRAVO_TEST_ORIGINAL_PROVIDER_DIR)",
     )
+    add("--logins", type=Path, metavar="MIRROR", help="play logins, with Vault's provider there")
     add("--jobs", type=int, default=os.cpu_count(), help="how many histories run at once")
     add("--cache", type=Path, help="a directory for the twin's results")
     add("--keep", type=Path, help="a directory for the checkouts of failed histories")
@@ -69,24 +72,29 @@ class Oracle:
     def __init__(self, options: argparse.Namespace, root: Path) -> None:
         self.options = options
         self.root = root
-        providers = options.providers.absolute()
+        self.vault = program("vault") if options.logins else None
+        self.families = LOGIN_FAMILIES if options.logins else FAMILIES
+        providers = [it.absolute() for it in [options.providers, options.logins] if it]
         self.pravo, self.terraform = install(root, options.pravo, options.terraform, providers)
         self.recordings = Recordings(options.cache or root, options.terraform, providers)
 
     def judge(self, seed: int) -> tuple[list[str], Tally, list[Difference]]:
         """The commands of a history up to the first that fails, their tally and the differences."""
         directory = self.root / str(seed)
-        new_history, new_replay = FAMILIES[seed % len(FAMILIES)]
+        new_history, new_replay = self.families[seed % len(self.families)]
         steps = self.recordings.load(seed)
         if steps is None:
-            steps = new_history(seed, Machine(directory / "twin"), self.terraform).record()
+            twin = Machine(directory / "twin")
+            with running_vault(self.vault, twin):
+                steps = new_history(seed, twin, self.terraform).record()
             self.recordings.save(seed, steps)
             shutil.rmtree(directory)
         mixed = Machine(directory / "mixed")
         replay = new_replay(
             mixed, self.pravo, self.terraform, self.options.ignore, self.options.verbose
         )
-        differences = replay.first_differences(steps)
+        with running_vault(self.vault, mixed):
+            differences = replay.first_differences(steps)
         if differences and self.options.keep:
             for name, side in [("twin", replay.twin), ("mixed", replay.mixed)]:
                 for moment, snapshot in [("before", side.before), ("after", side.after)]:
@@ -124,7 +132,8 @@ def run(options: argparse.Namespace, root: Path) -> int:
         print(f"{len(failed):4}  {field}: {','.join(map(str, failed))}")
     print(f"{len(options.seeds) - failures} of {len(options.seeds)} histories agree.")
     # A history that fails is cut short, so its commands would be missed.
-    gaps = list(total.gaps()) if options.check_coverage and not failures else []
+    minimums = LOGIN_MINIMUMS if options.logins else MINIMUMS
+    gaps = list(total.gaps(minimums)) if options.check_coverage and not failures else []
     for gap in gaps:
         print(f"Too little coverage: {gap}.")
     return 1 if failures or gaps else 0

@@ -309,3 +309,48 @@ fn a_rename_under_another_default_namespace_is_a_move() {
         &["old has moved to new", NOTHING_CHANGED],
     );
 }
+
+#[test]
+fn a_generated_value_moves_only_with_a_group_that_is_renamed() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let project = cluster.project("");
+    let declare_in = |first: &str, second: &str| {
+        let [one, two] = ["grouped-one", "grouped-two"].map(|name| object("ConfigMap", name, ""));
+        declare(
+            &project,
+            &format!("{first}: one: {one}\n{second}: two: {two}"),
+        );
+        let package = super::HEAD.lines().next().unwrap();
+        project.write(
+            "login.cue",
+            format!(
+                r#"{package}
+                import "pravo.dev/providers/hashicorp/random"
+                {first}: {{
+                    $random: random.#Provider
+                    login: $random.#Resource.random_password & {{length: 24}}
+                }}"#
+            ),
+        );
+    };
+    declare_in("backend", "backend");
+    run(&project, "init --approve", 0, &[]);
+    run(&project, APPLY, 0, &["3 added"]);
+    declare_in("orders", "billing");
+    run(
+        &project,
+        "plan",
+        0,
+        &["1 to destroy", r#"$from: "backend.login" to orders.login"#],
+    );
+    declare_in("orders", "orders");
+    run(
+        &project,
+        APPLY,
+        0,
+        &["backend.login has moved to orders.login", NOTHING_CHANGED],
+    );
+    run(&project, CHECK, 0, &[]);
+}

@@ -66,7 +66,7 @@ fn adopted_objects_are_restored_and_created_ones_deleted() {
         &project,
         "undo 3 --dry-run",
         0,
-        &["1 to add", "its record was dropped"],
+        &["1 to add", "3 to import"],
     );
 }
 

@@ -143,6 +143,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/state/src/log/unrecorded.rs", 1),
             ("crates/state/src/open.rs", 2),
             ("crates/state/src/state.rs", 1),
+            ("crates/state/src/watched.rs", 1),
             ("crates/workspace/src/loader/mod.rs", 1),
             ("crates/workspace/src/workspace/mod.rs", 1),
         ],

@@ -8,6 +8,7 @@ mod missing_states;
 mod postgres;
 mod publishing;
 mod pull_requests;
+mod restores;
 mod saved_plans;
 mod uncertain;
 mod undo;

@@ -119,10 +119,12 @@ fn what_pravo_has_not_deleted_is_not_created() {
         "gone cannot be fully undone: its object was found to be gone",
         "this also undoes the transactions after 2",
         "3 (state rm)",
-        "removed cannot be fully undone: its record was dropped",
         "given cannot be fully undone: its record has moved between roots",
     ]);
-    assert_eq!(actions(&undone), [""; 0]);
+    assert_eq!(
+        actions(&undone),
+        ["removed (local_file) will be restored from the history"]
+    );
 }
 
 #[test]

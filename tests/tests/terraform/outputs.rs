@@ -140,6 +140,19 @@ fn an_undo_updates_the_outputs_that_it_can_explain() {
 }
 
 #[test]
+fn an_undo_keeps_the_outputs_of_a_forgotten_record_and_names_those_of_a_destroyed_one() {
+    let project = Project::applied(&[("main.tf", COLOURS)]);
+    project.pravo("state rm terraform_data.a").exits(0);
+    project.pravo("undo 2 --auto-approve").exits(0);
+    assert_eq!(all(&project), colours("blue", "blue", "blue"));
+    project.pravo("destroy --auto-approve").exits(0);
+    project
+        .pravo("undo 4 --auto-approve")
+        .exits(0)
+        .says(&["no value until the next apply"]);
+}
+
+#[test]
 fn a_saved_plan_has_no_sensitive_output_and_does_not_replace_newer_ones() {
     let main = "variable \"x\" { default = \"first\" }\n".to_owned()
         + &output("x", "sensitive(upper(var.x))");

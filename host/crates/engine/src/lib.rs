@@ -104,6 +104,7 @@ pub use self::{
     providers::consent::Consent,
     records::foreign_changes::ForeignChanges,
     records::outputs::{StoredOutput, StoredOutputs},
+    records::seen::SeenTransaction,
     records::untyped::{from_json, to_json},
     records::{may_have_affected, restored_head, shown_read_time},
     run::shell::{PROVISIONER_FAILED, PROVISIONER_SKIPPED, Provisioning, Shell},

@@ -4,7 +4,8 @@
 //! Only addresses that pravo has changed since then get a body, and only the attributes that it has
 //! changed go back. An object is destroyed only if the history shows that it was created, and
 //! created only if the history shows that it is gone. Undoing an import drops the record, after
-//! restoring the object if its type allows that.
+//! restoring the object if its type allows that. A record that is its own object, or was only
+//! forgotten, is written back without a provider (`records`).
 
 mod body;
 mod changes;
@@ -12,8 +13,10 @@ mod events;
 mod history;
 mod imports;
 mod input_files;
+mod instances;
 mod moves;
 mod protection;
+mod records;
 mod remedy;
 mod replay;
 mod review;
@@ -36,6 +39,7 @@ use crate::engine::Engine;
 use crate::front_end::FrontEnd;
 use crate::front_end::provider_configs::Configuring;
 use crate::front_end::survey::Found;
+use crate::plan::BlockRules;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
 use crate::records::Record;
@@ -62,6 +66,11 @@ pub struct Undo {
     outdated: BTreeSet<Address>,
     /// The imports that are undone after their objects have been restored.
     forgets_last: Vec<ResourceChange>,
+    /// The records that are written back, with the changes that the plan shows for them.
+    restored: BTreeMap<Address, (Record, ResourceChange)>,
+    /// The types of the resources in the current specification.
+    declared: HashMap<Address, Arc<str>>,
+    rules: BlockRules,
     protection: Protection,
     /// The configurations in the current specification, and what they ignore.
     written: HashMap<Address, (Value, IgnoreChanges)>,
@@ -116,6 +125,9 @@ impl Engine<'_> {
             outdated: BTreeSet::new(),
             excluded: excludes.iter().collect(),
             forgets_last: Vec::new(),
+            restored: BTreeMap::new(),
+            declared: HashMap::new(),
+            rules: BlockRules::default(),
             protection: Protection::default(),
             written: HashMap::new(),
             warnings: Vec::new(),
@@ -144,21 +156,37 @@ impl Undo {
         specification: &mut Box<dyn Conversation>,
     ) -> Result<(), Failure> {
         let providers = self.services.pool.providers();
-        let collect =
-            |(instances, protection, written): &mut (Vec<_>, Protection, HashMap<_, _>), found| {
-                protection.add(providers, &found);
-                match found {
-                    Found::Instance(instance) => {
-                        instances.extend(instance.config.is_wholly_known().then_some(instance))
-                    }
-                    Found::Body(body) => {
-                        _ = written.insert(body.address, (body.config, body.meta.ignore_changes))
-                    }
+        let collect = |(instances, protection, written, declared): &mut (
+            Vec<_>,
+            Protection,
+            HashMap<_, _>,
+            HashMap<_, _>,
+        ),
+                       found| {
+            protection.add(providers, &found);
+            match found {
+                Found::Instance(instance) => {
+                    instances.extend(instance.config.is_wholly_known().then_some(instance))
                 }
-            };
+                Found::Body(body) => {
+                    if body.kind == Kind::Resource {
+                        declared.insert(body.address.clone(), body.type_name.clone());
+                    }
+                    written.insert(body.address, (body.config, body.meta.ignore_changes));
+                }
+            }
+        };
         let configured = configuring.run(specification, collect).await?;
-        (self.replay.instances, self.protection, self.written) = configured.found;
+        (
+            self.replay.instances,
+            self.protection,
+            self.written,
+            self.declared,
+        ) = configured.found;
         self.replay.follow(configured.rules);
+        for rule in &self.replay.rules {
+            self.rules.add(rule.clone());
+        }
         self.warnings.extend(configured.warnings);
         Ok(())
     }

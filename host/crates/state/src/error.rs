@@ -142,6 +142,19 @@ pub(crate) fn printable(text: &str) -> String {
         .collect()
 }
 
+pub(crate) fn went_back(state: &Path) -> StateError {
+    let message = format!(
+        "the state {} no longer has what this run wrote to it, so this run stops",
+        state.display()
+    );
+    state_error(
+        StateErrorKind::Locked,
+        message,
+        "It was restored, replaced or deleted. Once the right state is in place, run pravo state \
+         recover, and then pravo apply -refresh=all.",
+    )
+}
+
 pub(crate) fn no_keys(what: &str) -> StateError {
     state_error(
         StateErrorKind::System,

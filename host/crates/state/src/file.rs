@@ -1,8 +1,9 @@
 //! Writes the tables of a state file.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 
-use pravo_model::state::{StateError, StateLock, StateWriter};
+use pravo_model::state::{StateError, StateLock, StateView as _, StateWriter};
 use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 
 use crate::calls::{CallNotes, Calls};
@@ -10,9 +11,12 @@ use crate::commit::Commit;
 use crate::error::system;
 use crate::junctions::Junctions;
 use crate::lock::Lock;
+use crate::log::Context;
+use crate::log::unrecorded::Journal;
 use crate::open::{self, transact};
 use crate::panics::catch_panics;
 use crate::tables::{TRANSACTIONS, Tables};
+use crate::watched::WatchedFile;
 use crate::writer::{Sink, Start, Writer};
 
 /// A lock that is held before writing starts.
@@ -20,6 +24,7 @@ pub(crate) struct Held {
     pub(crate) lock: Lock,
     pub(crate) path: PathBuf,
     pub(crate) new_key: [u8; 32],
+    pub(crate) context: Option<Context>,
 }
 
 impl StateLock for Held {
@@ -28,13 +33,26 @@ impl StateLock for Held {
     }
 
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
+        let journal = self
+            .context
+            .as_ref()
+            .map(|context| {
+                let view = crate::view::open(&self.path, self.new_key)?;
+                Journal::new(context, &view.project_id(), &view)
+            })
+            .transpose()?;
         let database = open::write(&self.path, self.new_key)?;
-        Ok(Box::new(begin(database, self.lock, self.path)?))
+        Ok(Box::new(begin(database, self.lock, self.path, journal)?))
     }
 }
 
 /// Begins a transaction on an open database.
-fn begin(database: Database, mut lock: Lock, path: PathBuf) -> Result<Writer, StateError> {
+fn begin(
+    database: Database,
+    mut lock: Lock,
+    path: PathBuf,
+    journal: Option<Journal>,
+) -> Result<Writer, StateError> {
     let last = catch_panics(|| {
         if let Some(noted) = CallNotes::read(&path) {
             transact(&database, |to| {
@@ -63,9 +81,9 @@ fn begin(database: Database, mut lock: Lock, path: PathBuf) -> Result<Writer, St
     };
     Writer::start(
         Box::new(File {
-            database: Some(database),
+            file: WatchedFile::new(database, &path),
             junctions: Junctions::default(),
-            path,
+            journal: journal.map(Arc::new),
             _lock: lock,
         }),
         start,
@@ -73,31 +91,24 @@ fn begin(database: Database, mut lock: Lock, path: PathBuf) -> Result<Writer, St
 }
 
 struct File {
-    /// `None` only during `drop`.
-    database: Option<Database>,
+    file: WatchedFile,
     junctions: Junctions,
-    path: PathBuf,
+    journal: Option<Arc<Journal>>,
     _lock: Lock,
 }
 
 impl Sink for File {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
-        let Some(database) = &self.database else {
-            return Ok(());
-        };
-        catch_panics(|| transact(database, |to| commit.apply(to, &mut self.junctions)))
-            .map_err(|failure| failure.about(&self.path))
+        self.file
+            .transact(|to| commit.apply(to, &mut self.junctions))
     }
-}
 
-impl Drop for File {
-    fn drop(&mut self) {
-        // Everything that was acknowledged is already durable. If the file is not closed cleanly,
-        // it is repaired the next time it is opened.
-        let _ = self
-            .database
-            .take()
-            .map(|database| catch_panics(|| Ok(database.close()?)));
+    fn journal(&self) -> Option<Arc<Journal>> {
+        self.journal.clone()
+    }
+
+    fn has_lost_commits(&self) -> bool {
+        self.file.is_replaced()
     }
 }
 
@@ -169,6 +180,7 @@ mod tests {
             database,
             Lock::take(&path, "test", &Default::default()).unwrap(),
             path.clone(),
+            None,
         )
         .unwrap();
         let runtime = tokio::runtime::Builder::new_current_thread()

@@ -7,6 +7,7 @@
 //! not exist.
 
 mod purge;
+mod rewind;
 mod salvage;
 mod secret;
 
@@ -16,6 +17,7 @@ use pravo_model::state::{AnnotationKey, TransactionId};
 use redb::{ReadableTable, WriteTransaction};
 
 pub(crate) use self::purge::{Purged, purge};
+pub(crate) use self::rewind::rewind;
 pub(crate) use self::salvage::{is_lost, salvage};
 pub use self::secret::Secret;
 use crate::codec::Broken;

@@ -32,6 +32,8 @@
 //! | What happens while the store is unavailable? | `log::writing` |
 //! | How are states and plan files encrypted? | `crypto`, `log::rekey` |
 //! | What happens to results that the store did not accept? | `log::unrecorded`, `state::recover` |
+//! | How does a writer notice that its state went back in time? | `log::session`, `watched` |
+//! | What can be read from a damaged log? | `log::rescue` |
 //! | How does data move between states without a shared transaction? | `state::frozen`, `state::arrival`, `state::relocate`, `state::transfer` |
 //! | How is a state in one of Terraform's backends read, locked and written? | `remote::backend`, and `backend` in the module of each store |
 //! | Where is the state of a test with mocks? | `memory` |
@@ -101,17 +103,19 @@ mod system;
 mod tables;
 mod upgrade;
 mod view;
+mod watched;
 mod writer;
 
 pub use crypto::Keys;
 pub use history::Secret;
 pub use holder::Holder;
+pub use log::Gap;
 pub use log::lease::LockStatus;
 #[doc(hidden)]
 pub use memory::MemoryStore;
 pub use operator::{Notice, Operator, Warning};
 pub use remote::{Logins, TerraformBackend, TerraformLock, postgres_files};
-pub use state::{KeptFiles, Pending, Prune, Pruned, State, Trace, Upstream};
+pub use state::{Backup, BackupOptions, KeptFiles, Pending, Prune, Pruned, State, Trace, Upstream};
 
 /// Returns a state without records, for commands that do not access a store.
 ///
@@ -153,6 +157,20 @@ impl RedbStore {
         })
     }
 
+    /// With a context, results that cannot be written are saved in its root directory.
+    fn lock_in(
+        &self,
+        context: Option<log::Context>,
+        command: &str,
+    ) -> Result<Box<dyn StateLock>, StateError> {
+        Ok(Box::new(file::Held {
+            lock: lock::Lock::take(&self.target, command, &self.environment)?,
+            path: self.target.clone(),
+            new_key: self.new_key.get(),
+            context,
+        }))
+    }
+
     /// The path of the state file.
     pub fn path(&self) -> &Path {
         &self.path
@@ -165,11 +183,6 @@ impl StateStore for RedbStore {
     }
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
-        let lock = lock::Lock::take(&self.target, command, &self.environment)?;
-        Ok(Box::new(file::Held {
-            lock,
-            path: self.target.clone(),
-            new_key: self.new_key.get(),
-        }))
+        self.lock_in(None, command)
     }
 }

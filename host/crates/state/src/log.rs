@@ -10,8 +10,8 @@
 //!
 //! Safety depends on the entry numbers. A run claims the log by writing an entry, and stops
 //! permanently if it finds another run's entry at its next number. In case someone has deleted
-//! objects, it also checks the manifest before it acknowledges an entry. The lease only keeps runs
-//! from getting in each other's way.
+//! objects or restored the store, it also checks its previous entry or the manifest before it
+//! acknowledges an entry. The lease only keeps runs from getting in each other's way.
 //!
 //! The tables are built in memory. The local cache holds objects exactly as the store does, so it
 //! has the same encryption and needs no lock. Unlike a cached redb file, it also needs no second
@@ -27,6 +27,7 @@ mod manifest;
 mod past;
 mod rekey;
 mod replica;
+mod rescue;
 mod rewrite;
 mod segments;
 mod session;
@@ -51,6 +52,7 @@ pub(crate) use self::entry::Tip;
 use self::lease::Leases;
 use self::manifest::Manifest;
 use self::replica::Replica;
+pub use self::rescue::Gap;
 pub(crate) use self::session::{HeldLock, Session};
 pub(crate) use self::traces::has_cache;
 use crate::calls::CallNotes;
@@ -86,6 +88,10 @@ pub(crate) struct Log {
     /// Whether an unencrypted log may be opened although keys are configured. This is allowed only
     /// in order to encrypt it.
     accepts_plain: bool,
+    /// Whether the log ends at its first unreadable entry. Such a log is never written.
+    is_partial: bool,
+    /// The snapshots and segments that have turned out to be archived or damaged.
+    unusable: Mutex<BTreeSet<String>>,
     /// The fingerprint key that the state gets if this process creates it.
     new_key: NewKey,
     known: Mutex<Cached>,
@@ -109,7 +115,7 @@ impl Log {
         context: Context,
     ) -> Result<Arc<Self>, StateError> {
         let locking = Locking::Lease(Arc::new(Leases::new(client.impatient(), term)));
-        Self::new(client, locking, context, false)
+        Self::new(client, locking, context, false).map(Arc::new)
     }
 
     pub(crate) fn in_file(path: &Path, context: Context) -> Result<Arc<Self>, StateError> {
@@ -120,6 +126,7 @@ impl Log {
             context,
             false,
         )
+        .map(Arc::new)
     }
 
     fn new(
@@ -127,16 +134,18 @@ impl Log {
         locking: Locking,
         context: Context,
         accepts_plain: bool,
-    ) -> Result<Arc<Self>, StateError> {
-        Ok(Arc::new(Self {
+    ) -> Result<Self, StateError> {
+        Ok(Self {
             client,
             locking,
             context,
             accepts_plain,
+            is_partial: false,
+            unusable: Mutex::default(),
             new_key: NewKey::random()?,
             known: Mutex::default(),
             warned: Mutex::default(),
-        }))
+        })
     }
 
     /// Returns a view of the current state.
@@ -260,6 +269,10 @@ impl Log {
             intents.retain(|intent| open.contains(intent));
         }
         Ok(intents)
+    }
+
+    fn is_unusable(&self, name: &str) -> bool {
+        locked(&self.unusable).contains(name)
     }
 
     fn local_directory(&self) -> PathBuf {

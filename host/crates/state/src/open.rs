@@ -9,14 +9,14 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use pravo_model::state::StateError;
+use pravo_model::state::{StateError, StateErrorKind};
 use redb::backends::{FileBackend, InMemoryBackend};
 use redb::{
     Builder, ConcurrencyMode, Database, DatabaseError, ReadOnlyDatabase, ReadableDatabase as _,
     StorageBackend, TableError, WriteTransaction,
 };
 
-use crate::error::{Failure, system};
+use crate::error::{Failure, state_error, system};
 use crate::header::is_there;
 use crate::junctions::Junctions;
 use crate::lock;
@@ -24,6 +24,7 @@ use crate::panics::catch_panics;
 use crate::sidecar;
 use crate::tables::{META, OBJECTS, TRANSACTIONS, Tables, optional};
 use crate::upgrade::{FORMAT, Header, PRUNED_FORMAT, STEPS, upgrade, write_header};
+use crate::watched::Stamp;
 
 /// The size of a writer's page cache.
 const WRITER_CACHE_BYTES: usize = 64 << 20;
@@ -125,14 +126,50 @@ fn foreign(error: TableError) -> Failure {
 
 /// Copies the file into memory, and repairs the copy if necessary.
 fn copy(path: &Path) -> Result<Readable, Failure> {
-    let bytes = fs::read(path).map_err(redb::Error::Io)?;
+    load(&contents(path)?, builder(WRITER_CACHE_BYTES))
+}
+
+/// Verifies the checksums of all pages, which redb does not do when it reads them.
+pub(crate) fn verify(path: &Path) -> Result<(), StateError> {
+    let until = Instant::now() + WAIT_FOR_WRITER;
+    while is_there(path)? {
+        let before = Stamp::of(path)?;
+        let bytes = contents(path).map_err(|failure| failure.about(path))?;
+        // A commit during the read can make an intact file look damaged.
+        let is_consistent = Stamp::of(path)? == before;
+        let mut builder = builder(WRITER_CACHE_BYTES);
+        builder.set_check_integrity_on_open(true);
+        match catch_panics(|| load(&bytes, builder).map(drop)) {
+            Ok(()) => break,
+            Err(failure) if is_consistent => return Err(failure.about(path)),
+            Err(_) if Instant::now() < until => {}
+            Err(_) => {
+                let message = format!(
+                    "the state {} changes too quickly to be verified",
+                    path.display()
+                );
+                return Err(state_error(
+                    StateErrorKind::Locked,
+                    message,
+                    "Try again once the apply has ended.",
+                ));
+            }
+        }
+    }
+    Ok(())
+}
+
+fn contents(path: &Path) -> Result<Vec<u8>, Failure> {
+    Ok(fs::read(path).map_err(redb::Error::Io)?)
+}
+
+fn load(bytes: &[u8], mut builder: Builder) -> Result<Readable, Failure> {
     let memory = InMemoryBackend::new();
     let fill = || {
         memory.set_len(bytes.len() as u64)?;
-        memory.write(0, &bytes)
+        memory.write(0, bytes)
     };
     fill().map_err(redb::Error::Io)?;
-    let mut builder = builder(WRITER_CACHE_BYTES);
     builder.set_concurrency_mode(ConcurrencyMode::ExclusiveWriter);
     match builder.create_with_backend(memory) {
         Ok(database) => Ok(Readable::Memory(Arc::new(database))),

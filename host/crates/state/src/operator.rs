@@ -19,6 +19,12 @@ pub trait Operator: Send + Sync {
     /// Called before records are written to a local file, or to a directory for a cache.
     #[doc(hidden)]
     fn before_writing(&self, _path: &Path) {}
+    /// Called before each commit of a transaction. The simulation returns an error to make it fail.
+    #[doc(hidden)]
+    fn before_commit(&self) -> Result<(), StateError> {
+        Ok(())
+    }
+
     /// Reports progress that needs no action.
     #[doc(hidden)]
     fn note(&self, _text: &str) {}

@@ -102,6 +102,12 @@ pub(crate) enum Fault {
     /// Azure knows the principal, but it has no role for the account's data.
     #[error("access is denied: {0}")]
     MissingRole(String),
+    /// The keys have expired. If they come from a file, a new login can renew them during the run.
+    #[error("access is denied: {reason}")]
+    Expired { reason: String, is_renewable: bool },
+    /// The object is in a storage class that cannot be read.
+    #[error("{0} is archived")]
+    Archived(String),
     #[error("the store is full: {0}")]
     Full(String),
     #[error("{0}")]

@@ -24,6 +24,7 @@ use pravo_model::settings::{Bucket, Location, StateSettings};
 use pravo_model::state::{StateError, StateErrorKind, StateLock, StateStore, StateView};
 
 pub(crate) use self::arrival::Arrival;
+pub use self::backup::{Backup, BackupOptions};
 use self::frozen::Frozen;
 pub use self::prune::{Prune, Pruned};
 pub use self::recover::KeptFiles;
@@ -344,7 +345,7 @@ impl State {
 
     fn try_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         Ok(self.announcing(match &self.backend {
-            Backend::Tables(file) => file.lock(command)?,
+            Backend::Tables(file) => file.lock_in(Some(self.context.clone()), command)?,
             Backend::Memory(store) => store.lock(command, &self.context.environment)?,
             Backend::Log(log) => Box::new(Session::lock(log, command)?),
         }))

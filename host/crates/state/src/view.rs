@@ -120,6 +120,26 @@ impl View {
         view.map_err(|failure| failure.about(path))
     }
 
+    /// The IDs of the latest transactions, with the times at which they began.
+    pub(crate) fn latest_transactions(&self, count: usize) -> Result<Vec<(u64, u64)>, StateError> {
+        self.catch_panics(|| {
+            let mut latest = Vec::new();
+            for row in self
+                .transaction
+                .open_table(TRANSACTIONS)?
+                .iter()?
+                .rev()
+                .take(count)
+            {
+                let (id, bytes) = row?;
+                // Damage in the history is no reason to stop an apply.
+                let run = encode::transaction(id.value(), bytes.value()).ok();
+                latest.extend(run.map(|run| (run.id, run.begun)));
+            }
+            Ok(latest)
+        })
+    }
+
     /// The whole state, with its history.
     pub(crate) fn image(&self) -> Result<Image, StateError> {
         self.with_history(|view| Image::of(&view.transaction, Extent::WithHistory))

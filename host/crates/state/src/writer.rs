@@ -22,7 +22,7 @@ use crate::calls::Calls;
 use crate::commit::Commit;
 use crate::holder::Holder;
 use crate::log::lease::Validity;
-use crate::log::unrecorded::SavedResults;
+use crate::log::unrecorded::Journal;
 
 /// The maximum number of calls that share a commit.
 const MAX_BATCH: usize = 4096;
@@ -38,12 +38,14 @@ enum Message {
 pub(crate) trait Sink: Send {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError>;
 
-    /// Receives the commits that arrive after a failure.
-    fn rescue(&mut self, _commit: &Commit) {}
-
-    /// Where results can wait while a commit is stuck.
-    fn saved_results(&self) -> Option<Arc<SavedResults>> {
+    /// Keeps what cannot be written.
+    fn journal(&self) -> Option<Arc<Journal>> {
         None
+    }
+
+    /// Whether the state lacks commits that it has acknowledged. This is asked after a failure.
+    fn has_lost_commits(&self) -> bool {
+        false
     }
 
     /// Writes the last commit of the transaction.
@@ -73,7 +75,7 @@ pub(crate) struct Writer {
     transaction: TransactionId,
     calls: Arc<Calls>,
     lease: Option<Validity>,
-    saved: Option<Arc<SavedResults>>,
+    journal: Option<Arc<Journal>>,
     commits: Arc<AtomicU64>,
     path: PathBuf,
     /// `None` once it is being dropped.
@@ -101,7 +103,7 @@ impl Writer {
             Arc::new(AtomicU64::new(0)),
             mpsc::channel(),
         );
-        let saved = sink.saved_results();
+        let journal = sink.journal().inspect(|journal| journal.begin(&begun));
         let thread = Thread {
             sink,
             begun,
@@ -120,7 +122,7 @@ impl Writer {
             transaction: TransactionId(transaction),
             calls,
             lease,
-            saved,
+            journal,
             commits,
             path,
             sender: Some(sender),
@@ -167,13 +169,11 @@ impl StateWriter for Writer {
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
         // Without a lease, no new intent is opened. Results are still sent to the log, which
         // decides whether to accept them.
-        if changes
-            .iter()
-            .any(|change| matches!(change, Change::Open(_)))
-            && !changes
-                .iter()
-                .any(|change| matches!(change, Change::Close(..)))
-        {
+        let prepares_call = |change: &Change| match change {
+            Change::Put(record) => record.object.is_none(),
+            other => matches!(other, Change::Open(_)),
+        };
+        if matches!(changes.last(), Some(Change::Open(_))) && changes.iter().all(prepares_call) {
             self.lease
                 .as_ref()
                 .map_or(Ok(()), Validity::check_not_lost)?;
@@ -198,13 +198,8 @@ impl StateWriter for Writer {
     }
 
     fn keep(&self, results: Vec<Change>) {
-        if let Some(saved) = &self.saved {
-            // If the run has to give up, it saves them again and reports a failure.
-            let _ = saved.add(&Commit {
-                transaction: self.transaction.0,
-                changes: results,
-                ..Commit::default()
-            });
+        if let Some(journal) = &self.journal {
+            journal.keep(results);
         }
     }
 
@@ -249,6 +244,8 @@ impl Thread {
         // withdrawn.
         if self.failed.is_none() {
             self.calls.end();
+        } else if let Some(journal) = self.sink.journal() {
+            journal.save_before_exit();
         }
         // Release the lock before `finish` returns.
         drop(self);
@@ -286,7 +283,7 @@ impl Thread {
                 }
             }
             if !replies.is_empty() {
-                let result = self.write(commit, |sink, commit| sink.commit(commit));
+                let result = self.commit(commit);
                 // A caller that has stopped waiting does not need the result.
                 replies
                     .into_iter()
@@ -304,18 +301,40 @@ impl Thread {
         }
     }
 
+    fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
+        let Some(journal) = self.sink.journal() else {
+            return self.write(commit, |sink, commit| sink.commit(commit));
+        };
+        journal
+            .add(&commit)
+            .and_then(|()| self.write(commit, |sink, commit| sink.commit(commit)))
+            .and_then(|()| journal.acknowledge())
+            .inspect_err(|error| {
+                self.failed = Some(error.clone());
+                journal.save_and_report();
+            })
+    }
+
     fn write(
         &mut self,
         commit: Commit,
         write: fn(&mut dyn Sink, Commit) -> Result<(), StateError>,
     ) -> Result<(), StateError> {
         if let Some(failed) = &self.failed {
-            self.sink.rescue(&commit);
             return Err(failed.clone());
         }
-        write(&mut *self.sink, commit).inspect_err(|error| self.failed = Some(error.clone()))?;
+        write(&mut *self.sink, commit).inspect_err(|error| {
+            self.failed = Some(error.clone());
+            self.check_for_loss();
+        })?;
         self.commits.fetch_add(1, Ordering::Relaxed);
         Ok(())
+    }
+
+    fn check_for_loss(&self) {
+        if let Some(journal) = self.sink.journal().filter(|_| self.sink.has_lost_commits()) {
+            journal.mark_lost();
+        }
     }
 
     fn finish(
@@ -335,10 +354,16 @@ impl Thread {
             annotations,
             ..self.commit_of(Some(record))
         };
-        if self.failed.is_some() && self.sink.finish_after_failure(commit.clone()) {
-            self.failed = None;
-            return Ok(());
+        if self.failed.is_some() {
+            if self.sink.finish_after_failure(commit.clone()) {
+                self.failed = None;
+                return Ok(());
+            }
+            self.check_for_loss();
         }
-        self.write(commit, |sink, commit| sink.finish(commit))
+        self.write(commit, |sink, commit| sink.finish(commit))?;
+        self.sink
+            .journal()
+            .map_or(Ok(()), |journal| journal.clear())
     }
 }

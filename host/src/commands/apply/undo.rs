@@ -124,8 +124,14 @@ async fn plan_and_apply(
             Done::Success
         });
     };
+    // A forgotten record returns only if the specification still has it.
+    let needs_revert = plan
+        .document()
+        .changes
+        .iter()
+        .any(|change| change.import.is_none());
     let done = carry_out(context, arguments, undo.pending(locked, plan), || ()).await?;
-    if done == Done::Success {
+    if done == Done::Success && needs_revert {
         context.terminal.note(
             "\nNote: the specification is unchanged; revert it too, or the next apply redoes what \
              was undone.",

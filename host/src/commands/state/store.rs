@@ -65,7 +65,7 @@ pub(super) fn recover(
     let line = match (left.is_empty(), discard) {
         (true, _) if !files.own.is_empty() => "The kept results of this state are recorded.",
         (true, _) if !files.foreign.is_empty() => "No results were kept for this state.",
-        (true, _) => "Nothing is left to record.",
+        (true, _) => "Nothing is left to record in this directory.",
         (false, true) => "These results are discarded.",
         (false, false) => "These results could not be recorded.",
     };

@@ -54,6 +54,12 @@ pub enum Step {
     ChangeAlarm(Edit),
     /// A resource is replaced, but the front end has another note for it in the apply than in the plan.
     ChangeOfMind(Id),
+    /// A colleague applies with Terraform, and pravo imports the result.
+    ApplyWithTerraform(Options),
+    /// pravo starts with a new store, and imports all of Terraform's entries.
+    StartSyncing,
+    /// A plan that skips is compared with one that reads everything.
+    ComparePlans,
     /// Undoes this many of the latest transactions. The specification stays as it is.
     Undo(usize, Conditions),
     BackUp,

@@ -27,6 +27,7 @@ pub enum Invariant {
     MergeGivesTheSameResult,
     NoProviderSecretIsStored,
     NoChangesIsTrue,
+    SkippingHidesNoChange,
     NoChangesStartsNoProvider,
     NoUpdateIsInvented,
     PlansObeyTheirLimits,

@@ -55,6 +55,9 @@ pub fn step(step: &Step, project: &Project) -> String {
         Step::Undo(count, conditions) => {
             format!("pravo undo the last {count} {:?}", conditions.troubles)
         }
+        Step::ApplyWithTerraform(given) => format!("terraform apply{}", options(given)),
+        Step::StartSyncing => "start syncing".to_owned(),
+        Step::ComparePlans => "plan with and without skipping".to_owned(),
         Step::BackUp => "pravo state backup".to_owned(),
         Step::Restore => "pravo state restore".to_owned(),
         Step::Converge => "apply until nothing is left to do".to_owned(),

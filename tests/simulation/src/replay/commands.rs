@@ -8,7 +8,7 @@ use pravo_engine::{Applied, Consent, Engine, Failure, FrontEnd, Plan, PlanOption
 use pravo_model::Address;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::ResourceChange;
-use pravo_model::state::{Change, StateView, StateWriter, Status};
+use pravo_model::state::{Annotation, Change, StateView, StateWriter, Status};
 
 use super::review::{Command, Origin, Review};
 use crate::cloud::Owner;
@@ -78,7 +78,7 @@ impl Machine {
             .with_observer(Arc::new(self.world.clone()))
     }
 
-    fn state(&mut self) -> &dyn StateView {
+    pub fn state(&mut self) -> &dyn StateView {
         &**self
             .view
             .get_or_insert_with(|| self.disk.view().expect("the state opens"))
@@ -282,6 +282,28 @@ impl Machine {
                 object.owner = Owner::Operator;
             }
         }
+    }
+
+    /// Goes on with another store, and returns the former one.
+    pub fn switch_to(&mut self, disk: Box<dyn Disk>) -> Box<dyn Disk> {
+        self.view = None;
+        self.checkpoints.clear();
+        let former = std::mem::replace(&mut self.disk, disk);
+        self.take_inventory();
+        former
+    }
+
+    /// Stores what was taken from Terraform's state.
+    pub fn import_state(&mut self, changes: Vec<Change>, annotations: Vec<Annotation>) {
+        self.view = None;
+        let writer = self
+            .disk
+            .write("state import-tfstate")
+            .expect("the state can be written");
+        block_on(writer.commit_annotated(changes, annotations)).expect("the commit succeeds");
+        block_on(writer.finish(Default::default())).expect("the transaction ends");
+        drop(writer);
+        self.take_inventory();
     }
 
     /// `pravo state rm`

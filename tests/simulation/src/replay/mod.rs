@@ -8,6 +8,7 @@ mod rare_commands;
 mod remedies;
 mod review;
 mod saved_plans;
+mod synced;
 
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -25,7 +26,7 @@ use crate::invariants::{Checked, Invariant, Violation};
 use crate::log::{Detail, describe};
 use crate::project::edits::{Edit, Setting};
 use crate::project::{Link, Project};
-use crate::store::{Backup, Storage};
+use crate::store::{Backup, Disk, Storage};
 use crate::world::{Counts, Process, Shared};
 
 /// The result of a history.
@@ -37,10 +38,21 @@ pub struct Report {
 }
 
 pub fn replay(history: &History, storage: Storage, detail: Detail) -> Report {
+    replay_on(history, storage, storage.new_disk(), detail)
+}
+
+/// `storage` is for the further stores that a history creates.
+pub fn replay_on(
+    history: &History,
+    storage: Storage,
+    disk: Box<dyn Disk>,
+    detail: Detail,
+) -> Report {
     let world = Shared::new(history, detail);
-    let machine = Machine::new(world.clone(), storage.new_disk(), history.parallelism);
+    let machine = Machine::new(world.clone(), disk, history.parallelism);
     let mut replay = Replay {
         machine,
+        storage,
         project: Project::new(history.profile),
         saved: BTreeMap::new(),
         backup: None,
@@ -73,6 +85,7 @@ pub enum Pending {
 
 pub struct Replay {
     pub machine: Machine,
+    storage: Storage,
     pub project: Project,
     saved: BTreeMap<Person, SavedPlan>,
     /// The last backup, with the project and the value of `drifted` at that time.
@@ -120,6 +133,9 @@ impl Replay {
             Step::ChangeAlarm(edit) => self.change_alarm(edit)?,
             Step::ChangeOfMind(resource) => self.change_mind(*resource)?,
             Step::Undo(count, conditions) => self.undo(*count, conditions)?,
+            Step::ApplyWithTerraform(options) => self.apply_with_terraform(options)?,
+            Step::StartSyncing => self.start_syncing()?,
+            Step::ComparePlans => self.compare_plans()?,
             Step::BackUp => self.back_up(),
             Step::Restore => self.restore(),
             Step::Converge => self.converge()?,

@@ -1,5 +1,6 @@
 //! Where the state is kept, and how a process dies around its commits.
 
+pub mod failing;
 mod file;
 pub mod inventory;
 mod journal;
@@ -106,6 +107,10 @@ impl StateWriter for MortalWriter {
         } else {
             self.inner.calling(address)
         }
+    }
+
+    fn keep(&self, results: Vec<Change>) {
+        self.inner.keep(results);
     }
 
     fn supports_annotations(&self) -> bool {

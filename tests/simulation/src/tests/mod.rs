@@ -2,6 +2,7 @@
 
 mod branches;
 mod determinism;
+mod failed_commits;
 mod random;
 mod regressions;
 mod script;

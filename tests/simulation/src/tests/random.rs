@@ -8,7 +8,7 @@ use std::sync::mpsc::{self, RecvTimeoutError, Sender};
 use std::time::Duration;
 
 use super::{default_seeds, seeds, storage};
-use crate::history::{generate, shrink};
+use crate::history::{History, generate, shrink};
 use crate::invariants::Invariant;
 use crate::log::Detail;
 use crate::provider::schema::Profile;
@@ -60,6 +60,22 @@ fn terraform_histories_violate_no_invariant() {
 #[test]
 fn kubernetes_histories_violate_no_invariant() {
     run(Profile::Kubernetes, &OPERATIONS);
+}
+
+#[test]
+fn synced_histories_violate_no_invariant() {
+    let expected = [
+        "applies with Terraform",
+        "compared plans that skip",
+        "first days",
+        "side effects found while skipping",
+    ];
+    run_generated(
+        "Synced",
+        Profile::Terraform,
+        generate::synced::history,
+        &expected,
+    );
 }
 
 const OPERATIONS: [&str; 16] = [
@@ -119,9 +135,19 @@ fn histories_that_once_failed_violate_no_invariant() {
     }
 }
 
+fn run(profile: Profile, expected: &[&str]) {
+    let history = |seed| generate::history(profile, seed);
+    run_generated(&format!("{profile:?}"), profile, history, expected);
+}
+
 /// A run of the default size in which one of the `expected` events never happens has stopped
 /// testing what it should.
-fn run(profile: Profile, expected: &[&str]) {
+fn run_generated(
+    name: &str,
+    profile: Profile,
+    history: impl Fn(u64) -> History,
+    expected: &[&str],
+) {
     let transcripts = std::env::var_os("PRAVO_SIMULATION_TRANSCRIPTS").map(PathBuf::from);
     let mut counts = Counts::new();
 
@@ -135,25 +161,25 @@ fn run(profile: Profile, expected: &[&str]) {
             None => (storage(), Detail::None),
         };
 
-        let report = replay(&generate::history(profile, seed), storage, detail);
+        let report = replay(&history(seed), storage, detail);
         if let Some(directory) = &transcripts {
-            write_transcript(directory, profile, seed, &report.log);
+            write_transcript(directory, name, seed, &report.log);
         }
         for (event, count) in report.counts {
             *counts.entry(event).or_default() += count;
         }
 
         if let Some(violation) = report.violation {
-            println!("Seed {seed} of {profile:?}: {violation:?}");
+            println!("Seed {seed} of {name}: {violation:?}");
             let failing = failures.entry(violation.invariant).or_default();
             if failing.is_empty() {
-                explain(profile, seed, storage, violation.invariant);
+                explain(history(seed), seed, storage, violation.invariant);
             }
             failing.push(seed);
         }
     }
 
-    println!("Seeds {seeds:?} of {profile:?}:");
+    println!("Seeds {seeds:?} of {name}:");
     for (event, count) in &counts {
         println!("{count:>10} {event}");
     }
@@ -169,15 +195,15 @@ fn run(profile: Profile, expected: &[&str]) {
     );
 }
 
-fn write_transcript(directory: &Path, profile: Profile, seed: u64, lines: &[String]) {
-    let name = format!("{profile:?}-{seed}.txt").to_lowercase();
+fn write_transcript(directory: &Path, name: &str, seed: u64, lines: &[String]) {
+    let name = format!("{name}-{seed}.txt").to_lowercase();
     fs::create_dir_all(directory).expect("the directory can be created");
     fs::write(directory.join(name), lines.join("\n") + "\n")
         .expect("the transcript can be written");
 }
 
-fn explain(profile: Profile, seed: u64, storage: Storage, invariant: Invariant) {
-    let history = shrink::shrink(generate::history(profile, seed), storage, invariant);
+fn explain(history: History, seed: u64, storage: Storage, invariant: Invariant) {
+    let history = shrink::shrink(history, storage, invariant);
     let report = replay(&history, storage, Detail::Summary);
     println!("To repeat it: PRAVO_SIMULATION_FIRST_SEED={seed} PRAVO_SIMULATION_SEEDS=1");
     println!(

@@ -168,3 +168,37 @@ fn refusals_keep_their_reason_and_get_fitting_advice() {
         .map(|id| team.error(&format!("{KEYS} | AWS_ACCESS_KEY_ID={id}")));
     insta::assert_snapshot!(errors.concat());
 }
+
+#[test]
+fn expired_keys_are_read_again_from_their_file() {
+    let keys = |id: &str| {
+        format!(
+            "[default]\naws_access_key_id = {id}\naws_secret_access_key = x\naws_session_token = {id}\n"
+        )
+    };
+    let directory = tempfile::tempdir().unwrap();
+    let path = directory.path().join("credentials");
+    std::fs::write(&path, keys("old")).unwrap();
+    let variables = format!("AWS_SHARED_CREDENTIALS_FILE={}", path.display());
+    let team = Team::new(STORE, move |request| {
+        (request.identity() == "old").then(|| {
+            std::fs::write(&path, keys("new")).unwrap();
+            Answer::refusal(400, "ExpiredToken", "The provided token has expired.")
+        })
+    });
+    assert_eq!(team.identity(&variables), "old and new");
+}
+
+#[test]
+fn an_archived_entry_is_not_taken_for_a_missing_permission() {
+    let team = Team::new(STORE, |request| {
+        (request.identity() == "reader" && request.path.contains("/log/"))
+            .then(|| Answer::refusal(403, "InvalidObjectState", "Not valid for its storage class"))
+    });
+    team.run("apply --auto-approve", KEYS).exits(0);
+    let error = team.error("AWS_ACCESS_KEY_ID=reader | AWS_SECRET_ACCESS_KEY=x");
+    assert!(
+        error.contains("is archived") && error.contains("lifecycle"),
+        "{error}"
+    );
+}

@@ -1,6 +1,6 @@
 //! What plans read before pravo's first apply, and after a run of Terraform.
 
-use pravo_tests::support::parts::service_provider_directory;
+use pravo_tests::support::parts::{Server, provider_directory, service_provider_directory};
 use pravo_tests::support::services::Vault;
 
 use super::team::{STATE, Team, object};
@@ -124,6 +124,19 @@ resource "vault_kv_secret" "app" {
     team.ours(PLAN)
         .exits(0)
         .prints(&["No changes", "1 refreshed, 5 not read"]);
+
+    // The mount is the sample, because of its accessor. With another one, it may be on another server.
+    let state = team.read(STATE);
+    team.replace(STATE, "\"accessor\": \"", "\"accessor\": \"other");
+    let plan = team
+        .ours(PLAN)
+        .exits(0)
+        .prints(&["No changes", "6 refreshed"]);
+    assert!(!plan.stdout.contains("outside of pravo"), "{}", plan.stdout);
+    team.ours(&format!("{PLAN} -full"))
+        .prints(&["has changed outside of pravo"]);
+    team.write(STATE, &state);
+
     team.replace("main.tf", "first", "edited");
     team.ours(&format!("{PLAN} -out=saved"))
         .exits(0)
@@ -141,4 +154,70 @@ resource "vault_kv_secret" "app" {
         "1 read because Terraform has changed the state",
         "4 not read",
     ]);
+}
+
+#[test]
+fn an_object_that_every_account_has_does_not_confirm_the_account() {
+    let code = r#"
+resource "aws_ebs_encryption_by_default" "everywhere" { enabled = false }
+module "logs" { source = "./logs" }
+"#;
+    let (Some(author), Some(team), Some(moto), Some(mirror)) = (
+        Team::with(code),
+        Team::with(code),
+        Server::moto(),
+        provider_directory(),
+    ) else {
+        return;
+    };
+    let provider = r#"
+variable "account" { default = "123456789012" }
+provider "aws" {
+  region                  = "eu-west-1"
+  access_key              = "test"
+  secret_key              = "test"
+  skip_metadata_api_check = true
+  assume_role { role_arn = "arn:aws:iam::${var.account}:role/apply" }
+  endpoints {
+    ec2  = "URL"
+    iam  = "URL"
+    logs = "URL"
+    sts  = "URL"
+  }
+}
+"#;
+    for one in [&author, &team] {
+        one.use_mirror(&mirror);
+        one.write("provider.tf", &provider.replace("URL", &moto.url()));
+        one.write(
+            "logs/main.tf",
+            r#"resource "aws_cloudwatch_log_group" "this" { name = "shop" }"#,
+        );
+    }
+    // Terraform needs much longer for this provider, so a state of pravo's stands in for its own.
+    for line in ["init", APPLY] {
+        author.ours(line).exits(0);
+    }
+    let mut state = author.state();
+    state["terraform_version"] = "1.11.4".into();
+    team.write(STATE, &state.to_string());
+    team.ours("init").exits(0);
+
+    let elsewhere = format!("{PLAN} -var=account=222222222222");
+    team.ours(&elsewhere)
+        .exits(0)
+        .prints(&["1 to add", "2 read because the state names another account"]);
+    team.ours(&format!(
+        "{APPLY} -var=account=222222222222 -target=aws_ebs_encryption_by_default.everywhere"
+    ))
+    .prints(&["Held back: aws_ebs_encryption_by_default.everywhere."]);
+    team.ours(&format!("{APPLY} -minimal-refresh"))
+        .exits(0)
+        .says(&["log_group.this: Refreshing"])
+        .prints(&["1 refreshed, 1 not read"]);
+    team.ours(&format!("{elsewhere} -target=module.logs"))
+        .prints(&[
+            "Held back: module.logs.aws_cloudwatch_log_group.this.",
+            "planned 1 of 1, 2 not read",
+        ]);
 }

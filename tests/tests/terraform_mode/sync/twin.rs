@@ -2,7 +2,9 @@
 
 use std::process::Command;
 
-use pravo_tests::support::parts::{original_provider_directory, program};
+use pravo_tests::support::parts::{
+    original_provider_directory, program, service_provider_directory,
+};
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
 /// Together, these give pravo every kind of command, every reason to stop, and a target whose dependency is replaced.
@@ -10,6 +12,17 @@ const SEEDS: &str = "12,16,20,35,38,39,44,56,57,71,105,108,130,147,169,204";
 
 #[test]
 fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
+    play(&[SEEDS]);
+}
+
+#[test]
+fn other_logins_change_neither_the_state_nor_what_plans_read() {
+    if let (Some(_), Some(mirror)) = (program("vault"), service_provider_directory()) {
+        play(&["0", "--logins", mirror.to_str().unwrap()]);
+    }
+}
+
+fn play(arguments: &[&str]) {
     let (Some(python), Some(terraform), Some(providers)) = (
         program("python3"),
         program("terraform"),
@@ -22,7 +35,8 @@ fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
         .arg(repository().join("tests/conformance/twin/twin.py"))
         .arg(binary())
         .arg(terraform)
-        .args([SEEDS, "--jobs=1", "--check-coverage", "--providers"])
+        .args(arguments)
+        .args(["--jobs=1", "--check-coverage", "--providers"])
         .arg(providers)
         .envs(environment())
         .output();

@@ -3,14 +3,16 @@
 
 use std::collections::HashSet;
 
+use pravo_model::plan::Action;
 use pravo_model::state::{Change, StateError};
 
-use super::ApplyRun;
+use super::{Applied, ApplyRun};
 use crate::plan::moves_in_sequence;
 
-/// Records move back even after a failure, because applying the earlier specification is the usual
-/// next step.
-pub(super) async fn write(request: &ApplyRun<'_>, is_complete: bool) -> Result<(), StateError> {
+/// Records are restored and move back even after a failure, because applying the earlier
+/// specification is the usual next step.
+pub(super) async fn write(request: &ApplyRun<'_>, applied: &mut Applied) -> Result<(), StateError> {
+    let is_complete = applied.is_complete();
     let last = &request.plan.content.last;
     if last.is_empty() {
         return Ok(());
@@ -25,12 +27,34 @@ pub(super) async fn write(request: &ApplyRun<'_>, is_complete: bool) -> Result<(
     for address in &forgotten {
         recorded.remove(*address);
     }
-    let in_doubt: HashSet<_> = view
+    let mut in_doubt: HashSet<_> = view
         .intents()?
         .into_iter()
         .map(|intent| intent.address)
         .collect();
     drop(view);
+
+    let mut changes = Vec::from_iter(forgotten.into_iter().cloned().map(Change::Remove));
+    let mut counts = applied.transaction.clone();
+    for (record, action) in &last.restores {
+        let is_free = recorded.insert(record.address.clone());
+        match action {
+            Action::Update => counts.changed += 1,
+            Action::DeleteThenCreate => {
+                counts.added += 1;
+                counts.destroyed += 1;
+            }
+            // The deletion of the object in its place has failed.
+            _ if !is_free => continue,
+            Action::Create => counts.added += 1,
+            _ => counts.imported += 1,
+        }
+        if in_doubt.remove(&record.address) {
+            changes.push(Change::Close(record.address.clone(), None));
+        }
+        changes.push(Change::Put(record.clone().into()));
+    }
+
     let mut moves = last.moves.clone();
     moves.retain(|from, to| {
         recorded.contains(from) && !in_doubt.contains(from) && !in_doubt.contains(to)
@@ -39,15 +63,8 @@ pub(super) async fn write(request: &ApplyRun<'_>, is_complete: bool) -> Result<(
     let moves = moves_in_sequence(moves.iter().collect())
         .into_iter()
         .map(|(from, to)| Change::Move { from, to });
-    request
-        .writer
-        .commit(
-            forgotten
-                .into_iter()
-                .cloned()
-                .map(Change::Remove)
-                .chain(moves)
-                .collect(),
-        )
-        .await
+    changes.extend(moves);
+    request.writer.commit(changes).await?;
+    applied.transaction = counts;
+    Ok(())
 }

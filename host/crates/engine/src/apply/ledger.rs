@@ -1,7 +1,7 @@
 //! Writes the [`Ledger`] of an apply, and keeps each object as it was just before its step.
 
-use std::collections::HashMap;
 use std::collections::btree_map::Entry;
+use std::collections::{HashMap, HashSet};
 
 use pravo_model::imported::ImportedObject;
 use pravo_model::plan::{Action, ResourceChange};
@@ -9,7 +9,9 @@ use pravo_model::state::{
     Annotation, AnnotationKey, Change, StateError, StateView, StateWriter, TransactionId,
 };
 
+use super::ApplyRun;
 use crate::plan::{Footprint, Plan};
+use crate::providers::instances::stored;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::ledger::{AppliedCode, Extent, Ledger, Protected};
@@ -56,6 +58,8 @@ pub(super) fn annotations(
         match change.action {
             Action::Create => _ = ledger.created.insert(address.clone()),
             Action::Forget => _ = ledger.forgotten.insert(address.clone()),
+            // An undo takes a forgotten record back.
+            Action::NoOp if change.import.is_some() => _ = ledger.imported.insert(address.clone()),
             Action::NoOp | Action::Read | Action::DeleteDeposed => {}
             Action::Update
             | Action::Delete
@@ -159,6 +163,36 @@ fn prior(
             ..object.clone()
         }
     })
+}
+
+/// Commits changes to provider instances. The ledger keeps the removed ones, which an undo needs to
+/// create their objects again.
+pub(super) async fn commit_instances(
+    request: &ApplyRun<'_>,
+    changes: Vec<Change>,
+) -> Result<(), StateError> {
+    let removed: HashSet<_> = changes
+        .iter()
+        .filter_map(|change| match change {
+            Change::RemoveInstance(address) => Some(address),
+            _ => None,
+        })
+        .collect();
+    let (providers, mut annotations) = (&*request.engine.providers, Vec::new());
+    if !removed.is_empty() {
+        let state = request.store.view()?;
+        let kept = state.instances()?.into_iter().filter(|(address, record)| {
+            removed.contains(address)
+                && stored::restore(providers, record).is_some()
+                && !stored::has_secrets(providers, record)
+        });
+        annotations.push(Ledger::amend(
+            &*state,
+            request.writer.transaction(),
+            |ledger| ledger.instances.extend(kept),
+        )?);
+    }
+    commit(&*request.writer, changes, annotations).await
 }
 
 /// Commits changes with annotations that may include the ledger. Without it, an undo has to guess

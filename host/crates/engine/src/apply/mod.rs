@@ -17,7 +17,7 @@
 //! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
 //! | Which outputs of a Terraform project are stored? | `outputs` |
 //! | What is stored for a later undo? | `ledger` |
-//! | When does an undo forget and move records? | `last` |
+//! | When does an undo restore, forget and move records? | `last` |
 //! | What was an object like before the apply that imported it? | `imports` |
 
 mod ahead;
@@ -124,7 +124,7 @@ async fn conclude(
     let begun = Timestamp::now();
     let mut applied = rounds.await;
     if let Ok(applied) = &mut applied
-        && let Err(error) = last::write(request, applied.is_complete()).await
+        && let Err(error) = last::write(request, applied).await
     {
         applied.errors.push(state_diagnostic(&error));
     }
@@ -334,9 +334,7 @@ async fn steps(
         let changes = instance_changes(content, &mut applier, &context.pool);
         let committed = match changes {
             Ok(changes) if changes.is_empty() => Ok(()),
-            Ok(changes) => request
-                .writer
-                .commit(changes)
+            Ok(changes) => ledger::commit_instances(request, changes)
                 .await
                 .map_err(|error| state_diagnostic(&error)),
             Err(diagnostic) => Err(diagnostic),

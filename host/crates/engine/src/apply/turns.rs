@@ -360,7 +360,7 @@ impl Turns {
             (inner.writing, inner.is_stalled) = (false, false);
             match written {
                 Ok(()) => inner.written.extend(batch.intents),
-                Err(error) => inner.fail(batch.intents, &error),
+                Err(error) => inner.fail(batch.intents, &error, &*self.writer),
             }
         });
     }
@@ -383,8 +383,14 @@ impl Inner {
         }
     }
 
-    /// Handles a failed commit. Intents cannot be withdrawn either, so the next run finds them.
-    fn fail(&mut self, intents: Vec<Waiting>, error: &StateError) {
+    /// Handles a failed commit. Intents cannot be withdrawn either, so that is left to a recovery.
+    fn fail(&mut self, intents: Vec<Waiting>, error: &StateError, writer: &dyn StateWriter) {
+        let uncalled = self.written.iter().chain(&intents);
+        writer.keep(
+            uncalled
+                .flat_map(|step| step.undo.iter().cloned())
+                .collect(),
+        );
         self.ending = true;
         self.open -= intents.len() + self.written.len();
         for intent in intents {

@@ -187,6 +187,7 @@ async fn compare_all(
         .peekable();
     let imported = ImportedLocations::read(request.state)?;
     let is_synced = is_synced(request.state)?;
+    let (mut unlocated, mut displaced) = (Vec::new(), HashMap::new());
     let mut reads: JoinSet<Compared> = JoinSet::new();
     loop {
         while let Some(read) =
@@ -216,13 +217,27 @@ async fn compare_all(
             Some(Ok(compared)) if !is_synced && is_doubtful(pool, &imported, &compared) => {
                 doubtful.push(compared)
             }
+            Some(Ok(compared)) if is_synced && compared.0.record.lacks_location() => {
+                unlocated.push(compared)
+            }
             Some(Ok(compared)) => {
+                if let Some(mismatch) = compared.2.iter().find_map(Mismatch::of_error) {
+                    displaced.insert(compared.0.record.instance.clone(), mismatch);
+                }
                 confirmed.extend(
                     (compared.1.is_ok() && compared.0.config.is_none())
                         .then(|| compared.0.record.instance.clone()),
                 );
                 note(pool, compared, &mut report, &mut changes);
             }
+        }
+    }
+    // A record of Terraform's belongs where the others of its instance are.
+    for compared in unlocated {
+        let record = &compared.0.record;
+        match displaced.get(&record.instance) {
+            Some(mismatch) => report.errors.push(mismatch.clone().about(&record.address)),
+            None => note(pool, compared, &mut report, &mut changes),
         }
     }
     for compared in doubtful {

@@ -220,6 +220,7 @@ impl Calls<'_> {
             &moved.value,
             "converted a record to an object that does not match its schema",
         )?;
+        self.subject.announce_secrets(&moved.value);
         Ok(admitted.object(moved))
     }
 
@@ -282,6 +283,7 @@ impl Calls<'_> {
             &value,
             "upgraded a record to an object that does not match its schema",
         )?;
+        self.subject.announce_secrets(&value);
         Ok(value)
     }
 

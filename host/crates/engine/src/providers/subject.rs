@@ -18,6 +18,7 @@ use pravo_model::schema::{
 };
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Type, Value};
+use pravo_secrets::Secrets;
 use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 
 use crate::behaviour::Behaviour;
@@ -199,6 +200,21 @@ impl Subject {
         self.reporter
             .hide(value, &marks::union([marks, &self.sensitive(value)]));
         self
+    }
+
+    /// Makes the secrets of an upgraded object known to logs and recordings. Its record may have
+    /// them under names that the schema no longer has.
+    pub(crate) fn announce_secrets(&self, value: &Value) {
+        if self.has_secrets() {
+            let mut secrets = Secrets::default();
+            for secret in self
+                .sensitive(value)
+                .iter()
+                .filter_map(|path| value.get(path))
+            {
+                secrets.add(secret);
+            }
+        }
     }
 
     /// Whether the schema marks anything in the type as sensitive or write-only.

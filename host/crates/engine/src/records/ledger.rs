@@ -7,7 +7,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_model::provider::Providers;
-use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView, TransactionId};
+use pravo_model::state::{
+    Annotation, AnnotationKey, InstanceRecord, StateError, StateView, TransactionId,
+};
 use pravo_model::{Address, Value};
 use serde::{Deserialize, Serialize};
 
@@ -40,6 +42,9 @@ pub(crate) struct Ledger {
     /// For the objects that it has written from local files, the [`input_files`] at that time.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) input_files: BTreeMap<Address, String>,
+    /// The last configurations of the provider instances that it has removed, unless they have secrets.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub(crate) instances: Vec<(Address, InstanceRecord)>,
     /// `None` if the apply or its plan comes from an earlier release.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub(crate) code: Option<AppliedCode>,
@@ -212,6 +217,14 @@ mod tests {
             let ledger: Ledger = serde_json::from_str(&fixture).unwrap();
             assert_eq!(serde_json::to_string(&ledger).unwrap(), fixture);
         }
+    }
+
+    #[test]
+    fn removed_instances_are_read_and_written() {
+        let fixture =
+            include_str!("../../../../../tests/fixtures/ledger-1-instances.json").trim_end();
+        let ledger: Ledger = serde_json::from_str(fixture).unwrap();
+        assert_eq!(serde_json::to_string(&ledger).unwrap(), fixture);
     }
 
     #[test]

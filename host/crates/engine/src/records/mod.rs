@@ -29,6 +29,7 @@ mod marks;
 pub(crate) mod outputs;
 mod record;
 pub(crate) mod renewal;
+pub(crate) mod seen;
 pub(crate) mod settings;
 mod stored;
 pub(crate) mod untyped;

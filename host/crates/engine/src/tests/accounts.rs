@@ -5,7 +5,8 @@ use pravo_model::settings::{Connection, SettingClasses};
 use super::bench::Bench;
 use super::provider::{Fault, set};
 use super::scripted::{address, of, thing, token};
-use crate::Refresh;
+use crate::migrate::rule;
+use crate::{Refresh, restored_head};
 
 const UNCONFIRMED: &str = "a b (2 read because the login changed and the account is not confirmed)";
 const CLASSES: SettingClasses = SettingClasses {
@@ -188,4 +189,57 @@ async fn a_repair_that_another_login_has_not_finished_is_planned_again() {
     bench.apply().await.unwrap();
     bench.options.refresh = Refresh::Aged;
     assert_eq!(bench.planned().await[..2], ["~ a", "~ b"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_login_that_never_ends_warns_after_a_minute() {
+    let mut bench = applied().await;
+    bench.fault("configure", Fault::Hang);
+    let start = tokio::time::Instant::now();
+    let plan = bench.plan().await.unwrap();
+    assert_eq!(start.elapsed().as_secs(), 60);
+    assert!(plan.is_empty() && plan.document.held_back.is_empty());
+    assert_eq!(
+        plan.document.warnings[0].detail,
+        "The provider did not log in within 60 seconds."
+    );
+}
+
+#[tokio::test]
+async fn an_older_state_is_read_once_with_another_login() {
+    let mut bench = bench();
+    bench.world.lock().unwrap().connection.classes = SettingClasses::NONE;
+    bench.applied().await;
+    bench.state.0.lock().unwrap().annotations.clear();
+    bench.world.lock().unwrap().connection.classes = CLASSES;
+    select(&bench, "PROFILE", "other");
+    assert_eq!(
+        bench.explained().await,
+        "a b (2 read because the login, settings or code changed since an older pravo applied)"
+    );
+    bench.applied().await;
+    select(&bench, "PROFILE", "third");
+    assert_eq!(bench.explained().await, "");
+}
+
+#[tokio::test]
+async fn reads_of_imported_and_restored_records_are_explained() {
+    let mut bench = applied().await;
+    let marks = [rule::unread, restored_head];
+    for (record, mark) in bench
+        .state
+        .0
+        .lock()
+        .unwrap()
+        .records
+        .values_mut()
+        .zip(marks)
+    {
+        record.head = mark(record.head.clone());
+    }
+    assert_eq!(
+        bench.explained().await,
+        "a b (1 read because no apply has recorded a read yet) \
+         (1 read because a restore or an earlier apply left records unchecked)"
+    );
 }

@@ -10,7 +10,7 @@ use crate::Refresh;
 use crate::migrate::{ForeignRecord, Objects};
 
 const HELD: [&str; 2] = ["Held back: a, b", "planned 2 of 2, 2 refreshed."];
-const HELD_UNREAD: [&str; 2] = ["Held back: a, b", "planned 2 of 2."];
+const HELD_UNREAD: [&str; 2] = ["Held back: a, b", "planned 2 of 2, 2 not read."];
 
 async fn located(has_locations: bool) -> Bench {
     let mut bench = Bench::new([
@@ -250,7 +250,7 @@ async fn records_outside_the_targets_keep_a_new_object_from_another_location() {
         .for_each(|address| bench.script.remove(address));
     bench.script.set("new", thing().with("name", "new"));
     bench.options.targets = vec![address("new")];
-    assert_eq!(bench.planned().await[0], "Held back: a, b, new");
+    assert_eq!(bench.planned().await[0], "Held back: new");
 }
 
 #[tokio::test]

@@ -70,6 +70,7 @@ pub(super) struct World {
     pub(super) hash: String,
     /// Whether the region is a location. Objects are found in every region regardless.
     pub(super) has_locations: bool,
+    pub(super) schema_version: u64,
     pub(super) account: Option<String>,
     pub(super) connection: Connection,
     /// The hash of the files that a resource with a `note` reads.
@@ -112,6 +113,7 @@ fn fake_schema(world: &World) -> ProviderSchema {
     );
     let resource = |block| ResourceSchema {
         block,
+        version: world.schema_version,
         plans_destroy: world.asks_destroy,
         bulk: world.bulk,
         repeatable: world.repeatable,
@@ -316,6 +318,9 @@ impl Provider for Fakes {
     async fn configure(&self, config: &Value) -> Called<()> {
         assert!(config.is_wholly_known());
         self.0.lock().unwrap().configured.push(config.clone());
+        if self.0.lock().unwrap().faults.get("configure") == Some(&Fault::Hang) {
+            std::future::pending::<()>().await;
+        }
         if config.attribute("region").as_str() == Some("nowhere")
             || self.0.lock().unwrap().faults.contains_key("configure")
         {

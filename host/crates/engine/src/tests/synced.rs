@@ -200,6 +200,55 @@ async fn a_removal_reads_what_held_the_object_or_everything_without_the_history(
     assert!(bench.explained().await.starts_with("a holder ("));
 }
 
+#[tokio::test]
+async fn an_unread_record_changes_no_namesake_in_another_account() {
+    let mut bench = first_day([("old", named("old"))]).await;
+    bench.applied().await;
+    answer(&bench, Some("222"));
+    bench.script.set("b", named("b").with("note", "new"));
+    bench.script.remove("old");
+    for (destroy, target) in [
+        (false, None),
+        (false, Some("old")),
+        (true, None),
+        (true, Some("b")),
+    ] {
+        bench.options.destroy = destroy;
+        bench.options.targets = Vec::from_iter(target.map(address));
+        let plan = bench.plan().await.unwrap().document;
+        assert!(plan.changes.is_empty(), "{:?}", plan.changes);
+        match target {
+            Some(target) => assert_eq!(plan.held_back, [address(target)]),
+            None => assert_eq!(plan.held_back, ["a", "b", "old"].map(address)),
+        }
+        assert_eq!(
+            plan.graph.refreshed + plan.graph.within_age + plan.graph.not_read,
+            3
+        );
+    }
+}
+
+#[tokio::test]
+async fn a_record_with_an_older_schema_is_read() {
+    let mut bench = first_day([]).await;
+    bench.world.lock().unwrap().schema_version = 1;
+    assert_eq!(
+        bench.explained().await,
+        "a b (2 read because the provider's schema changed)"
+    );
+}
+
+#[tokio::test]
+async fn an_unread_object_is_not_missing_in_another_account() {
+    let mut bench = first_day([]).await;
+    bench.applied().await;
+    answer(&bench, Some("222"));
+    delete(&bench, |_| true);
+    let state = bench.state.view();
+    let report = bench.engine().drift(&state, None, "drift").await.unwrap();
+    assert_eq!((report.drift.len(), report.errors.len()), (0, 2));
+}
+
 const NAMES: [&str; 6] = ["a", "b", "a/x", "a/x/y", "b/x", "user"];
 
 fn declared(name: &str) -> Struct {

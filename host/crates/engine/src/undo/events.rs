@@ -113,7 +113,16 @@ pub(super) fn since(
     {
         let id = TransactionId(run.id);
         let (turnover, ledger) = (Turnover::read(state, id)?, Ledger::read(state, id)?);
-        let mut add = |address: Address, event| events.entry(address).or_default().push(event);
+        let is_undo = run.command.split(' ').next() == Some("undo");
+        let mut add = |address: Address, event| {
+            let earlier = events.entry(address).or_default();
+            // An undo imports nothing but the very record that was forgotten.
+            if is_undo && event == Event::Imported && earlier.last() == Some(&Event::Forgotten) {
+                earlier.pop();
+            } else {
+                earlier.push(event);
+            }
+        };
         let Some(ledger) = ledger else {
             let (gain, loss) = turnover.reasons(&run);
             let only_records_results =

@@ -10,6 +10,7 @@ use pravo_model::{Address, Dependencies, Value};
 
 use super::events::{self, Event};
 use super::imports::Imports;
+use super::records::{Candidates, Course};
 use super::remedy::{self, Remedy};
 use super::shared::OtherRecords;
 use super::{NOW, Undo, body, changes, irreversible, living, moves};
@@ -39,6 +40,8 @@ impl Undo {
                 self.written.contains_key(address)
             })?;
         let reused = moves::reused(state, then)?;
+        let mut candidates = Candidates::since(state, then)?;
+        self.add_stored_instances(state, then)?;
         self.departures.is_undo = true;
         self.departures.keep = edges.keys().cloned().collect();
         let written = state
@@ -99,6 +102,18 @@ impl Undo {
             let earlier = changes::revert(alterations, new.as_ref());
             if old.is_some() && new.is_some() && events.is_empty() && earlier.is_none() {
                 continue;
+            }
+            if let Some(old) = &old {
+                let course = Course {
+                    old,
+                    current: new.as_ref(),
+                    events,
+                    changed: earlier.as_ref().map(|(_, extent)| extent),
+                    was_lost,
+                };
+                if self.restore_record(state, &mut candidates, &course)? {
+                    continue;
+                }
             }
             let imported = imports
                 .take(state, &address)?
@@ -177,6 +192,8 @@ impl Undo {
             self.settle(&address, outcome);
         }
         self.recreate(state, recreated)?;
+        self.restore_forgotten(state, candidates)?;
+        self.drop_unused_instances();
         self.warnings.extend(unrestored_warning(&unrestored));
         self.keep_interrupted(state, then)?;
         // A body that waited for a record without one would keep that from being deleted or
@@ -312,6 +329,7 @@ impl Undo {
             let is_undone = intent.transaction > then && !self.excluded.cover(&intent.address);
             if is_undone && !is_takeover && !self.departures.keep.contains(&intent.address)
                 || self.wanted.contains_key(&intent.address)
+                || self.restored.contains_key(&intent.address)
             {
                 continue;
             }

@@ -27,7 +27,9 @@ impl Undo {
             .map(|change| &change.address)
             .collect();
         let remains = |address: &Address| {
-            (self.departures.keep.contains(address) || self.wanted.contains_key(address))
+            (self.departures.keep.contains(address)
+                || self.wanted.contains_key(address)
+                || self.restored.contains_key(address))
                 && !forgotten.contains(address)
         };
         let all = state

@@ -25,7 +25,7 @@ type ObjectName = (Address, Vec<(String, String)>);
 #[derive(Default)]
 pub(super) struct Protection {
     /// The address and the package of each provider instance.
-    instances: HashMap<InstanceId, (Address, String)>,
+    pub(super) instances: HashMap<InstanceId, (Address, String)>,
     /// The resources with `prevent_destroy`.
     protected: HashSet<Address>,
     /// The records whose objects were there before they were created.

@@ -37,7 +37,9 @@ pub(super) fn choose(
             address,
             "its record was dropped, and its object may still exist",
         )
-        .with_help(format!("use {import} to manage it again"))
+        .with_help(format!(
+            "to manage it again, declare it in the code before you undo, or use {import}"
+        ))
     };
     // Gains and losses alternate, unless a move has merged the histories of two records.
     if exists != (existed ^ (events.len() % 2 == 1)) {

@@ -10,7 +10,7 @@ use pravo_model::specification::{Answer, Body, Instance, QuestionId};
 pub(crate) struct Replay {
     settings: EngineSettings,
     sources: SourceMap,
-    rules: Vec<BlockRule>,
+    pub(super) rules: Vec<BlockRule>,
     pub(super) instances: Vec<Instance>,
     pub(super) bodies: Vec<Body>,
 }

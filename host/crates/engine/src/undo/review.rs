@@ -21,9 +21,11 @@ impl Undo {
     /// If the plan destroys something that the specification protects.
     pub fn review(&self, plan: &mut Plan) -> Result<(), Failure> {
         let document = &mut plan.document;
+        let restored = self.restored.values().map(|(_, change)| change);
         document
             .changes
             .iter()
+            .chain(restored)
             .try_for_each(|change| self.protection.check(change))
             .map_err(Failure::of)?;
         plan.losses
@@ -89,6 +91,14 @@ impl Undo {
             }
         }
         document.warnings.extend(self.warnings.iter().cloned());
+        for (_, change) in self.restored.values() {
+            let summary = &mut document.summary;
+            summary.add += u64::from(is_new(change));
+            summary.change += u64::from(change.action == Action::Update);
+            summary.destroy += u64::from(change.action.is_replace());
+            summary.import += u64::from(change.import.is_some());
+            document.changes.push(change.clone());
+        }
         document
             .changes
             .extend(self.forgets_last.iter().chain(self.moves.values()).cloned());
@@ -97,6 +107,11 @@ impl Undo {
             .sort_by(|one, other| one.address.cmp(&other.address));
         plan.blocked.extend(self.refused.iter().cloned());
         let last = &mut plan.content.last;
+        last.restores = self
+            .restored
+            .values()
+            .map(|(record, change)| (record.clone(), change.action))
+            .collect();
         last.forgets = self
             .forgets_last
             .iter()

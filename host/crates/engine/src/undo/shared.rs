@@ -3,7 +3,10 @@
 //! Many services answer a create with the existing object of that name. So an undo must not destroy
 //! an object that had a record before it was "created", or create one that another record has.
 
-use pravo_model::Address;
+use std::collections::HashMap;
+
+use pravo_model::specification::Kind;
+use pravo_model::{Address, Value};
 
 use crate::objects::{Description, Index, Side};
 use crate::providers::pool::Pool;
@@ -39,4 +42,48 @@ fn describe(pool: &Pool, record: &Record) -> Option<Description> {
         Side::Prior,
         record.object.as_ref()?,
     ))
+}
+
+/// The records that may have the object of a forgotten one. No provider is asked before that returns,
+/// so this covers all types.
+#[derive(Default)]
+pub(super) struct Owners {
+    objects: Index,
+    /// Local files, by their type and their identity.
+    local: HashMap<(String, Vec<Value>), Address>,
+}
+
+impl Owners {
+    pub(super) fn add(&mut self, pool: &Pool, record: &Record) {
+        if let Ok(subject) = Subject::of_record(pool, record)
+            && subject.kind == Kind::Resource
+        {
+            Description::all_stored(&subject, record).for_each(|object| self.objects.add(object));
+            self.local
+                .extend(local_key(&subject, record).map(|key| (key, record.address.clone())));
+        }
+    }
+
+    pub(super) fn of(&self, subject: &Subject, record: &Record) -> Option<Address> {
+        if let Some(key) = local_key(subject, record) {
+            return self.local.get(&key).cloned();
+        }
+        let object = Description::stored(subject, record, Side::Prior, record.object.as_ref()?);
+        let owner = if subject.is_local_file() {
+            self.objects.overlapping(&object).next()
+        } else if object.is_identified() {
+            self.objects.same(&object).first().map(|(other, _)| *other)
+        } else {
+            self.objects.with_id_of(&object).next()
+        };
+        owner.map(|owner| owner.address.clone())
+    }
+}
+
+fn local_key(subject: &Subject, record: &Record) -> Option<(String, Vec<Value>)> {
+    let file = subject
+        .is_local_file()
+        .then(|| subject.restore_current(Some(record)))?;
+    let key = subject.identity(&file)?;
+    Some((record.type_name.clone(), key))
 }

@@ -23,6 +23,8 @@ pub(crate) struct Probe {
     pub(crate) answer: &'static [&'static str],
     /// Phrases in errors that only mean that this login is not allowed to ask.
     pub(crate) refusals: &'static [&'static str],
+    /// Phrases that show that there is no valid login, even if the error also reads like a refusal.
+    pub(crate) login_failures: &'static [&'static str],
 }
 
 impl Probe {
@@ -36,7 +38,13 @@ impl Probe {
             config: Value::Null,
             answer,
             refusals: &[],
+            login_failures: &[],
         }
+    }
+
+    fn is_refusal(&self, error: &str) -> bool {
+        let has_any = |phrases: &[&str]| phrases.iter().any(|phrase| error.contains(phrase));
+        has_any(self.refusals) && !has_any(self.login_failures)
     }
 }
 
@@ -89,11 +97,7 @@ pub(crate) async fn account(
     } = reply?;
     // The user did not write this data source, so its warnings are of no use.
     diagnostics.retain(|found| {
-        found.error
-            && !probe
-                .refusals
-                .iter()
-                .any(|words| found.summary.contains(words) || found.detail.contains(words))
+        found.error && !probe.is_refusal(&format!("{}\n{}", found.summary, found.detail))
     });
     if !diagnostics.is_empty() {
         return Ok(Reply {

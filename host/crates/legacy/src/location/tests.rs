@@ -735,3 +735,36 @@ fn openstack_takes_its_project_from_settings_variables_or_clouds_yaml() {
         }
     }
 }
+
+/// Fingerprints leave these settings out, so nothing else would show a change.
+#[test]
+fn every_setting_of_a_destination_changes_the_location() {
+    for package in [
+        "hashicorp/aws",
+        "hashicorp/awscc",
+        "hashicorp/azurerm",
+        "azure/azapi",
+        "hashicorp/kubernetes",
+        "hashicorp/vault",
+    ] {
+        for name in profile::of(package).classes.destination.split_whitespace() {
+            let [one, other] = ["https://one.example", "https://other.example"].map(|text| {
+                let (mut config, mut variable, mut file) =
+                    (json!({}), String::new(), String::new());
+                match name {
+                    "endpoint_url" => file = format!("[default]\n{name} = {text}\n"),
+                    "endpoints" if package == "hashicorp/aws" => {
+                        config[name] = json!([{"sts": text}])
+                    }
+                    "endpoints" => config[name] = json!({"sts": text}),
+                    _ if name.starts_with(char::is_lowercase) => config[name] = json!(text),
+                    _ => variable = format!("{}={text}", name.replace('*', "_S3")),
+                }
+                let (machine, config) = (Machine::with(&[(".aws/config", &file)]), value(config));
+                let settings = machine.settings(package, &config, &variable);
+                locate(package, &machine.schema, &settings).unwrap().address
+            });
+            assert_ne!(one, other, "{name} of {package}");
+        }
+    }
+}

@@ -62,8 +62,11 @@ pub(super) const AWS: Profile = Profile {
         destination: "region AWS_REGION AWS_DEFAULT_REGION endpoints endpoint_url AWS_ENDPOINT_URL*",
         login: "profile assume_role assume_role_with_web_identity shared_config_files \
                 shared_credentials_files sts_region AWS_PROFILE AWS_DEFAULT_PROFILE AWS_ROLE_ARN \
-                AWS_ACCOUNT_ID role_arn source_profile aws_account_id sso_*",
-        transport: "max_retries retry_mode token_bucket_rate_limiter_capacity custom_ca_bundle",
+                AWS_ACCOUNT_ID role_arn source_profile aws_account_id sso_* AWS_SSO_* \
+                granted_sso_* include_profile ec2_metadata_service_endpoint* \
+                skip_metadata_api_check http_proxy https_proxy no_proxy",
+        transport: "max_retries retry_mode token_bucket_rate_limiter_capacity custom_ca_bundle \
+                    insecure user_agent",
     },
     endpoints: location::aws::endpoints,
     selectors,

@@ -1,12 +1,13 @@
 //! Microsoft Azure.
 
+use pravo_model::settings::SettingClasses;
+
 use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
 use crate::gateway::services::Generic;
 use crate::inputs::Evidence::Always;
 use crate::inputs::Role::Input;
 use crate::location::{Probe, clouds};
 use crate::pure::DependsOn::Arguments;
-use pravo_model::settings::SettingClasses;
 
 pub(super) const GRANTS: DefaultGrants = DefaultGrants {
     variables: "ARM_* AZURE_* AZDO_* MSI_* IDENTITY_* ACTIONS_ID_TOKEN_REQUEST_* \
@@ -17,6 +18,16 @@ pub(super) const GRANTS: DefaultGrants = DefaultGrants {
     ..NOTHING
 };
 
+/// The three providers log in alike. The location of `azuread` has the tenant, so another one still counts.
+const CLASSES: SettingClasses = SettingClasses {
+    destination: "subscription_id ARM_SUBSCRIPTION_ID",
+    login: "client_id* client_certificate* client_secret* tenant_id auxiliary_tenant_ids use_cli \
+            use_msi msi_* use_oidc oidc_* use_aks_workload_identity \
+            ado_pipeline_service_connection_id ARM_TENANT_ID ARM_AUXILIARY_TENANT_IDS \
+            AZURE_TENANT_ID AZURE_SUBSCRIPTION_ID AZURE_AUTHORITY_HOST AZDO_*",
+    transport: "partner_id disable_terraform_partner_id",
+};
+
 pub(super) const RESOURCE_MANAGER: Profile = Profile {
     names: &["hashicorp/azurerm"],
     grants: &[GRANTS],
@@ -24,11 +35,7 @@ pub(super) const RESOURCE_MANAGER: Profile = Profile {
     shared: "azurerm_client_config",
     location: Some(clouds::azure),
     account: |_| Some(Probe::new(&["azurerm_client_config"], &["subscription_id"])),
-    classes: SettingClasses {
-        destination: "subscription_id ARM_SUBSCRIPTION_ID",
-        login: "client_id tenant_id ARM_TENANT_ID use_cli use_msi use_oidc",
-        transport: "",
-    },
+    classes: CLASSES,
     types: Types {
         paths: &[(
             "azurerm_storage_blob azurerm_storage_share_file",
@@ -46,6 +53,7 @@ pub(super) const API: Profile = Profile {
     gateway: &Generic::Azure,
     location: Some(clouds::azure),
     account: |_| Some(Probe::new(&["azapi_client_config"], &["subscription_id"])),
+    classes: CLASSES,
     ..UNKNOWN
 };
 
@@ -58,6 +66,7 @@ pub(super) const ENTRA: Profile = Profile {
     shared: "azuread_client_config",
     location: Some(clouds::entra),
     account: |_| Some(Probe::new(&["azuread_client_config"], &["tenant_id"])),
+    classes: CLASSES,
     ..UNKNOWN
 };
 

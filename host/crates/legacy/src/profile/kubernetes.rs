@@ -39,8 +39,9 @@ pub(super) const KUBERNETES: Profile = Profile {
         login: "config_path config_paths config_context* exec username client_certificate \
                 cluster_ca_certificate KUBECONFIG KUBE_CONFIG_PATH* KUBE_CTX* \
                 KUBE_CLUSTER_CA_CERT_DATA KUBERNETES_SERVICE_* KUBERNETES_PORT* current-context \
+                proxy_url KUBE_PROXY_URL tls_server_name KUBE_TLS_SERVER_NAME \
                 AWS_* TF_AWS_* GOOGLE_* GCLOUD_* CLOUDSDK_* ARM_* AZURE_*",
-        transport: "",
+        transport: "insecure",
     },
     relations: super::relations::kubernetes::KUBERNETES,
     bookkeeping: &["resource_version"],
@@ -136,6 +137,7 @@ fn account(settings: &Settings<'_>) -> Option<Probe> {
         config: Value::object([("metadata", Value::List(vec![metadata]))]),
         answer: &["metadata", "uid"],
         refusals: &["forbidden", "Forbidden", "not found"],
+        login_failures: &["system:anonymous", "getting credentials"],
     })
 }
 

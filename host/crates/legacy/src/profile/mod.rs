@@ -34,12 +34,12 @@ mod services;
 mod tests;
 mod utilities;
 
-use pravo_model::settings::SettingClasses;
 use std::collections::BTreeMap;
 
 use pravo_files::Environment;
 use pravo_model::Location;
 use pravo_model::provider::Storage;
+use pravo_model::settings::SettingClasses;
 
 use crate::gateway::services::{Generic, Service};
 use crate::inputs::{Evidence, Role};
@@ -115,7 +115,7 @@ pub(crate) struct Profile {
     /// Phrases, in lower case, with which it refuses to work in the account of its login.
     pub(crate) rejections: &'static [&'static str],
     /// The settings that cannot change its objects. `location` and `endpoints` must cover all that
-    /// those of the destination select.
+    /// those of the destination select. A proxy may lead to another server, so it belongs to the login.
     pub(crate) classes: SettingClasses,
     /// The overridden endpoints by service.
     pub(crate) endpoints: fn(&Settings<'_>) -> BTreeMap<String, String>,

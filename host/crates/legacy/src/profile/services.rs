@@ -181,9 +181,10 @@ pub(super) const VAULT: Profile = Profile {
     location: Some(location::services::vault),
     within_account: &["namespace"],
     classes: SettingClasses {
-        destination: "address VAULT_ADDR",
-        login: "auth_login* client_auth token_name skip_child_token",
-        transport: "max_retries max_retries_ccc ca_cert_file ca_cert_dir",
+        destination: "address VAULT_ADDR VAULT_AGENT_ADDR namespace VAULT_NAMESPACE",
+        login: "auth_login* client_auth token_name skip_child_token max_lease_ttl_seconds \
+                tls_server_name VAULT_TLS_SERVER_NAME VAULT_PROXY_ADDR",
+        transport: "max_retries max_retries_ccc ca_cert_file ca_cert_dir skip_tls_verify",
     },
     relations: super::relations::vault::ROWS,
     account: |_| {
@@ -197,6 +198,8 @@ pub(super) const VAULT: Profile = Profile {
                 "no secret found",
                 "unsupported path",
             ],
+            // The provider logs in with its first read, and the error has the URL that failed.
+            login_failures: &["/v1/auth/"],
         })
     },
     types: Types {

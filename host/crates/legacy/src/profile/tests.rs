@@ -93,3 +93,65 @@ fn only_global_objects_ignore_the_default_of_their_provider() {
         assert_eq!(!overrides.is_empty(), is_global, "{type_name}");
     }
 }
+
+/// The names are those of the providers' documentation.
+#[test]
+fn only_settings_that_cannot_change_objects_have_a_class() {
+    const AZURE_LOGIN: &str = "client_id client_id_file_path client_certificate_path tenant_id \
+        client_secret_file_path oidc_request_url oidc_token_file_path use_oidc use_cli use_msi \
+        msi_endpoint use_aks_workload_identity ado_pipeline_service_connection_id ARM_TENANT_ID \
+        AZURE_TENANT_ID AZURE_AUTHORITY_HOST";
+    for (package, login, transport, unclassed) in [
+        (
+            "hashicorp/aws",
+            "profile assume_role https_proxy AWS_ROLE_ARN sso_account_id",
+            "max_retries retry_mode user_agent",
+            "default_tags ignore_tags TF_AWS_DEFAULT_TAGS_team skip_requesting_account_id",
+        ),
+        (
+            "hashicorp/awscc",
+            "profile role_arn assume_role assume_role_with_web_identity shared_config_files \
+             shared_credentials_files http_proxy AWS_PROFILE",
+            "max_retries insecure user_agent",
+            "a_future_setting",
+        ),
+        (
+            "hashicorp/azurerm",
+            AZURE_LOGIN,
+            "partner_id disable_terraform_partner_id",
+            "features environment ARM_ENVIRONMENT metadata_host storage_use_azuread \
+             resource_provider_registrations",
+        ),
+        (
+            "hashicorp/azuread",
+            AZURE_LOGIN,
+            "partner_id",
+            "environment",
+        ),
+        (
+            "azure/azapi",
+            AZURE_LOGIN,
+            "partner_id",
+            "default_tags default_location endpoint",
+        ),
+        (
+            "hashicorp/vault",
+            "auth_login auth_login_jwt auth_login_token_file token_name skip_child_token \
+             max_lease_ttl_seconds tls_server_name",
+            "max_retries max_retries_ccc ca_cert_file ca_cert_dir skip_tls_verify",
+            "set_namespace_from_token vault_version_override skip_get_vault_version",
+        ),
+    ] {
+        let classes = of(package).classes;
+        for (names, expected) in [
+            (login, (true, true)),
+            (transport, (true, false)),
+            (unclassed, (false, false)),
+        ] {
+            for name in names.split_whitespace() {
+                let found = (classes.contains(name), classes.is_login(name));
+                assert_eq!(found, expected, "{name} of {package}");
+            }
+        }
+    }
+}

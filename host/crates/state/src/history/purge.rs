@@ -37,7 +37,7 @@ pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Fa
     purged.remove_instances(&mut tables, &used, secret)?;
     purged.redact_history(&mut tables, secret)?;
     purged.redact_imports(to, secret)?;
-    redact_activity(to, secret)?;
+    redact_reports(to, secret)?;
     for row in to.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
         purged.obstacle_if(secret.is_in(value.value()), || {
@@ -62,8 +62,8 @@ pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Fa
 }
 
 /// Removes the events, hosts and paths with a secret from the records of what providers did. Each is an
-/// element of a list there.
-fn redact_activity(to: &WriteTransaction, secret: &Secret) -> Result<(), Failure> {
+/// element of a list there. So is each provider configuration that a ledger keeps for an undo.
+fn redact_reports(to: &WriteTransaction, secret: &Secret) -> Result<(), Failure> {
     fn remove(value: &mut serde_json::Value, secret: &Secret) {
         if let Some(fields) = value.as_object_mut() {
             fields.values_mut().for_each(|field| remove(field, secret));
@@ -77,11 +77,22 @@ fn redact_activity(to: &WriteTransaction, secret: &Secret) -> Result<(), Failure
     let (mut annotations, mut redacted) = (to.open_table(ANNOTATIONS)?, Vec::new());
     for row in annotations.iter()? {
         let (name, value) = row?;
-        if let Some((AnnotationKey::Activity(_), _)) = AnnotationKey::in_history(name.value())
+        if let Some((key, _)) = AnnotationKey::in_history(name.value())
             && secret.is_in(value.value())
-            && let Ok(mut report) = serde_json::from_slice(value.value())
+            && let Ok(mut report) = serde_json::from_slice::<serde_json::Value>(value.value())
         {
-            remove(&mut report, secret);
+            match (
+                key,
+                report
+                    .get_mut("instances")
+                    .and_then(|kept| kept.as_array_mut()),
+            ) {
+                (AnnotationKey::Ledger(_), Some(kept)) => {
+                    kept.retain(|instance| !secret.is_in(instance.to_string()))
+                }
+                (AnnotationKey::Activity(_), _) => remove(&mut report, secret),
+                _ => continue,
+            }
             redacted.push((name.value().to_owned(), report.to_string()));
         }
     }

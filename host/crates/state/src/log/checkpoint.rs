@@ -6,6 +6,7 @@ use pravo_model::state::{StateError, StateErrorKind};
 use super::Session;
 use super::entry::{SNAPSHOTS, is_snapshot_name, snapshot_name};
 use super::manifest::Manifest;
+use super::rescue::unless_damaged;
 use crate::crypto::random_id;
 use crate::remote::Object;
 
@@ -90,7 +91,9 @@ impl Session {
             let is_sealed =
                 |object: Object| self.replica.open(&self.log, &name, &object.bytes).is_ok();
             if !self.replica.manifest.objects().any(|named| *named == name)
-                && self.log.client.get(&name)?.is_some_and(is_sealed)
+                && unless_damaged(self.log.client.get(&name))?
+                    .flatten()
+                    .is_some_and(is_sealed)
             {
                 own.push(name);
             }

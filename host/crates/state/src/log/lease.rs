@@ -299,6 +299,11 @@ impl Validity {
         self.check_not_lost()
     }
 
+    /// Whether it has neither expired nor been lost.
+    pub(super) fn is_current(&self) -> bool {
+        locked(&self.0.until).is_some_and(|until| uptime() < until)
+    }
+
     /// Like [`Self::check`], but accepts a lease that has only expired.
     pub(crate) fn check_not_lost(&self) -> Result<(), StateError> {
         locked(&self.0.until).map(drop).ok_or_else(|| {

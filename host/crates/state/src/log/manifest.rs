@@ -82,7 +82,7 @@ impl Manifest {
                 version: None,
             });
         };
-        let unreadable = |_| log.damaged("its manifest was not written by pravo");
+        let unreadable = |_| log.damaged("its manifest was not written by pravo, or is truncated");
         let stamp: Stamp = serde_json::from_slice(&object.bytes).map_err(unreadable)?;
         if stamp.format > PRUNED_FORMAT {
             return Err(Failure::Newer {

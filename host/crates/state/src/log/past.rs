@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use pravo_model::state::{StateError, StateErrorKind};
+use pravo_model::state::{StateError, StateErrorKind, StateView as _};
 
 use super::Log;
 use super::entry::{Tip, entry_name};
 use super::replica::Replica;
+use super::rescue::offer_rescue;
 use super::walk::Walk;
 use crate::error::state_error;
 use crate::history::salvage;
@@ -28,6 +29,35 @@ impl Log {
             let replica = Replica::empty(self)?;
             replica.or_clear_cache(self.replay(&replica, tip, &current))
         })
+        .map_err(offer_rescue)
+    }
+
+    /// Replays the log up to the end of a transaction. `None` if entries are missing, or if the log
+    /// begins later because the state was moved, restored or pruned.
+    pub(crate) fn replay_until(&self, transaction: u64) -> Result<Option<View>, StateError> {
+        let (replica, mut junctions) = (Replica::empty(self)?, Junctions::default());
+        let tables = self.catch_panics(|| Ok(replica.database.begin_write()?))?;
+        let (first, mut tip) = (replica.manifest.first, replica.tip);
+        for entry in Walk::new(self, &replica, first..=replica.last_number(self)?) {
+            let (number, entry) = entry?;
+            if number != tip.number + 1 {
+                return Ok(None);
+            } else if number == first {
+                tip = Tip::before(number, &entry);
+            }
+            let commit = replica.commit_after(self, tip, &entry)?;
+            if commit.transaction > transaction {
+                break;
+            }
+            tip = tip.after(&entry);
+            self.catch_panics(|| commit.apply(&tables, &mut junctions))?;
+        }
+        self.catch_panics(|| Ok(tables.commit()?))?;
+        let view = replica.view(self, Source::Whole)?;
+        Ok(view
+            .last_transaction()?
+            .is_some_and(|last| last.id == transaction)
+            .then_some(view))
     }
 
     fn replay(

@@ -22,12 +22,13 @@ impl Log {
             self.context.clone(),
             true,
         )
+        .map(Arc::new)
     }
 
     pub(crate) fn rekey(self: &Arc<Self>, command: &str, seal: Seal) -> Result<(), StateError> {
         let mut session = Session::lock(self, command)?;
         let entries = session.replica.manifest.erased + 1..session.replica.tip.number + 1;
-        let segments: Vec<String> = session
+        let mut segments: Vec<String> = session
             .replica
             .manifest
             .segments
@@ -39,9 +40,23 @@ impl Log {
         in_parallel(entries.clone(), |name| {
             session.unsealed(&name).map(|_| None::<()>)
         })?;
-        segments
-            .iter()
-            .try_for_each(|name| session.unsealed(name).map(drop))?;
+        for name in &segments {
+            self.unless_unusable(name, session.unsealed(name))?;
+        }
+        if segments.iter().any(|name| self.is_unusable(name)) {
+            // It must not stay behind with the earlier key.
+            session.checkpoint(false)?;
+            segments = session
+                .replica
+                .manifest
+                .segments
+                .iter()
+                .map(|segment| segment.name.clone())
+                .collect();
+            segments
+                .iter()
+                .try_for_each(|name| session.unsealed(name).map(drop))?;
+        }
         let earlier = session.replica.seals.all().cloned().collect();
         session.use_seals(Seals {
             current: seal.clone(),

@@ -9,6 +9,7 @@ use super::Log;
 use super::cache::Cache;
 use super::entry::{ENTRIES, Tip, entry_name, entry_number};
 use super::manifest::Manifest;
+use super::rescue::offer_rescue;
 use super::walk::Walk;
 use crate::commit::Commit;
 use crate::crypto::Seals;
@@ -26,6 +27,8 @@ const REQUEST_COST: usize = 32 << 10;
 pub(super) struct Replica {
     pub(super) database: Arc<Database>,
     pub(super) tip: Tip,
+    /// The number of the last entry that the log should have had when it was read.
+    pub(super) expected: u64,
     pub(super) manifest: Manifest,
     pub(super) seals: Seals,
     pub(super) cache: Cache,
@@ -51,8 +54,7 @@ impl Replica {
         if replica.is_empty() {
             replica.read_snapshot(log)?;
         }
-        let read = replica.read_entries(log);
-        replica.or_clear_cache(read).map(|()| replica)
+        replica.read_entries(log).map(|()| replica)
     }
 
     /// The log before its first entry.
@@ -70,6 +72,7 @@ impl Replica {
         Ok(Self {
             database,
             tip: Tip::at(manifest.first - 1),
+            expected: 0,
             manifest,
             seals,
             cache,
@@ -93,7 +96,7 @@ impl Replica {
         read
     }
 
-    /// A missing snapshot is harmless, because the entries contain the same data.
+    /// A missing or unusable snapshot is harmless, because the entries contain the same data.
     fn read_snapshot(&mut self, log: &Log) -> Result<(), StateError> {
         let Some(name) = self.manifest.snapshot.clone() else {
             return Ok(());
@@ -110,12 +113,19 @@ impl Replica {
         Ok(())
     }
 
-    fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
+    /// The number of the last entry that the log should have.
+    pub(super) fn last_number(&self, log: &Log) -> Result<u64, StateError> {
         let listed = log.client.list(ENTRIES, entry_name(self.tip.number))?;
-        let last = listed
+        Ok(listed
             .iter()
             .filter_map(|name| entry_number(name))
-            .fold(self.manifest.entries, u64::max);
+            .fold(self.manifest.entries, u64::max))
+    }
+
+    /// If the store has lost an entry, the cache is kept, because it may have the only copy.
+    fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
+        let last = self.last_number(log)?;
+        self.expected = last;
         if last > 0 && self.manifest.version.is_none() {
             return Err(log.damaged("it has entries, but its manifest is missing"));
         }
@@ -125,19 +135,34 @@ impl Replica {
         );
         let before = self.clone();
         for entry in Walk::new(log, &before, self.tip.number + 1..=last) {
-            let (number, entry) = entry?;
+            let (number, entry) = entry.map_err(offer_rescue)?;
             if number != self.tip.number + 1 {
                 break;
             }
             if self.is_empty() {
                 self.tip = Tip::before(number, &entry);
             }
-            let commit = self.commit_after(log, self.tip, &entry)?;
+            let commit = match self.commit_after(log, self.tip, &entry) {
+                Err(_) if log.is_partial => break,
+                commit => self.or_clear_cache(commit).map_err(offer_rescue)?,
+            };
             log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
             self.advance(&entry);
         }
-        if self.tip.number < last {
-            return Err(log.damaged(format!("{} is missing", entry_name(self.tip.number + 1))));
+        // A store that has gone back in time does not know that it lacks these.
+        while log.is_partial
+            && let Some(entry) = self.cached(log, &entry_name(self.tip.number + 1))
+            && let Ok(commit) = self.commit_after(log, self.tip, &entry)
+        {
+            log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
+            self.advance(&entry);
+        }
+        if log.is_partial && self.tip.number > last {
+            log.warn_of_cached_end();
+        }
+        if self.tip.number < last && !log.is_partial {
+            let missing = entry_name(self.tip.number + 1);
+            return Err(offer_rescue(log.damaged(format!("{missing} is missing"))));
         }
         log.catch_panics(|| Ok(transaction.commit()?))
     }
@@ -163,16 +188,14 @@ impl Replica {
         self.open(log, name, &self.cache.get(name)?).ok()
     }
 
-    /// Returns the plaintext of a snapshot or segment.
+    /// Returns the plaintext of a snapshot or segment, unless it is missing or unusable.
     pub(super) fn fetch_one(&self, log: &Log, name: &str) -> Result<Option<Vec<u8>>, StateError> {
         if let Some(bytes) = self.cached(log, name) {
             return Ok(Some(bytes));
         }
         self.cache.trim(&self.manifest);
-        Ok(self
-            .fetch(log, &[name.to_owned()], |_| false)?
-            .pop()
-            .flatten())
+        let fetched = self.fetch(log, &[name.to_owned()], |_| false);
+        log.unless_unusable(name, fetched.map(|mut found| found.pop().flatten()))
     }
 
     /// Returns the plaintext of several objects.
@@ -211,8 +234,13 @@ impl Replica {
 
     /// A snapshot is written once it is cheaper to read than the entries since the last one.
     /// Snapshots therefore at most double the cost of changes.
-    pub(super) fn needs_snapshot(&self) -> bool {
+    pub(super) fn needs_snapshot(&self, log: &Log) -> bool {
         self.entries_cost > self.snapshot_cost.max(WINDOW * REQUEST_COST)
+            || self
+                .manifest
+                .snapshot
+                .as_ref()
+                .is_some_and(|name| log.is_unusable(name))
     }
 
     pub(super) fn seal(&self, name: &str, plain: Vec<u8>) -> Result<Vec<u8>, StateError> {

@@ -10,6 +10,7 @@ use pravo_model::state::{StateError, Timestamp};
 
 use super::entry::entry_name;
 use super::replica::WINDOW;
+use super::rescue::unless_damaged;
 use super::{Session, Tip};
 use crate::commit::Commit;
 use crate::image::Image;
@@ -49,14 +50,12 @@ impl Session {
         Ok(unknown)
     }
 
-    /// Overwrites an entry of this log. Returns the name if the object is something else.
+    /// Overwrites an entry of this log. Returns the name if the object is archived, or is something else.
     fn erase(&self, name: String) -> Result<Option<String>, StateError> {
-        let Some(object) = self
-            .log
-            .client
-            .get(&name)?
-            .filter(|object| object.bytes != TOMBSTONE)
-        else {
+        let Some(found) = unless_damaged(self.log.client.get(&name))? else {
+            return Ok(Some(name));
+        };
+        let Some(object) = found.filter(|object| object.bytes != TOMBSTONE) else {
             return Ok(None);
         };
         if self.replica.open(&self.log, &name, &object.bytes).is_err() {

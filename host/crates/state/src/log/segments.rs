@@ -33,7 +33,7 @@ pub(super) struct Segment {
 }
 
 impl Segment {
-    /// Returns its entries with their numbers, or nothing if the segment no longer exists.
+    /// Returns its entries with their numbers, or nothing if the segment is missing or unusable.
     pub(super) fn read(
         &self,
         log: &Log,
@@ -59,10 +59,16 @@ impl Session {
             self.replica.manifest.segments.clone(),
             self.replica.tip.number,
         );
+        let unusable = segments
+            .iter()
+            .position(|segment| self.log.is_unusable(&segment.name));
+        segments.truncate(unusable.unwrap_or(usize::MAX));
         let mut first = segments
             .last()
             .map_or(self.replica.manifest.first, |segment| segment.last + 1);
-        if matches!(self.log.locking, Locking::File(_)) || first + MIN_ENTRIES > tip + 1 {
+        if matches!(self.log.locking, Locking::File(_))
+            || unusable.is_none() && first + MIN_ENTRIES > tip + 1
+        {
             return Ok(segments);
         }
         while let Some(absorbed) = segments.pop_if(|older| {
@@ -96,7 +102,24 @@ impl Session {
             entries.push((number, entry));
         }
         segments.extend(self.write_segment(&entries, bytes, written)?);
-        Ok(segments)
+        self.check_replaced(&segments).map(|()| segments)
+    }
+
+    /// An archived segment can be restored, so it stays if it has the only copy of an entry.
+    fn check_replaced(&self, segments: &[Segment]) -> Result<(), StateError> {
+        for old in &self.replica.manifest.segments {
+            let overlap = |new: &Segment| {
+                (new.last.min(old.last) + 1).saturating_sub(new.first.max(old.first))
+            };
+            if self.log.is_unusable(&old.name)
+                && segments.iter().map(overlap).sum::<u64>() <= old.last - old.first
+            {
+                return Err(self
+                    .log
+                    .damaged(format!("only {} has some of its entries", old.name)));
+            }
+        }
+        Ok(())
     }
 
     fn write_segment(

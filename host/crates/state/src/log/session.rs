@@ -18,7 +18,7 @@ use super::writing::Writing;
 use super::{Locking, Log};
 use crate::calls::{self, CallNotes, Calls};
 use crate::commit::Commit;
-use crate::error::{state_error, system};
+use crate::error::{state_error, system, went_back};
 use crate::holder::Holder;
 use crate::image::{Extent, Image};
 use crate::junctions::Junctions;
@@ -47,6 +47,10 @@ pub(crate) struct Session {
     /// An entry whose write has failed but may have arrived, and its sealed form. Only the same bytes
     /// can be recognised in the store, and encryption would give others.
     unconfirmed: Option<(Vec<u8>, Vec<u8>)>,
+    /// The hash of the last entry that this session has written, as the store has it.
+    written: Option<blake3::Hash>,
+    /// Whether the store has turned out not to have that entry any more.
+    pub(super) has_lost_entries: bool,
 }
 
 impl Session {
@@ -90,6 +94,8 @@ impl Session {
             junctions: Junctions::default(),
             lock,
             unconfirmed: None,
+            written: None,
+            has_lost_entries: false,
         })
     }
 
@@ -177,6 +183,8 @@ impl Session {
             _ => self.replica.seal(&name, entry.clone())?,
         };
         if let Err(error) = self.store_entry(&entry, &sealed) {
+            self.has_lost_entries =
+                error.kind == StateErrorKind::Locked && !self.has_last_entry().unwrap_or(false);
             // The junctions know of rows that are now rolled back.
             (self.unconfirmed, self.junctions) = (Some((entry, sealed)), Junctions::default());
             return Err(error);
@@ -184,6 +192,7 @@ impl Session {
         let mut known = locked(&log.known);
         log.catch_panics(|| Ok(transaction.commit()?))?;
         self.replica.advance(&entry);
+        self.written = Some(blake3::hash(&sealed));
         known.replica = Some(self.replica.clone());
         known.claimed_by = Some(self.holder.origin.run.clone());
         Ok(())
@@ -204,11 +213,17 @@ impl Session {
 
     /// Writes the next entry, and verifies that readers will find it. Its number may be free only
     /// because objects were deleted, and the state may have been restored or recreated since then.
+    ///
+    /// While the lease holds, it is enough that the previous entry is still there. Unlike the manifest,
+    /// that also reveals a store that has lost only the latest writes.
     fn store_entry(&self, entry: &[u8], sealed: &[u8]) -> Result<(), StateError> {
         let (log, tip) = (&self.log, self.replica.tip.after(entry));
         let name = entry_name(tip.number);
         let version = self.put(&name, sealed.to_vec(), None)?;
-        if let Locking::Lease(_) = log.locking {
+        if let Some(lease) = self.validity()
+            && let is_continued = self.has_last_entry()?
+            && !(is_continued && self.written.is_some() && lease.is_current())
+        {
             let now = Manifest::read(log)?;
             let is_followed = || {
                 let next = self
@@ -231,10 +246,23 @@ impl Session {
                 return Err(self.replaced());
             } else if now.entries >= tip.number && !is_followed() {
                 return Err(self.taken_over(&name));
+            } else if !is_continued && !is_followed() {
+                // Readers would stop at the gap before this entry.
+                log.client.delete(name)?;
+                return Err(went_back(log.name()));
             }
         }
         self.replica.cache.put(&name, sealed);
         Ok(())
+    }
+
+    /// Whether the last entry that this session has written, if any, is still in the store.
+    fn has_last_entry(&self) -> Result<bool, StateError> {
+        let Some(written) = self.written else {
+            return Ok(true);
+        };
+        let found = self.log.client.get(&entry_name(self.replica.tip.number))?;
+        Ok(found.is_some_and(|found| blake3::hash(&found.bytes) == written))
     }
 
     fn put(
@@ -357,7 +385,7 @@ impl StateLock for Session {
             name: self.log.name().to_owned(),
         };
         Ok(Box::new(Writer::start(
-            Box::new(Writing::new(*self)),
+            Box::new(Writing::new(*self)?),
             start,
         )?))
     }

@@ -54,7 +54,7 @@ impl<'a> Walk<'a> {
 
     fn read_some(&mut self) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
         let (log, replica, first) = (self.log, self.replica, self.next);
-        if let Some(entry) = (Some(first) != self.uncached)
+        if let Some(entry) = (Some(first) != self.uncached && !log.is_partial)
             .then(|| replica.cached(log, &entry_name(first)))
             .flatten()
         {
@@ -82,7 +82,11 @@ impl<'a> Walk<'a> {
             .fold(self.last + 1, u64::min);
         let names: Vec<String> = (first..end).take(WINDOW).map(entry_name).collect();
         let uncached = self.uncached.map(entry_name);
-        let fetched = replica.fetch(log, &names, |name| Some(name) != uncached.as_deref())?;
+        let fetched = if log.is_partial {
+            replica.fetch_readable(log, &names)?
+        } else {
+            replica.fetch(log, &names, |name| Some(name) != uncached.as_deref())?
+        };
         self.next += names.len() as u64;
         if self.next < end && fetched.last().is_some_and(Option::is_none) {
             self.next = self.next_existing()?.map_or(end, |number| number.min(end));

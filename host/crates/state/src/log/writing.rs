@@ -4,21 +4,20 @@
 //! results are saved locally in case the run is killed. Nothing new starts meanwhile, because no intent
 //! becomes durable. If the run has to give up, it tries once more when its last call has ended.
 
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use pravo_model::state::{StateError, StateErrorKind, StateView as _};
 
 use super::Session;
 use super::session::uncalled;
-use super::unrecorded::SavedResults;
+use super::unrecorded::Journal;
 use crate::calls::CallNotes;
 use crate::commit::Commit;
 use crate::error::printable;
-use crate::operator::{Notice, Operator, Warning};
+use crate::operator::{Operator, Warning};
 use crate::remote::{Fault, Patience};
-use crate::system::locked;
 use crate::writer::Sink;
 
 /// How many times its timeout a transaction waits for the store.
@@ -30,7 +29,7 @@ pub(super) struct Writing {
     session: Session,
     outage: Arc<Outage>,
     /// The commit that has failed, unless another run has taken over.
-    failed: Option<Arc<Commit>>,
+    failed: Option<Commit>,
 }
 
 /// What is shared with the requests that are being repeated.
@@ -38,69 +37,61 @@ struct Outage {
     state: Arc<str>,
     operator: Arc<dyn Operator>,
     timeout: Duration,
-    saved: Arc<SavedResults>,
-    /// The commit that is being written, until its results have been saved.
-    unsaved: Mutex<Option<Arc<Commit>>>,
+    journal: Arc<Journal>,
     is_reported: AtomicBool,
 }
 
 impl Patience for Outage {
     fn keeps_trying(&self, fault: &Fault, waited: Duration) -> bool {
         let limit = self.timeout.saturating_mul(PATIENCE);
-        if waited >= self.timeout / QUIET {
-            if let Some(commit) = locked(&self.unsaved).take() {
-                // If the run has to give up, it saves them again and reports a failure.
-                let _ = self.saved.add(&commit);
-            }
-            if !self.is_reported.swap(true, Ordering::Relaxed) {
-                self.operator.warn(Warning {
-                    code: "state.unavailable",
-                    message: format!(
-                        "the state {} cannot be written: {}",
-                        self.state,
-                        printable(&fault.to_string())
-                    ),
-                    help: format!(
-                        "pravo keeps trying for up to {}, and starts nothing new. Results are saved \
+        if waited >= self.timeout / QUIET && !self.is_reported.swap(true, Ordering::Relaxed) {
+            self.journal.save_quietly();
+            self.operator.warn(Warning {
+                code: "state.unavailable",
+                message: format!(
+                    "the state {} cannot be written: {}",
+                    self.state,
+                    printable(&fault.to_string())
+                ),
+                help: format!(
+                    "pravo keeps trying for up to {}, and starts nothing new. Results are saved \
                          in this directory meanwhile.",
-                        humantime::format_duration(limit)
-                    ),
-                });
-            }
+                    humantime::format_duration(limit)
+                ),
+            });
         }
         waited < limit && !self.operator.is_interrupted()
     }
 }
 
 impl Writing {
-    pub(super) fn new(session: Session) -> Self {
+    pub(super) fn new(session: Session) -> Result<Self, StateError> {
         let log = &session.log;
         let outage = Arc::new(Outage {
             state: log.client.state.clone(),
             operator: log.context.operator.clone(),
             timeout: log.client.timeout(),
-            saved: Arc::new(SavedResults::new(
+            journal: Arc::new(Journal::new(
                 &log.context,
                 &session.replica.manifest.id,
-            )),
-            unsaved: Mutex::default(),
+                &log.view()?,
+            )?),
             is_reported: AtomicBool::new(false),
         });
-        Self {
+        Ok(Self {
             session,
             outage,
             failed: None,
-        }
+        })
     }
 
-    fn append_patiently(&mut self, commit: &Arc<Commit>) -> Result<(), StateError> {
+    fn append_patiently(&mut self, commit: &Commit) -> Result<(), StateError> {
         let (client, outage) = (self.session.log.client.clone(), &self.outage);
-        *locked(&outage.unsaved) = Some(commit.clone());
         // Only a remote store can come back.
         if self.session.validity().is_some() {
             client.set_patience(Some(outage.clone()));
         }
-        let appended = self.session.append(Commit::clone(commit));
+        let appended = self.session.append(commit.clone());
         client.set_patience(None);
         if outage.is_reported.swap(false, Ordering::Relaxed) && appended.is_ok() {
             let state = &outage.state;
@@ -109,13 +100,6 @@ impl Writing {
                 .note(&format!("The state {state} is available again."));
         }
         appended
-    }
-
-    /// Appends a commit, and forgets the saved results that are now recorded. They must be gone before
-    /// the next call, or a later run could take one for the result of that call.
-    fn record(&mut self, commit: &Commit) -> Result<(), StateError> {
-        self.session.append(commit.clone())?;
-        self.outage.saved.remove(commit)
     }
 
     /// Closes the intents for which no provider was called.
@@ -129,7 +113,7 @@ impl Writing {
     }
 
     fn checkpoint(&mut self) {
-        let needs_snapshot = self.session.replica.needs_snapshot();
+        let needs_snapshot = self.session.replica.needs_snapshot(&self.session.log);
         if let Err(error) = self.session.checkpoint(needs_snapshot) {
             // All data is already in the log, and the next run tries again.
             tracing::warn!(%error, "no checkpoint was written");
@@ -139,28 +123,22 @@ impl Writing {
 
 impl Sink for Writing {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
-        let commit = Arc::new(commit);
         if let Err(error) = self.append_patiently(&commit) {
-            self.rescue(&commit);
             self.failed = (error.kind == StateErrorKind::System).then_some(commit);
             return Err(error);
         }
-        self.outage.saved.remove(&commit)?;
         if let Some(lease) = self.session.validity() {
             lease.catch_up();
         }
         Ok(())
     }
 
-    fn rescue(&mut self, commit: &Commit) {
-        if let Some((addresses, kept)) = self.outage.saved.add(commit) {
-            let notice = Notice::NotRecorded { addresses, kept };
-            self.outage.operator.notice(notice);
-        }
+    fn journal(&self) -> Option<Arc<Journal>> {
+        Some(self.outage.journal.clone())
     }
 
-    fn saved_results(&self) -> Option<Arc<SavedResults>> {
-        self.session.validity().map(|_| self.outage.saved.clone())
+    fn has_lost_commits(&self) -> bool {
+        self.session.has_lost_entries
     }
 
     fn finish(&mut self, mut commit: Commit) -> Result<(), StateError> {
@@ -169,30 +147,27 @@ impl Sink for Writing {
         if lease.is_some_and(|lease| lease.check_not_lost().is_err()) {
             self.close_uncalled(&mut commit)?;
         }
-        self.append_patiently(&Arc::new(commit))?;
+        self.append_patiently(&commit)?;
         self.checkpoint();
         Ok(())
     }
 
     fn finish_after_failure(&mut self, mut last: Commit) -> bool {
-        let saved = self.outage.saved.clone();
-        let addresses = saved.addresses();
-        let Some(failed) = self.failed.take().filter(|_| !addresses.is_empty()) else {
+        let journal = self.outage.journal.clone();
+        let Some((failed, (rest, results))) = self.failed.take().zip(journal.unrecorded()) else {
             return false;
         };
         // The failed commit may have arrived, so nothing else can take its place in the log.
-        let finished = self.record(&failed).and_then(|()| {
-            self.record(&saved.as_commit(last.transaction))?;
+        let finished = self.session.append(failed).and_then(|()| {
+            self.session.append(rest)?;
+            journal.clear()?;
+            self.outage.operator.note(&format!(
+"The state {} is available again, and all {results} saved results have been recorded.",
+self.outage.state
+));
             self.close_uncalled(&mut last)?;
             self.session.append(last)
         });
-        if saved.addresses().is_empty() {
-            self.outage.operator.note(&format!(
-                "The state {} is available again, and all {} saved results have been recorded.",
-                self.outage.state,
-                addresses.len()
-            ));
-        }
         finished.inspect(|()| self.checkpoint()).is_ok()
     }
 }

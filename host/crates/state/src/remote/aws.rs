@@ -3,22 +3,23 @@
 pub(super) mod backend;
 mod endpoint;
 mod login;
+mod renewal;
 
 use std::sync::Arc;
 
 use http::{HeaderMap, HeaderValue};
 use object_store::ClientOptions;
-use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey, AwsCredentialProvider};
+use object_store::aws::{AmazonS3Builder, AmazonS3ConfigKey};
 use pravo_files::Environment;
 use pravo_model::settings::Bucket;
 use pravo_net::aws::{AwsLogin, AwsSource, Config, Files, Selection};
+use pravo_net::login::LoginClient;
 use pravo_net::login::network::{Network, no_retries};
-use pravo_net::login::{LoginClient, provider};
 use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject as _;
 
 use self::endpoint::{s3_endpoint, s3_host};
-use self::login::BucketLogin;
+use self::renewal::{Credentials, Reload};
 use super::bucket::Prefix;
 use super::http::Connector;
 use super::names::{endpoint, label, without_credentials};
@@ -27,12 +28,7 @@ use super::variables::{Variables as _, is_true};
 use super::{Logins, Objects, Store, root_cause};
 
 pub(crate) fn s3(bucket: &Bucket, logins: &Logins, environment: &Environment) -> Store {
-    let selection = Selection {
-        profile: bucket.profile.clone().map(|name| ("$settings.state", name)),
-        region: bucket.region.clone(),
-    };
-    let config =
-        Files::read(environment).and_then(|files| Config::new(files, selection, environment));
+    let config = read_config(bucket, environment);
     let endpoint = bucket
         .endpoint
         .clone()
@@ -41,6 +37,19 @@ pub(crate) fn s3(bucket: &Bucket, logins: &Logins, environment: &Environment) ->
         server: endpoint.as_deref().map(without_credentials),
         objects: config.and_then(|config| open(bucket, config, logins)),
     }
+}
+
+fn read_config(bucket: &Bucket, environment: &Environment) -> Result<Config, String> {
+    let selection = Selection {
+        profile: bucket.profile.clone().map(|name| ("$settings.state", name)),
+        region: bucket.region.clone(),
+    };
+    Config::new(Files::read(environment)?, selection, environment)
+}
+
+fn choose_login(bucket: &Bucket, config: Config) -> Result<AwsLogin, String> {
+    let source = AwsSource::choose(&config, bucket.profile.is_some())?;
+    Ok(AwsLogin { config, source })
 }
 
 fn open(bucket: &Bucket, config: Config, logins: &Logins) -> Result<Arc<dyn Objects>, String> {
@@ -69,11 +78,17 @@ fn open(bucket: &Bucket, config: Config, logins: &Logins) -> Result<Arc<dyn Obje
             .with_endpoint(endpoint(&url)?)
             .with_virtual_hosted_style_request(is_in_host);
     }
-    let source = AwsSource::choose(&config, bucket.profile.is_some())?;
-    let login = AwsLogin { config, source };
+    let (settings, environment) = (bucket.clone(), config.environment.clone());
+    let reload = Box::new(move || choose_login(&settings, read_config(&settings, &environment)?));
+    let credentials = credentials(
+        choose_login(bucket, config)?,
+        reload,
+        LoginClient::new(&network),
+        logins,
+    )?;
     let builder = builder
-        .with_credentials(credentials(login, LoginClient::new(&network), logins)?)
-        .with_http_connector(Connector::new(&network))
+        .with_http_connector(credentials.watching(Connector::new(&network)))
+        .with_credentials(credentials)
         .with_disable_bulk_delete(true)
         .with_retry(no_retries());
     let uploads = uploads(&builder, HeaderMap::new(), own_endpoint.is_none())?;
@@ -85,11 +100,14 @@ fn open(bucket: &Bucket, config: Config, logins: &Logins) -> Result<Arc<dyn Obje
 /// Keys from the same source are fetched only once in a run.
 fn credentials(
     login: AwsLogin,
+    reload: Reload,
     client: LoginClient,
     logins: &Logins,
-) -> Result<AwsCredentialProvider, String> {
+) -> Result<Arc<Credentials>, String> {
     let key = (login.source.clone(), login.config.endpoint("sts")?);
-    logins.shared(key, || Ok(provider(BucketLogin { login, client })))
+    logins.shared(key, || {
+        Ok(Arc::new(Credentials::new(login, reload, client)))
+    })
 }
 
 /// The clients for uploads, which send `headers` too. Object Lock requires the name of the checksum's

@@ -260,12 +260,20 @@ impl<Store: ?Sized> Client<Store> {
                 .fetch_or(result.is_ok(), Ordering::Relaxed);
             let fault = match &result {
                 Err(fault) if fault.is_transient() => fault,
+                // Only a transaction waits for a new login.
+                Err(
+                    fault @ Fault::Expired {
+                        is_renewable: true, ..
+                    },
+                ) => fault,
+                Err(Fault::Archived(_)) => return Err(Fault::Archived(name.to_owned())),
                 _ => return result,
             };
             let (waited, patience) = (begun.elapsed(), locked(&self.patience).clone());
             let is_patient = patience.is_some_and(|patience| patience.keeps_trying(fault, waited));
-            let may_retry =
-                waited < self.timeout && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
+            let may_retry = fault.is_transient()
+                && waited < self.timeout
+                && (has_answered || attempts < ATTEMPTS_AT_FIRST_CONTACT);
             if !is_patient && !may_retry {
                 return result;
             }
@@ -346,6 +354,11 @@ impl<Store: ?Sized> Client<Store> {
             Fault::Denied(_) => self.backend_advice.unwrap_or(
                 "Check the credentials. A plan reads and lists; an apply also writes and deletes.",
             ),
+            Fault::Expired { .. } => super::refusal::LOG_IN_AGAIN,
+            Fault::Archived(_) => {
+                "Restore it to a storage class that can be read, and exclude the state from the \
+                 bucket's lifecycle rules."
+            }
             Fault::MissingRole(_) => {
                 "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data \
                  Reader for a plan."
@@ -358,8 +371,12 @@ impl<Store: ?Sized> Client<Store> {
                 .backend_advice
                 .unwrap_or("Check $settings.state. The bucket or the database must exist."),
         };
+        let kind = match fault {
+            Fault::Archived(_) => StateErrorKind::Damaged,
+            _ => StateErrorKind::System,
+        };
         state_error(
-            StateErrorKind::System,
+            kind,
             format!(
                 "cannot {doing} the state {}: {}",
                 self.state,

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use pravo_model::state::StateError;
-use redb::{Database, ReadOnlyTable, ReadableDatabase as _, Table};
+use redb::{ReadOnlyTable, ReadableDatabase as _, Table};
 
 use super::{Fault, Object, Objects, Version, tagged};
 use crate::error::{Failure, not_encrypted};
@@ -16,6 +16,7 @@ use crate::panics::catch_panics;
 use crate::system::locked;
 use crate::tables::{OBJECTS, optional};
 use crate::upgrade::write_encrypted_header;
+use crate::watched::WatchedFile;
 
 pub(crate) struct FileObjects {
     pub(crate) path: PathBuf,
@@ -25,7 +26,7 @@ pub(crate) struct FileObjects {
 #[derive(Default)]
 struct Handles {
     reader: Option<Readable>,
-    writer: Option<Database>,
+    writer: Option<WatchedFile>,
 }
 
 impl FileObjects {
@@ -53,8 +54,10 @@ impl FileObjects {
         if handles.writer.is_none() && handles.reader.is_none() {
             handles.reader = open::read_any(&self.path)?;
         }
+        let Handles { reader, writer } = &mut *handles;
+        let writer = writer.as_mut().map(WatchedFile::database).transpose()?;
         let found = catch_panics(|| {
-            let transaction = match (&handles.writer, &handles.reader) {
+            let transaction = match (writer, &*reader) {
                 (Some(database), _) => database.begin_read()?,
                 (None, Some(readable)) => readable.begin()?,
                 (None, None) => return Ok(Some(T::default())),
@@ -74,16 +77,14 @@ impl FileObjects {
     ) -> Result<(), StateError> {
         let mut handles = locked(&self.handles);
         handles.reader = None;
-        let database = match &mut handles.writer {
-            Some(database) => database,
-            closed => closed.insert(open::write_any(&self.path, write_encrypted_header)?),
+        let file = match &mut handles.writer {
+            Some(file) => file,
+            closed => closed.insert(WatchedFile::new(
+                open::write_any(&self.path, write_encrypted_header)?,
+                &self.path,
+            )),
         };
-        catch_panics(|| {
-            open::transact(database, |transaction| {
-                write(transaction.open_table(OBJECTS)?)
-            })
-        })
-        .map_err(|failure| failure.about(&self.path))
+        file.transact(|transaction| write(transaction.open_table(OBJECTS)?))
     }
 }
 

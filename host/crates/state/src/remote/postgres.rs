@@ -171,9 +171,16 @@ impl From<Error> for Fault {
 fn fault(code: &SqlState, message: String) -> Fault {
     match (code, code.code().get(..2).unwrap_or_default()) {
         (&SqlState::DISK_FULL, _) => Fault::Full(message),
+        // A failover may be in progress. The next attempt connects again.
+        (&SqlState::READ_ONLY_SQL_TRANSACTION, _) => Fault::Explained {
+            reason: format!("the database is read-only: {message}"),
+            help: "Wait for the failover to end, or connect to the primary \
+                   with a role that may write."
+                .to_owned(),
+            is_transient: true,
+        },
         // Class 28: authorization.
-        (&SqlState::INSUFFICIENT_PRIVILEGE | &SqlState::READ_ONLY_SQL_TRANSACTION, _)
-        | (_, "28") => Fault::Denied(message),
+        (&SqlState::INSUFFICIENT_PRIVILEGE, _) | (_, "28") => Fault::Denied(message),
         // PgBouncer uses this code for all of its own errors, and does not translate their
         // messages.
         (&SqlState::PROTOCOL_VIOLATION, _)

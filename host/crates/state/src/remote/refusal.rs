@@ -4,7 +4,7 @@ use pravo_net::login::Refusal;
 
 use super::Fault;
 
-const LOG_IN_AGAIN: &str =
+pub(super) const LOG_IN_AGAIN: &str =
     "The credentials have expired or are not valid. Log in again, or replace them.";
 const NO_RETENTION: &str = "pravo overwrites its lock and its manifest. Use a bucket that keeps \
                             old versions, not one that forbids changes.";
@@ -47,20 +47,20 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
                  kms:Decrypt and kms:GenerateDataKey.",
             )
         }
+        (_, "InvalidObjectState" | "BlobArchived" | "BlobBeingRehydrated") => {
+            Fault::Archived("the object".to_owned())
+        }
+        (_, "ExpiredToken" | "TokenRefreshRequired") => Fault::Expired {
+            reason: said,
+            is_renewable: false,
+        },
         (304 | 404 | 409 | 412, _) => return None,
         (301, _) | (_, "IllegalLocationConstraintException") => other_region(refusal),
         (400, "AuthorizationHeaderMalformed" | "InvalidRegion") if refusal.region.is_some() => {
             other_region(refusal)
         }
         (401, _)
-        | (
-            _,
-            "ExpiredToken"
-            | "TokenRefreshRequired"
-            | "InvalidToken"
-            | "InvalidAccessKeyId"
-            | "SignatureDoesNotMatch",
-        )
+        | (_, "InvalidToken" | "InvalidAccessKeyId" | "SignatureDoesNotMatch")
         | (
             _,
             "AuthorizationHeaderMalformed"

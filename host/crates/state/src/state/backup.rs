@@ -4,12 +4,14 @@
 //! The first line is followed by a checksum and the compressed contents: the ID of the log, if any,
 //! and an [`Image`]. If the state has keys, that part is an encrypted file.
 
-use pravo_model::state::{Change, Head, StateError, StateErrorKind, StateView as _, TransactionId};
+use pravo_model::state::{
+    AnnotationKey, Change, Head, StateCommand, StateError, StateErrorKind, StateView as _,
+    TransactionId, TransactionRecord,
+};
 
 use super::exclusive::Exclusive;
 use super::frozen::Frozen;
-use super::{Arrival, State, refused};
-use crate::calls;
+use super::{Arrival, Backend, State, refused};
 use crate::codec::{Broken, Decoder, Encoder};
 use crate::commit::Commit;
 use crate::crypto::{Seal, Seals};
@@ -17,9 +19,35 @@ use crate::error::state_error;
 use crate::header::BACKUP_MAGIC;
 use crate::image::Image;
 use crate::junctions::Junctions;
+use crate::log::Gap;
+use crate::operator::Warning;
 use crate::pack::{packed, unpacked};
+use crate::view::View;
+use crate::{calls, history, open};
 
 const MAGIC: &str = "pravo backup 1\n";
+
+/// What to back up.
+#[derive(Clone, Copy, Default)]
+#[doc(hidden)]
+pub struct BackupOptions {
+    /// The state as it was after this transaction.
+    pub at: Option<u64>,
+    /// Whether a damaged log is read up to its first unreadable entry.
+    pub partial: bool,
+}
+
+/// A backup that has yet to be written.
+#[non_exhaustive]
+#[doc(hidden)]
+pub struct Backup {
+    /// The contents of the file.
+    pub bytes: Vec<u8>,
+    /// Its last transaction.
+    pub last: TransactionRecord,
+    /// What a partial backup lacks.
+    pub gap: Option<Gap>,
+}
 
 impl State {
     /// Returns the contents of a backup file and the last transaction in it. It takes no lock.
@@ -28,15 +56,117 @@ impl State {
     /// Fails if the state does not exist, is frozen, or cannot be read.
     #[doc(hidden)]
     pub fn backup(&self) -> Result<(Vec<u8>, TransactionId), StateError> {
+        let backup = self.backup_with(BackupOptions::default())?;
+        Ok((backup.bytes, TransactionId(backup.last.id)))
+    }
+
+    /// Like [`Self::backup`], but it can go back in time, and read a damaged log.
+    ///
+    /// # Errors
+    /// Also fails if the history does not have the transaction.
+    #[doc(hidden)]
+    pub fn backup_with(&self, options: BackupOptions) -> Result<Backup, StateError> {
+        match &self.backend {
+            Backend::Log(log) if options.partial => {
+                let state = Self {
+                    name: self.name.clone(),
+                    server: self.server.clone(),
+                    backend: Backend::Log(log.partial()?),
+                    context: self.context.clone(),
+                    follower: None,
+                };
+                return state.backup_at(options.at);
+            }
+            Backend::Tables(file) => open::verify(&file.target)?,
+            // Each object of a log is verified when it is read.
+            Backend::Log(_) | Backend::Memory(_) => {}
+        }
+        self.backup_at(options.at)
+    }
+
+    fn backup_at(&self, at: Option<u64>) -> Result<Backup, StateError> {
         let view = self.usable_view()?;
-        let last = self.last_transaction(&view)?;
+        let gap = match &self.backend {
+            Backend::Log(log) => log.gap()?,
+            _ => None,
+        };
+        if let (Some(gap), None) = (&gap, view.last_transaction()?) {
+            return Err(refused(
+                format!(
+                    "nothing can be rescued from the state {self}: no transaction comes before {}, which cannot be read",
+                    gap.first
+                ),
+                "Try a checkout that has used this state, because its cache may have the missing entries.",
+            ));
+        }
+        let newest = self.last_transaction(&view)?;
+        let wanted = at.unwrap_or(newest);
+        let last = view
+            .transactions()?
+            .into_iter()
+            .find(|run| run.id == wanted)
+            .ok_or_else(|| {
+                refused(
+                    format!("the history of the state {self} has no transaction {wanted}"),
+                    "Run pravo state log to list them.",
+                )
+            })?;
+        let image = if wanted == newest {
+            view.image()?
+        } else {
+            self.image_at(&view, wanted)?
+        };
         let mut encoder = Encoder::default();
         encoder.option(self.log_id().as_deref(), Encoder::text);
-        encoder.raw(&view.image()?.0);
+        encoder.raw(&image.0);
         let contents = self
             .keys()
             .encrypt(Seal::Checksum.seal(MAGIC, &packed(encoder.finish()))?)?;
-        Ok(([MAGIC.as_bytes(), &contents].concat(), TransactionId(last)))
+        Ok(Backup {
+            bytes: [MAGIC.as_bytes(), &contents].concat(),
+            last,
+            gap,
+        })
+    }
+
+    /// The state after an earlier transaction.
+    fn image_at(&self, view: &View, at: u64) -> Result<Image, StateError> {
+        // This also drops cached entries that do not lead to the current state.
+        let current = view.image()?;
+        if let Backend::Log(log) = &self.backend
+            && let Some(earlier) = log.replay_until(at)?
+        {
+            return earlier.image();
+        }
+        // Old records next to today's knowledge of Terraform's state would look like changes to it.
+        let is_later_import = |run: &TransactionRecord| {
+            run.id > at && StateCommand::of(run) == Some(StateCommand::ImportTfstate)
+        };
+        if AnnotationKey::TerraformSync.read(view)?.is_some()
+            || view.transactions()?.iter().any(is_later_import)
+        {
+            return Err(refused(
+                format!(
+                    "the state {self} does not know what Terraform's state held at transaction {at}"
+                ),
+                "Use pravo undo, or an earlier version of Terraform's state.",
+            ));
+        }
+        let (image, mixed) = current
+            .edited(|tables| history::rewind(tables, at))
+            .map_err(|failure| failure.about(self.name.as_ref()))?;
+        for address in mixed {
+            self.context.operator.warn(Warning {
+                code: "state.history",
+                message: format!(
+                    "the backup may have the wrong record for {address}: it has moved to an \
+                     address that was used before"
+                ),
+                help: "The history does not keep the two apart. Check that record after a restore."
+                    .to_owned(),
+            });
+        }
+        Ok(image)
     }
 
     /// Restores a backup into an empty state, and returns its last transaction. Messages refer to

@@ -101,9 +101,25 @@ impl Loader {
     /// If the backend is not initialised, or cannot be read.
     #[doc(hidden)]
     pub fn tfstate_status(&self) -> Result<TfstateStatus, Error> {
+        self.check_tfstate(true)
+    }
+
+    /// Like [`Loader::tfstate_status`], but leaves the import of a synced state's entries to the plan.
+    ///
+    /// # Errors
+    /// If there is a problem, or the backend is not initialised.
+    #[doc(hidden)]
+    pub fn check_tfstate_for_plan(&self) -> Result<(), Error> {
+        self.check_tfstate(false)?.problem.map_or(Ok(()), Err)
+    }
+
+    fn check_tfstate(&self, imports: bool) -> Result<TfstateStatus, Error> {
         let backend = initialised_backend(self)?;
         let (settings, workspace) = self.state_settings()?;
         let state = Syncer::attach(self, self.store(&settings)?, &settings, &workspace);
+        if let Some(syncer) = Syncer::of(&state).filter(|_| !imports) {
+            syncer.skip_import();
+        }
         let view = match state.view() {
             // The store's own advice would be about `$settings.state`.
             Err(error) if backend.holds(&settings, self.environment()) && state.has_moved() => {

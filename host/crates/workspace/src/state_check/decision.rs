@@ -109,7 +109,7 @@ pub(crate) enum Finding {
         last: u64,
         seen: u64,
     },
-    /// It was rolled back behind this transaction, and then used.
+    /// It was rolled back into this transaction, or behind it and then used.
     Diverged(u64),
     /// The checkout has used the state at this place so far.
     Switched(String),
@@ -285,10 +285,17 @@ fn with_records(facts: &Facts) -> impl Iterator<Item = &Seen> {
     facts.seen.iter().filter(is_relevant)
 }
 
+/// What this checkout has last seen of a state. A restored database often has another address.
+pub(super) fn last_seen(facts: &Facts) -> Option<&Seen> {
+    seen_here(facts).or_else(|| {
+        with_records(facts).find(|seen| seen.id == facts.own.id && seen.stage == StageMatch::Same)
+    })
+}
+
 /// Whether a state with transactions is the one that this checkout has seen.
 fn used(facts: &Facts, last: u64) -> Option<Finding> {
     let id = &facts.own.id;
-    match seen_here(facts) {
+    match last_seen(facts) {
         Some(seen) if seen.id != *id => seen.had_records.then_some(Finding::Replaced),
         Some(seen) if seen.transaction > last => Some(Finding::RolledBack {
             last,

@@ -79,7 +79,9 @@ pub(crate) struct Seen {
     pub(crate) other_workspace: Option<String>,
     pub(crate) id: String,
     pub(crate) transaction: u64,
-    /// Whether the number of that transaction now belongs to another one.
+    /// When that transaction ended, or else when it began.
+    pub(crate) time: Option<u64>,
+    /// Whether the history of this state no longer has all of that transaction.
     pub(crate) is_superseded: bool,
     pub(crate) had_records: bool,
     pub(crate) contents: Contents,

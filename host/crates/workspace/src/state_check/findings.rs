@@ -10,6 +10,7 @@ use crate::base::values::some_of;
 use crate::loader::backend::binding::OtherBackend;
 
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
+const NOT_TRUSTED: &str = "Plans read every object until an apply has stored what they find.";
 const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a tag, or, \
                          only if this directory is a copy, move its pravo.state and .pravo away";
 const MIGRATE: &str = "to work on Terraform's state itself, set PRAVO_SYNC_TFSTATE=true and run init, which \
@@ -102,13 +103,18 @@ impl Finding {
                     "the state {state} ends at transaction {last}, but this checkout has seen \
                      transaction {seen}"
                 ),
-                "an older copy has taken its place, so objects that were created since have no records",
-            ),
+                "an older copy has taken its place, so objects that were created since have no \
+                 records, and generated secrets have their earlier values. If the state is remote, \
+                 run pravo state backup --partial FILE before the next apply, in the checkout that \
+                 has applied last: its cache may have what was lost",
+            )
+            .with_detail(NOT_TRUSTED),
             Self::Diverged(seen) => replaced(
                 format!("transaction {seen} of the state {state} is not the one that this checkout has seen"),
                 "an older copy has taken its place and was used, so objects that were created in \
                  between have no records",
-            ),
+            )
+            .with_detail(NOT_TRUSTED),
             Self::Switched(earlier) => replaced(
                 format!("this checkout has used the state {earlier} so far, and {state} is another one"),
                 "check $settings.state before you apply",

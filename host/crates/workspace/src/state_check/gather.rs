@@ -144,10 +144,8 @@ impl StateCheck<'_> {
             other_workspace: other_workspace.map(str::to_owned),
             id: known.id.clone(),
             transaction: known.transaction,
-            is_superseded: match &last {
-                Some(last) if distance == Distance::Here => known.is_superseded(view, last)?,
-                _ => false,
-            },
+            is_superseded: known.id == view.project_id() && !known.seen().is_in(view)?,
+            time: known.ended.or(known.begun),
             had_records: known.has_records,
             contents: if may_be_left_behind {
                 self.contents(&known.place)

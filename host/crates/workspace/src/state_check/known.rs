@@ -7,8 +7,9 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::path::{Path, PathBuf};
 
+use pravo_engine::SeenTransaction;
 use pravo_model::settings::{Location, StateSettings};
-use pravo_model::state::{StateError, StateView, TransactionRecord};
+use pravo_model::state::{StateError, StateView, Timestamp};
 use pravo_registry::ContentHash;
 use pravo_specification::Root;
 use pravo_state::State;
@@ -121,6 +122,9 @@ pub(super) struct Known {
     /// different transaction.
     #[serde(default)]
     pub(super) begun: Option<u64>,
+    /// When it ended, if it had. A copy that was made before that lacks some of its commits.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) ended: Option<u64>,
     pub(super) has_records: bool,
 }
 
@@ -129,22 +133,12 @@ impl Known {
         self.workspace.as_deref().unwrap_or(workspaces::DEFAULT)
     }
 
-    /// Whether the remembered transaction number now refers to a different transaction. Returns
-    /// `false` if the transaction has been pruned, because it can no longer be compared. No request
-    /// is sent to the store.
-    pub(super) fn is_superseded(
-        &self,
-        view: &dyn StateView,
-        last: &TransactionRecord,
-    ) -> Result<bool, StateError> {
-        let differs = |now: &TransactionRecord| {
-            now.id == self.transaction && self.begun.is_some_and(|begun| begun != now.begun)
-        };
-        Ok(if last.id > self.transaction {
-            view.transactions()?.iter().any(differs)
-        } else {
-            differs(last)
-        })
+    pub(super) fn seen(&self) -> SeenTransaction {
+        SeenTransaction {
+            id: self.transaction,
+            begun: self.begun,
+            has_ended: self.ended.is_some(),
+        }
     }
 }
 
@@ -204,6 +198,7 @@ impl KnownStates {
         if self.at(&place).is_some_and(|known| {
             known.id == id
                 && (known.transaction, known.begun) == (last.id, begun)
+                && known.ended.is_some() == last.ended.is_some()
                 && known.has_records
         }) {
             return Ok(());
@@ -217,6 +212,7 @@ impl KnownStates {
             id,
             transaction: last.id,
             begun,
+            ended: last.ended,
             has_records: !view.heads()?.is_empty(),
         };
         if self.at(&seen.place) != Some(&seen) {
@@ -238,6 +234,18 @@ impl KnownStates {
             self.write();
         }
         Ok(())
+    }
+
+    /// Notes that the remembered transaction has just ended.
+    pub(super) fn note_end(&mut self, place: &KnownPlace, transaction: u64) {
+        if let Some(known) = self
+            .states
+            .iter_mut()
+            .find(|known| known.place == *place && known.transaction == transaction)
+        {
+            known.ended.get_or_insert(Timestamp::now().0);
+            self.write();
+        }
     }
 
     /// Marks the states of the root's stage and workspace as having no records, so that they are no
@@ -290,6 +298,12 @@ mod tests {
                 .map(|known| known.transaction)
         };
         assert_eq!(read(stored), Some(3));
+        assert_eq!(
+            read(include_str!(
+                "../../../../../tests/fixtures/known-states-1-ended.json"
+            )),
+            Some(2)
+        );
         assert_eq!(
             read(&stored.replace(r#""format":1"#, r#""format":2"#)),
             None

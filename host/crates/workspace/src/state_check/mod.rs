@@ -9,6 +9,7 @@
 //! | What is known? | `facts`, which `gather` collects from the stores, `known` and `files` |
 //! | What follows from it? | `decision`, a pure function. `tests` is its table of cases |
 //! | What is the user told? | `findings` |
+//! | What is read after a state has gone back in time? | `rollback` |
 //! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
 //!
 //! Evidence that cannot result from correct use causes an error, and any other a warning.
@@ -20,6 +21,7 @@ mod findings;
 mod gather;
 mod known;
 pub(crate) mod predecessor;
+pub(crate) mod rollback;
 #[cfg(test)]
 mod tests;
 
@@ -147,9 +149,7 @@ impl StateCheck<'_> {
             // An empty or replaced state rejects the results that were saved for the previous one.
             warnings.extend(foreign_results(self.state, &self.state.kept_files()?));
         }
-        if !view.intents()?.is_empty() {
-            warnings.extend(own_results(&self.state.kept_files()?));
-        }
+        warnings.extend(own_results(&self.state.kept_files()?));
         Ok(warnings)
     }
 
@@ -185,16 +185,27 @@ impl StateCheck<'_> {
         self.judge(&facts, Purpose::Answer).map(drop)
     }
 
-    /// Remembers that this checkout has written to the state.
+    /// Remembers that this checkout has written to the state, unless that has gone back in time and still
+    /// has outdated records.
     pub(crate) fn accept(self) {
         if self.loader.purpose.is_test() {
             return;
         }
-        let noted = self.state.view().and_then(|view| {
-            KnownStates::read(self.loader).remember(self.place(), self.root, &*view)
+        let noted = self.state.view().map_err(Error::from).and_then(|view| {
+            if self.outdated_reads(&*view)?.is_none() {
+                KnownStates::read(self.loader).remember(self.place(), self.root, &*view)?;
+            }
+            Ok(())
         });
         if let Err(error) = noted {
             tracing::debug!(%error, "the state was not noted");
+        }
+    }
+
+    /// Remembers that a transaction has ended since it was accepted.
+    pub(crate) fn note_end(self, transaction: u64) {
+        if !self.loader.purpose.is_test() {
+            KnownStates::read(self.loader).note_end(&self.place(), transaction);
         }
     }
 

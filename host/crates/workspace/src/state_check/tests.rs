@@ -132,7 +132,7 @@ fn an_empty_state() {
 #[test]
 fn a_state_with_transactions() {
     #[rustfmt::skip]
-    let cases: [(&str, Edit<Facts>, &str); 9] = [
+    let cases: [(&str, Edit<Facts>, &str); 10] = [
         ("a fresh checkout", |_| {}, ""),
         ("as it was seen", |f| _ = seen(f), ""),
         ("a colleague has applied", |f| seen(f).transaction = 4, ""),
@@ -140,6 +140,7 @@ fn a_state_with_transactions() {
         ("an older copy that was used", |f| seen(f).is_superseded = true, "Diverged"),
         ("another state", |f| seen(f).id = "other".into(), "Replaced"),
         ("another place", |f| _ = elsewhere(f), "Switched"),
+        ("an older copy in another place", |f| { let seen = elsewhere(f); (seen.id, seen.transaction) = ("own".into(), 6) }, "RolledBack"),
         ("it has moved here", |f| elsewhere(f).id = "own".into(), ""),
         ("another backend", |f| f.other_backend = other_backend(), "OtherBackend!"),
     ];

@@ -152,9 +152,12 @@ impl Base {
             .entries
             .get(address)
             .and_then(|agreed| agreed.entry.as_ref());
+        let Some((agreed, entry)) = agreed.zip(entry) else {
+            return agreed.is_none() && entry.is_none();
+        };
         // Releases up to 0.5 did not sort the sensitive paths.
-        let unsorted = |entry: &Instance| Digest::of_objects(entry, entry.objects.clone());
-        agreed == entry.map(Digest::of_entry).as_ref() || agreed == entry.map(unsorted).as_ref()
+        *agreed == Digest::of_entry(entry)
+            || *agreed == Digest::of_objects(entry, entry.objects.clone())
     }
 
     /// The addresses whose records have been added, changed or removed.

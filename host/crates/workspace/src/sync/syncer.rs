@@ -1,6 +1,7 @@
 //! Connects a root's own state to Terraform's, so that its views and its lock cover both.
 
 use std::any::Any;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use pravo_diag::Diagnostic;
@@ -34,6 +35,8 @@ pub(crate) struct Syncer {
     /// For a command without `code`. It is read once, when it is first needed.
     root: OnceLock<Option<Root>>,
     reading: Mutex<Option<Reading>>,
+    /// See [`Syncer::skip_import`].
+    skips_import: AtomicBool,
 }
 
 /// What the last view has found.
@@ -79,6 +82,7 @@ impl Syncer {
             code: OnceLock::new(),
             root: OnceLock::new(),
             reading: Mutex::default(),
+            skips_import: AtomicBool::new(false),
         };
         state.following(Arc::new(syncer))
     }
@@ -91,6 +95,11 @@ impl Syncer {
     /// The syncer of a state whose last view was synced.
     pub(crate) fn active(state: &State) -> Option<Arc<Self>> {
         Self::of(state).filter(|syncer| syncer.reading().backend.is_some())
+    }
+
+    /// Has views only check that Terraform's state is the right one. They then lack its changes.
+    pub(crate) fn skip_import(&self) {
+        self.skips_import.store(true, Ordering::Relaxed);
     }
 
     pub(crate) fn set_code(&self, code: impl Code + 'static) {
@@ -217,6 +226,9 @@ impl Syncer {
         let mut snapshot = Snapshot::parse(&source, &self.workspace, text)?;
         snapshot.compare(&source, view, Intent::Ordinary)?;
         reading.warning = snapshot.warning.take();
+        if self.skips_import.load(Ordering::Relaxed) {
+            return Ok(());
+        }
         let mut pulled = self.pull(&mut snapshot, view)?;
         if !pulled.is_empty() {
             reading.pending = Some(Arc::new(self.import(

@@ -3,6 +3,7 @@
 mod extras;
 mod operations;
 mod providers;
+pub mod synced;
 
 use std::collections::BTreeMap;
 

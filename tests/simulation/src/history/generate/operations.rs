@@ -12,7 +12,7 @@ use crate::project::{Aim, Home, Id, Instance, Login, Password, Resource, address
 use crate::provider::schema::Profile;
 
 /// The kinds of edits, with their weights.
-const EDITS: [(u32, Proposal); 12] = [
+pub(super) const EDITS: [(u32, Proposal); 12] = [
     (6, Generator::add_of_any_type),
     (5, |this| Some(Edit::Remove(this.resource()?))),
     (1, |this| Some(Edit::Forget(this.resource()?))),
@@ -78,7 +78,7 @@ impl Generator {
         self.steps.push(Step::Apply(options, conditions));
     }
 
-    fn make_edits(&mut self, edits: &Edits, most: u32) {
+    pub(super) fn make_edits(&mut self, edits: &Edits, most: u32) {
         for _ in 0..self.rng.u32(1..=most) {
             let proposal = self.pick_weighted(edits);
             self.edit(proposal);
@@ -177,7 +177,7 @@ impl Generator {
         Some(Edit::AddInstance(self.fresh_id(), instance))
     }
 
-    fn add_of_any_type(&mut self) -> Option<Edit> {
+    pub(super) fn add_of_any_type(&mut self) -> Option<Edit> {
         use Type::*;
         let parent = self.parent();
         let kind = match parent.map(|(parent, _)| self.project.resources[&parent].kind) {

@@ -24,7 +24,8 @@ pub(super) fn check(
         specification.inputs().hashes_for(&content.inputs)
     };
     if let Some(provenance) = content.saved()
-        && let Some(stale) = provenance.staleness(state, content.publication.as_ref())?
+        && let Some(stale) =
+            provenance.staleness(state, &content.basis, content.publication.as_ref())?
     {
         return Ok(Some(stale));
     }

@@ -26,7 +26,7 @@ impl RunningStep<'_> {
         self.done.diagnostics.push(
             Diagnostic::warning("state.unconfirmed", summary)
                 .with_path(address.to_string())
-                .with_help("its create counts as interrupted, so the next run checks it"),
+                .with_help("its create has failed halfway; the next run checks the object, and says how to go on"),
         );
         // A read with half of an identity would prove nothing.
         let is_lacking = |name: &String| {

@@ -414,6 +414,8 @@ pub(crate) struct Referrers {
 /// What an undo does to records once their objects are restored.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct LastChanges {
+    /// Records from the history, each with the action that the plan shows for it.
+    pub(crate) restores: Vec<(Record, Action)>,
     pub(crate) forgets: Vec<Address>,
     /// From the present address to the earlier one.
     pub(crate) moves: BTreeMap<Address, Address>,
@@ -421,7 +423,7 @@ pub(crate) struct LastChanges {
 
 impl LastChanges {
     pub(crate) fn is_empty(&self) -> bool {
-        self.forgets.is_empty() && self.moves.is_empty()
+        self.restores.is_empty() && self.forgets.is_empty() && self.moves.is_empty()
     }
 }
 

@@ -8,13 +8,13 @@
 use std::collections::VecDeque;
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{
-    Annotation, AnnotationKey, StateCommand, StateError, StateView, TransactionRecord,
-};
+use pravo_model::state::{Annotation, AnnotationKey, StateCommand, StateError, StateView};
 use serde::{Deserialize, Serialize};
 
+use super::basis::Basis;
 use super::publication::Publication;
 use crate::records::fingerprint::digest;
+use crate::records::seen::SeenTransaction;
 use crate::run::failure::Failure;
 
 /// How many applied plans a state remembers.
@@ -165,6 +165,7 @@ impl Provenance {
     pub(crate) fn staleness(
         &self,
         state: &dyn StateView,
+        basis: &Basis,
         publication: Option<&Publication>,
     ) -> Result<Option<Diagnostic>, StateError> {
         let Some(applied) = AppliedPlans::read(state)? else {
@@ -185,11 +186,7 @@ impl Provenance {
         let why = match (&self.version, state.last_transaction()?) {
             _ if self.has_other_import(state)? => OTHER_IMPORT,
             (None, Some(_)) => "there was no state when it was made, and there is one now",
-            (Some(version), last)
-                if last
-                    .as_ref()
-                    .is_none_or(|last| version.is_missing_from(last)) =>
-            {
+            (Some(version), _) if !version.seen(basis).is_in(state)? => {
                 "the state has been replaced by an earlier version of itself"
             }
             (Some(version), _) if version.transaction < applied.forgotten => {
@@ -237,10 +234,14 @@ impl Provenance {
 }
 
 impl Version {
-    fn is_missing_from(&self, last: &TransactionRecord) -> bool {
+    fn seen(&self, basis: &Basis) -> SeenTransaction {
         // A provisional transaction begins anew when it is stored.
-        let is_other = self.import.is_none() && last.begun != self.begun;
-        last.id < self.transaction || last.id == self.transaction && is_other
+        let is_stored = self.import.is_none();
+        SeenTransaction {
+            id: self.transaction,
+            begun: is_stored.then_some(self.begun),
+            has_ended: is_stored && basis.transaction.is_some() && !basis.was_open,
+        }
     }
 }
 

@@ -16,8 +16,18 @@ pub(crate) enum Cause {
     Sample,
     /// That object was not found.
     MissingSample,
+    /// The attributes in the records suggest that the provider is in the wrong account.
+    OtherAccount,
     /// It has no location yet, and a change through another provider instance may affect it.
     Related,
+    /// Terraform has stored it with another version of its schema.
+    Schema,
+    /// Its record was imported into a state that is not synced.
+    Unread,
+    /// Its record was restored, or an earlier apply may have affected the object.
+    Unverified,
+    /// Its fingerprint differs, and releases up to 0.5 have stored nothing that tells why.
+    EarlierRelease,
 }
 
 /// The objects that were read for one reason.
@@ -37,7 +47,14 @@ impl std::fmt::Display for ExtraReads {
             Cause::Terraform => "Terraform has changed the state",
             Cause::Sample => "nothing else confirms the account",
             Cause::MissingSample => "an object is gone and nothing confirms the account",
+            Cause::OtherAccount => "the state names another account than your login",
             Cause::Related => "a related object changes",
+            Cause::Schema => "the provider's schema changed",
+            Cause::Unread => "no apply has recorded a read yet",
+            Cause::Unverified => "a restore or an earlier apply left records unchecked",
+            Cause::EarlierRelease => {
+                "the login, settings or code changed since an older pravo applied"
+            }
         };
         write!(f, "{} read because {reason}", self.count)
     }

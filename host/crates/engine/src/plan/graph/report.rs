@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use pravo_diag::{Diagnostic, SourceMap};
-use pravo_model::Address;
 use pravo_model::plan::{Drift, GraphCounts};
 use pravo_model::provider::InputFiles;
+use pravo_model::{Address, Location};
 
 use super::node::NodeId;
 use crate::diagnostics::some_of;
@@ -30,6 +30,8 @@ pub(crate) struct Report {
     pub(crate) displaced: Vec<(NodeId, Mismatch)>,
     /// Records that have followed their provider to another default, such as a region.
     pub(crate) followed: Vec<NodeId>,
+    /// The visited records of a synced state that have no location.
+    pub(crate) unlocated: Vec<Unlocated>,
     /// The instances of `--also-at` that wait for the next round.
     pub(crate) unconfirmed: Vec<Address>,
     /// Unverified records whose objects turned out to be gone.
@@ -42,6 +44,15 @@ pub(crate) struct Report {
     pub(crate) renewing: Observed,
     /// The files that components have read. `None` for a resource that no longer has any.
     pub(crate) input_files: BTreeMap<Address, Option<InputFiles>>,
+}
+
+/// A record without a location. Its account is taken to be that of the other records of its instance.
+pub(crate) struct Unlocated {
+    pub(crate) id: NodeId,
+    /// The instance in the record.
+    pub(crate) instance: Address,
+    /// Where the last configuration of that instance points, or else the current one.
+    pub(crate) presumed: Location,
 }
 
 impl Report {

@@ -9,9 +9,11 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
+use pravo_model::front_end::Language;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
+use super::groups::{RenamedGroups, generates};
 use super::undone;
 use crate::diagnostics::some_of;
 use crate::objects::{Description, ObjectName, Side, names};
@@ -40,10 +42,15 @@ impl ImpliedMoves {
         draft: &mut Draft<'_>,
         providers: KnownProviders<'_>,
         departures: &Departures,
+        language: Language,
     ) -> Result<Vec<Address>, Diagnostic> {
         let mut sources = self.find(draft, providers, departures)?;
         if sources.is_empty() && !departures.is_undo {
             sources = undone::find(draft).map_err(|error| state_diagnostic(&error))?;
+        }
+        // Terraform would generate new values, so its projects get only a warning.
+        if language == Language::Cue && !departures.is_undo {
+            self.follow_groups(draft, departures, &mut sources)?;
         }
         let (graph, givers): (_, HashSet<NodeId>) =
             (&draft.graph, sources.values().copied().collect());
@@ -76,6 +83,42 @@ impl ImpliedMoves {
             .flat_map(|(new, old)| [new, old])
             .map(|id| graph.node(*id).address.clone())
             .collect())
+    }
+
+    /// Adds the generated values of the groups that the moves so far prove to be renamed.
+    fn follow_groups(
+        &self,
+        draft: &mut Draft<'_>,
+        departures: &Departures,
+        sources: &mut HashMap<NodeId, NodeId>,
+    ) -> Result<(), Diagnostic> {
+        let graph = &draft.graph;
+        let found = sources
+            .iter()
+            .map(|(new, old)| (graph.node(*old).stored_address(), &graph.node(*new).address));
+        let moves = Vec::from_iter(found.chain(self.origins.iter().map(|(new, old)| (old, new))));
+        if moves.is_empty() {
+            return Ok(());
+        }
+        let groups = RenamedGroups::new(graph, &moves);
+        let mut givers: HashSet<NodeId> = sources.values().copied().collect();
+        for (id, node) in graph.iter() {
+            if let Some(new) = generates(node)
+                && !self.matched.contains(&node.address)
+                && !sources.contains_key(&id)
+                && let Some(old) = groups
+                    .origin(&node.address)
+                    .and_then(|old| graph.find(&old))
+                && loses_object(graph.node(old), departures)
+                && let Some(record) = draft.prior.load(graph.node(old))?
+                && *record.type_name == *new.subject.type_name
+                && record.binding.package == new.subject.package()
+                && givers.insert(old)
+            {
+                sources.insert(id, old);
+            }
+        }
+        Ok(())
     }
 
     /// For each resource that gains an object, the resource that loses it.

@@ -3,7 +3,7 @@
 //! Each record that a plan visits is checked on its own. This covers the rest: records that were
 //! skipped, new objects, and records that have no location yet.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashSet};
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Action;
@@ -11,6 +11,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 use pravo_model::{Address, LocationOverride};
 
+use super::named_account::other_account;
 use crate::diagnostics::some_of;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::hold::hold;
@@ -20,7 +21,7 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::imported::{ImportedLocations, is_synced};
 use crate::records::location::{self, DISPLACED, Mismatch, Site};
-use crate::records::{Load, Record};
+use crate::records::{LastRead, Load, Record};
 use crate::run::failure::Failure;
 
 /// Holds back what must not happen in the wrong location, and warns. Returns the instances
@@ -34,6 +35,7 @@ pub(crate) fn hold_displaced(
         let unchanged = unchanged_since_import(draft, dispatcher)?;
         doubt_missing_objects(draft, confirmed, &unchanged);
     }
+    compare_unlocated_records(draft, dispatcher)?;
     guard_new_objects(draft, dispatcher)?;
 
     let displaced = std::mem::take(&mut draft.report.displaced);
@@ -59,9 +61,11 @@ pub(crate) fn hold_displaced(
     // sources found there would change other resources.
     let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
     // If the new default is a mistake, so are the changes that came with it.
-    let followed: HashSet<_> = draft.report.followed.iter().collect();
+    let mut doubtful: HashSet<_> = draft.report.followed.iter().collect();
+    // What a record without a location has found there may be a namesake.
+    doubtful.extend(draft.report.unlocated.iter().map(|one| &one.id));
     let new = draft.graph.iter().filter(|(id, node)| {
-        (is_misled(node) || followed.contains(id))
+        (is_misled(node) || doubtful.contains(id))
             && node
                 .instance
                 .as_ref()
@@ -163,6 +167,63 @@ fn compare_skipped_records(
         }
     }
     Ok(confirmed)
+}
+
+/// Checks the account or login for the records of Terraform's that the plan has visited.
+fn compare_unlocated_records(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<(), Failure> {
+    if draft.report.unlocated.is_empty() {
+        return Ok(());
+    }
+    let mut accounts = recorded_accounts(draft)?;
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    // A partial plan does not show that the other objects are missing, yet its apply would record
+    // the account for them too.
+    let left_out = draft.graph.iter().filter(|(_, node)| {
+        has_object(node) && !node.may_read && matches!(node.outcome, Some(NodeOutcome::Recorded))
+    });
+    let partial: BTreeSet<_> = left_out
+        .filter_map(|(_, node)| node.instance.as_ref())
+        .collect();
+    for instance in partial {
+        if !accounts.contains_key(instance)
+            && let Some(provider) = started.get(instance)
+            && let Some(account) = other_account(draft, &dispatcher.pool, instance, provider)?
+        {
+            accounts.insert(instance.clone(), account);
+        }
+    }
+    for one in &mut draft.report.unlocated {
+        let instance = draft.graph.node(one.id).instance.as_ref();
+        let Some(provider) = instance.and_then(|instance| started.get(instance)) else {
+            continue;
+        };
+        // Otherwise, any account is accepted until one is recorded, as in Terraform.
+        let recorded = accounts.get(&one.instance).map(String::as_str);
+        let account = recorded.or(provider.site.account().unwrap_or_default());
+        one.presumed.account = account.map(str::to_owned);
+        if let Err(mismatch) = provider.site.check(&one.presumed) {
+            draft.report.displaced.push((one.id, mismatch));
+        }
+    }
+    Ok(())
+}
+
+/// For each instance, the account of its first record that has one.
+fn recorded_accounts(draft: &Draft<'_>) -> Result<BTreeMap<Address, String>, Failure> {
+    let (state, mut accounts) = (draft.prior.view, BTreeMap::new());
+    for (address, head) in state.load_heads()? {
+        if head.kind == Kind::Resource
+            && head.last_read != LastRead::Assumed
+            && let Some(record) = state.load_with(&address, &head)?
+            && let Some(account) = record.locations().find_map(|one| one.account.clone())
+        {
+            accounts.entry(record.instance.clone()).or_insert(account);
+        }
+    }
+    Ok(accounts)
 }
 
 /// Checks the location of a record that the plan has not visited, as a visit would.

@@ -6,14 +6,16 @@
 //! | Does a replacement create or delete first? | `replacements` |
 //! | What does the apply do, and with which provider configuration? | `actions`, `deleters`, `provisioners` |
 //! | Why does one step wait for another? | `steps`, `stages`, `prerequisites`, `contents`, `deposed` |
-//! | Which deletions and creations look like a rename? | `renames` |
+//! | Which deletions and creations look like a rename? | `renames`, `generated` |
 
 pub(super) mod actions;
 pub(super) mod contents;
 pub(super) mod deleters;
 pub(super) mod deposed;
+pub(super) mod generated;
 pub(super) mod holds;
 pub(super) mod locations;
+pub(super) mod named_account;
 pub(super) mod prerequisites;
 pub(super) mod provisioners;
 pub(super) mod renames;

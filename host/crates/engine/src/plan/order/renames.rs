@@ -8,13 +8,14 @@ use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Language, Remedy};
 use pravo_model::plan::Action;
-use pravo_model::{Address, Name, Segment, Value};
+use pravo_model::{Address, Name, Value};
 
 use crate::hints::names;
 use crate::objects::{Description, ObjectName, Side};
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::Visited;
+use crate::plan::moves::groups::enclosing_groups;
 
 /// How many renames a warning lists.
 const MOST_LISTED: usize = 5;
@@ -198,7 +199,7 @@ pub(crate) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
 }
 
 /// The attributes of a planned object that are set and known.
-fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
+pub(super) fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
     object
         .as_map()
         .into_iter()
@@ -294,21 +295,6 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
     let remedy = language.spell(Remedy::MoveFrom(old));
     let help = format!("to keep {kept}, add {remedy} to {new}");
     Some(warning.with_path(new.to_string()).with_help(help))
-}
-
-/// The pairs of structs in which two addresses have the same path, the innermost first.
-fn enclosing_groups(old: &Address, new: &Address) -> Vec<(Address, Address)> {
-    let (mut old, mut new, mut groups) = (old.segments(), new.segments(), Vec::new());
-    while let Some(last) = old.pop()
-        && new.pop().as_ref() == Some(&last)
-        && let (Ok(old), Ok(new)) = (Address::from_segments(&old), Address::from_segments(&new))
-    {
-        // A list has no place for a `$from`.
-        if !matches!(last, Segment::Index(_)) {
-            groups.push((old, new));
-        }
-    }
-    groups
 }
 
 /// Whether one group is gone, the other is new, and no member seems to have gone elsewhere.

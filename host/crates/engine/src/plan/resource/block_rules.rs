@@ -50,6 +50,19 @@ impl BlockRules {
             .any(|(_, effect)| matches!(effect, Effect::Forget(_)))
     }
 
+    /// Whether the object at an address must not be created.
+    pub(crate) fn refuses_create(&self, address: &Address, type_name: &str) -> bool {
+        self.matching(address, Some(type_name))
+            .any(|(_, effect)| matches!(effect, Effect::RefuseCreate(_)))
+    }
+
+    /// Whether destroying the object at an address runs a provisioner, or is refused.
+    pub(crate) fn guards_destroy(&self, address: &Address, type_name: &str) -> bool {
+        self.matching(address, Some(type_name)).any(|(_, effect)| {
+            matches!(effect, Effect::BeforeDestroy(_) | Effect::RefuseDestroy(_))
+        })
+    }
+
     /// The provisioners that run once the object at an address is created.
     pub(crate) fn after_create(&self, address: &Address) -> &[Provisioner] {
         self.provisioners(address, None, |effect| match effect {

@@ -1,10 +1,10 @@
-//! An object that is found after an interrupted create.
+//! An object that is found after a create that was interrupted, or has failed halfway.
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::IntentAction;
 
 use super::jobs::JobResult;
-use crate::providers::calls::ImportKey;
+use crate::providers::calls::{ImportKey, Verdict};
 use crate::providers::consent::Consent;
 use crate::records::Intent;
 
@@ -25,34 +25,63 @@ pub(crate) fn check_adoption(
         JobResult::Destroy(job, examined) => (&job.subject, &examined.current),
         _ => return Ok(None),
     };
-    let is_in_doubt = |intent: &Intent| {
-        let has_failed = intent
-            .record
-            .as_ref()
-            .is_some_and(|record| record.head.is_suspect());
-        intent.action == IntentAction::Create && (has_failed || !subject.schema().repeatable)
-    };
+    let mut creates = intents
+        .iter()
+        .filter(|intent| intent.action == IntentAction::Create);
+    let has_failed = creates
+        .clone()
+        .filter_map(|intent| intent.record.as_ref())
+        .any(|record| record.head.is_suspect());
+    let is_in_doubt = has_failed || (creates.next().is_some() && !subject.schema().repeatable);
     let was_found = found.as_ref().is_some_and(|found| !found.value.is_null());
-    if !was_found || !intents.iter().any(is_in_doubt) {
+    if !was_found || !is_in_doubt {
         return Ok(None);
     }
     let address = subject.address();
-    let summary =
-        format!("{address}: an object with its identity exists, but its create was interrupted");
+    let ending = if has_failed {
+        "failed"
+    } else {
+        "was interrupted"
+    };
+    let summary = format!("{address}: an object with its identity exists, but its create {ending}");
     let doubt = "pravo cannot tell whether it created that object, or somebody else did.";
     let warning = Diagnostic::warning("state.unconfirmed", summary)
         .with_detail(doubt)
         .with_path(address.to_string());
+    // This command works before and after the adoption.
+    let replace = (has_failed && keeps_object(result))
+        .then(|| format!("pravo apply --adopt --replace '{address}'"));
     if consent.adopt {
-        return Ok(Some(
-            warning.with_help("with --adopt, this plan takes it over"),
-        ));
+        return Ok(Some(warning.with_help(match replace {
+            Some(replace) => format!(
+                "with --adopt, this plan takes it over, although it may be only half set up; to \
+                 destroy it and create it again, run {replace}"
+            ),
+            None => "with --adopt, this plan takes it over".to_owned(),
+        })));
     }
-    let help = format!(
-        "if it is this project's, run pravo apply --adopt; if not, run pravo state rm '{address}'"
-    );
+    let help = match replace {
+        Some(replace) => format!(
+            "if it is this project's, it may be only half set up: to destroy it and create it \
+             again, run {replace}; to keep it, run pravo apply --adopt; if it is somebody else's, \
+             run pravo state rm '{address}'"
+        ),
+        None => format!(
+            "if it is this project's, run pravo apply --adopt; if not, run pravo state rm '{address}'"
+        ),
+    };
     Err(Diagnostic {
         severity: pravo_diag::Severity::Error,
         ..warning.with_help(help)
     })
+}
+
+fn keeps_object(result: &JobResult) -> bool {
+    let JobResult::Resource(_, examined) = result else {
+        return false;
+    };
+    examined
+        .plan
+        .as_ref()
+        .is_none_or(|plan| plan.verdict != Verdict::Replace)
 }

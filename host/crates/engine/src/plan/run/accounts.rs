@@ -114,10 +114,11 @@ pub(super) async fn check(
     }
 }
 
-/// The resources that have records, by their provider instances and in the order of their addresses.
+/// The nodes of a kind that have records, by their provider instances and in the order of their addresses.
 /// `wanted` selects the instances.
-pub(super) fn resources(
+pub(super) fn recorded(
     draft: &Draft<'_>,
+    kind: Kind,
     wanted: &HashSet<&Address>,
 ) -> BTreeMap<Address, Vec<NodeId>> {
     let mut found = BTreeMap::<_, Vec<_>>::new();
@@ -125,7 +126,7 @@ pub(super) fn resources(
         return found;
     }
     for (id, node) in draft.graph.iter() {
-        if node.kind == Kind::Resource
+        if node.kind == kind
             && node.head.is_some()
             && let Some(instance) = node.instance.as_ref().filter(|one| wanted.contains(one))
         {
@@ -149,7 +150,7 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
                 .at(address)
                 .is_some_and(|one| one.connection(&pool).names_account)
         });
-    let by_instance = resources(draft, &able.collect());
+    let by_instance = recorded(draft, Kind::Resource, &able.collect());
     let mut questions = Vec::new();
     for (address, ids) in by_instance {
         let node = |id: &NodeId| draft.graph.node(*id);

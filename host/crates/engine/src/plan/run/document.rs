@@ -14,6 +14,7 @@ use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Load;
+use crate::records::location::DISPLACED;
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 use crate::secrets::marks;
@@ -53,16 +54,11 @@ pub(super) fn document(
             changes.insert(key, change);
         }
     }
-    count(draft, dispatcher);
+    let held_back = held_back(draft, dispatcher);
+    count(draft, dispatcher, &held_back);
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
     drift.sort_by(|one, other| one.address.cmp(&other.address));
-    let blocked = draft
-        .graph
-        .iter()
-        .filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
-    let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
-    held_back.sort();
     let warnings = std::mem::take(&mut draft.report.warnings);
     Ok(PlanDocument {
         summary: summary(&changes),
@@ -75,7 +71,33 @@ pub(super) fn document(
     })
 }
 
-fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) {
+fn is_displaced(draft: &Draft<'_>) -> bool {
+    draft
+        .report
+        .warnings
+        .iter()
+        .any(|one| one.code == DISPLACED)
+}
+
+/// The sorted addresses. Another location holds back a whole instance, but a partial plan lists only its
+/// own part, if it has one.
+fn held_back(draft: &Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
+    let blocked = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| node.hold().is_some() && node.kind != Kind::Ephemeral);
+    let mut held_back: Vec<_> = blocked.map(|(_, node)| node.address.clone()).collect();
+    if dispatcher.rules.options.is_limited()
+        && is_displaced(draft)
+        && held_back.iter().any(|one| dispatcher.in_scope(one))
+    {
+        held_back.retain(|one| dispatcher.in_scope(one));
+    }
+    held_back.sort();
+    held_back
+}
+
+fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Address]) {
     let options = dispatcher.rules.options;
     let (mut planned, mut total) = (0, 0);
     for (_, node) in draft.graph.iter() {
@@ -89,7 +111,8 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) {
         }
         let reached = match &node.outcome {
             Some(NodeOutcome::Visited(visited)) => visited.reason.is_some(),
-            Some(NodeOutcome::Blocked(_) | NodeOutcome::Forgotten | NodeOutcome::Released) => true,
+            Some(NodeOutcome::Blocked(_)) => held_back.binary_search(&node.address).is_ok(),
+            Some(NodeOutcome::Forgotten | NodeOutcome::Released) => true,
             _ => false,
         };
         // What a partial plan leaves out was not compared, so it must not count as unchanged.
@@ -99,6 +122,13 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) {
     }
     draft.report.counts.planned = planned;
     draft.report.counts.total = total;
+    if is_displaced(draft) {
+        // Records are held back at several stages, and only some of them have been counted by then.
+        let records = draft.graph.iter().filter(|(_, node)| node.head.is_some());
+        let counts = &mut draft.report.counts;
+        counts.not_read =
+            (records.count() as u64).saturating_sub(counts.refreshed + counts.within_age);
+    }
     if options.refresh == Refresh::Off {
         (draft.report.counts.within_age, draft.report.counts.not_read) = (0, 0);
     }

@@ -24,9 +24,9 @@ pub(super) fn explain(
     if rules.mode.is_destroy() {
         return Ok(());
     }
-    let stored: ProviderSettings = AnnotationKey::ProviderSettings
-        .read_json(draft.prior.view)?
-        .unwrap_or_default();
+    let stored: Option<ProviderSettings> =
+        AnnotationKey::ProviderSettings.read_json(draft.prior.view)?;
+    let (has_settings, stored) = (stored.is_some(), stored.unwrap_or_default());
     let (mut next, mut changed) = (stored.clone(), BTreeMap::new());
     next.retain(|address, _| dispatcher.scope.is_some() || dispatcher.instances.has(address));
     for instance in dispatcher.instances.specified() {
@@ -55,9 +55,14 @@ pub(super) fn explain(
         .filter(|(_, node)| node.reading == Reading::Read)
     {
         let settings = node.instance.as_ref().and_then(|one| changed.get(one));
+        let is_expected = node.has_action() || !rules.mode.is_first_round();
         let key = match (settings, dispatcher.causes.get(&node.address)) {
             (Some(names), _) if node.matched == Match::Different => (Cause::Settings, &names[..]),
+            (_, Some(Cause::Unread | Cause::Unverified) | None) if is_expected => continue,
             (_, Some(cause)) => (*cause, &[][..]),
+            _ if node.matched == Match::Different && !has_settings => {
+                (Cause::EarlierRelease, &[][..])
+            }
             _ => continue,
         };
         *counts.entry(key).or_default() += 1;

@@ -146,6 +146,7 @@ async fn plan(
                         &mut planner.draft,
                         planner.dispatcher.providers(),
                         &request.options.departures,
+                        settings.language,
                     )
                     .map_err(Failure::of)?;
                 if moved.is_empty() && !planner.dispatcher.late_reads.extend(&planner.draft.graph) {

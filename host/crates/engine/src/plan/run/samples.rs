@@ -2,23 +2,28 @@
 //!
 //! Those records have no location, and planning them shows no difference in another account. So
 //! unless the account is confirmed, one object of each instance is read, and all if that is gone.
+//! Some objects exist in every account, so all are also read if their attributes name another one.
 
 use std::collections::HashSet;
 
 use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
 use pravo_model::{Address, LocationOverride};
 
-use super::accounts::resources;
+use super::accounts::recorded;
 use super::planner::Halt;
+use crate::hints::origin;
 use crate::plan::data::reads::Cause;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeId, Reading};
 use crate::plan::order::locations::looks_missing;
+use crate::plan::order::named_account::other_account;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::Match;
 use crate::records::{LastRead, Load};
+use crate::run::failure::Failure;
 
 /// Adds the samples to the skipped resources that are about to be read.
 pub(super) fn add(
@@ -32,38 +37,62 @@ pub(super) fn add(
         .iter()
         .filter(|(_, node)| node.is_assumed() && !dispatcher.rules.mode.has_planned(&node.address));
     let instances = assumed.filter_map(|(_, node)| node.instance.as_ref());
-    let instances = instances.filter(|one| !compared.contains(*one)).collect();
+    let instances: HashSet<_> = instances.filter(|one| !compared.contains(*one)).collect();
+    if instances.is_empty() {
+        return Ok(());
+    }
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    let namesakes: HashSet<_> = draft
+        .report
+        .drift
+        .iter()
+        .filter(|drift| origin::is_namesake(&drift.before, &drift.after))
+        .map(|drift| &drift.address)
+        .collect();
     let upcoming: HashSet<NodeId> = to_read.iter().copied().collect();
     let node = |id: &NodeId| draft.graph.node(*id);
     let mut must_restart = false;
-    for mut ids in resources(draft, &instances).into_values() {
+    for (instance, mut ids) in recorded(draft, Kind::Resource, &instances) {
         ids.retain(|id| node(id).storage == Storage::Service);
         let (read, unread): (Vec<_>, Vec<_>) = ids
             .iter()
             .map(node)
             .partition(|one| one.reading == Reading::Read);
-        let is_found = read
-            .iter()
-            .any(|one| !one.visited().is_some_and(looks_missing));
-        if is_found || was_sampled(&unread) || ids.iter().any(|id| upcoming.contains(id)) {
+        let is_found = read.iter().any(|one| {
+            !one.visited().is_some_and(looks_missing) && !namesakes.contains(&one.address)
+        });
+        let is_elsewhere = match started.get(&instance) {
+            Some(provider) => {
+                other_account(draft, &dispatcher.pool, &instance, provider)?.is_some()
+            }
+            None => false,
+        };
+        let is_checked =
+            is_found || was_sampled(&unread) || ids.iter().any(|id| upcoming.contains(id));
+        if is_checked && !is_elsewhere {
             continue;
         }
         ids.retain(|id| node(id).reading == Reading::Skipped && node(id).may_read);
-        if !read.is_empty() {
+        if is_elsewhere || !read.is_empty() {
+            let cause = if is_elsewhere {
+                Cause::OtherAccount
+            } else {
+                Cause::MissingSample
+            };
             for id in &ids {
-                must_restart |= dispatcher.read_next_time(&node(id).address, Cause::MissingSample);
+                must_restart |= dispatcher.read_next_time(&node(id).address, cause);
             }
             continue;
         }
-        // A global object would be found in the wrong region too.
-        let regional = ids
+        let candidates: Result<Vec<_>, _> = ids
             .iter()
-            .find(|id| !is_global(draft, &dispatcher.pool, node(id)));
-        if let Some(id) = regional.or(ids.first()) {
+            .map(|id| Clues::of(draft, &dispatcher.pool, *id))
+            .collect();
+        if let Some(Clues { id, .. }) = candidates?.into_iter().min_by_key(Clues::rank) {
             dispatcher
                 .causes
-                .insert(node(id).address.clone(), Cause::Sample);
-            to_read.push(*id);
+                .insert(node(&id).address.clone(), Cause::Sample);
+            to_read.push(id);
         }
     }
     if must_restart {
@@ -83,13 +112,38 @@ fn was_sampled(unread: &[&Node]) -> bool {
             .all(|one| !one.is_assumed() || one.matched != Match::Unknown)
 }
 
-fn is_global(draft: &Draft<'_>, pool: &Pool, node: &Node) -> bool {
-    let record = draft.prior.view.load(node.stored_address()).ok().flatten();
-    let subject = record.and_then(|record| Subject::of_record(pool, &record).ok());
-    subject.is_some_and(|subject| {
-        subject
-            .overrides()
-            .iter()
-            .any(|rule| matches!(rule, LocationOverride::Global(_)))
-    })
+/// What a record says about the place of its object.
+struct Clues {
+    id: NodeId,
+    /// It would be found in the wrong region too.
+    is_global: bool,
+    /// The size of the record, if its object can be told from a namesake.
+    distinct_size: Option<usize>,
+}
+
+impl Clues {
+    fn of(draft: &Draft<'_>, pool: &Pool, id: NodeId) -> Result<Self, Failure> {
+        let mut clues = Self {
+            id,
+            is_global: false,
+            distinct_size: None,
+        };
+        if let Some(record) = draft
+            .prior
+            .view
+            .load(draft.graph.node(id).stored_address())?
+            && let Some(object) = &record.object
+            && let Ok(subject) = Subject::of_record(pool, &record)
+        {
+            let (value, mut overrides) = (subject.restore(object), subject.overrides().iter());
+            clues.is_global = overrides.any(|rule| matches!(rule, LocationOverride::Global(_)));
+            clues.distinct_size = origin::distinction(&value).map(|_| object.attributes.len());
+        }
+        Ok(clues)
+    }
+
+    /// The lowest is the best sample. A small object usually takes few requests.
+    fn rank(&self) -> (bool, usize) {
+        (self.is_global, self.distinct_size.unwrap_or(usize::MAX))
+    }
 }

@@ -95,7 +95,7 @@ pub(super) fn record(
 
 /// The stored configuration, if nothing was left out of it. Attributes that are not set are
 /// omitted.
-pub(super) fn restore(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
+pub(crate) fn restore(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
     decode(providers, record).filter(|config| {
         record
             .sensitive

@@ -37,7 +37,7 @@ pub(super) fn fresh(store: &Memory) -> State {
 }
 
 /// Each transaction sets `a` to its number.
-fn count(store: &Memory, transactions: RangeInclusive<u64>) {
+pub(super) fn count(store: &Memory, transactions: RangeInclusive<u64>) {
     let state = fresh(store);
     transactions.for_each(|number| transact(&state, [vec![put("a", &number.to_string())]]));
 }
@@ -290,7 +290,7 @@ fn a_writer_that_was_paused_across_a_prune_or_a_restore_gets_no_acknowledgement(
         count(store, 1..=1);
     };
     let expire: Meanwhile = |store, _| {
-        fresh(store).break_lock().unwrap();
+        store.contents().objects.remove("lease");
         let next = store
             .contents()
             .objects
@@ -301,19 +301,20 @@ fn a_writer_that_was_paused_across_a_prune_or_a_restore_gets_no_acknowledgement(
         count(store, 4..=12);
         store.contents().objects.remove(&entry_name(next));
     };
-    for events in [
-        vec![prune],
-        vec![restore],
-        vec![prune, restore],
-        vec![restore, prune],
-        vec![start_anew],
-        vec![expire],
+    for (events, term) in [
+        (vec![prune], TERM),
+        (vec![restore], TERM),
+        (vec![prune, restore], TERM),
+        (vec![restore, prune], TERM),
+        (vec![start_anew], TERM),
+        // A lifecycle rule takes far longer than a lease lasts.
+        (vec![expire], Duration::ZERO),
     ] {
         let (store, here) = (Memory::default(), Machine::new());
         count(&store, 1..=2);
         let (backup, paused) = (
             fresh(&store).backup().unwrap().0,
-            here.open(&store).write("paused").unwrap(),
+            here.open_with(&store, &[], term).write("paused").unwrap(),
         );
         intend(&*paused, "b").unwrap();
         events.iter().for_each(|event| event(&store, &backup));

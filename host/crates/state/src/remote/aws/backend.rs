@@ -153,6 +153,10 @@ pub(in crate::remote) fn open(
     let (name, layout) = (settings.required("bucket")?, Layout::new(settings)?);
     let key = layout.key(workspace);
     let environment = &settings.over(&with_metadata_url(environment), &VARIABLES)?;
+    let (unread, variables) = (settings.clone(), environment.clone());
+    let reload = Box::new(move || {
+        login(&mut unread.clone(), &variables).map(|(config, source)| AwsLogin { config, source })
+    });
     let (config, source) = login(settings, environment)?;
     let (network, own_endpoint) = (network(&config)?, config.endpoint("s3")?);
     let client = LoginClient::new(&network);
@@ -191,9 +195,9 @@ pub(in crate::remote) fn open(
         };
     }
     let region = config.region.clone();
-    let credentials = credentials(AwsLogin { config, source }, client, shared.logins)?;
+    let credentials = credentials(AwsLogin { config, source }, reload, client, shared.logins)?;
     let builder = builder.with_credentials(credentials.clone());
-    let connector = shared.client(|| Ok(Connector::new(&network)))?;
+    let connector = credentials.watching(shared.client(|| Ok(Connector::new(&network)))?);
     let upload = UploadSettings::new(settings, own_endpoint.is_none())?;
     let clean_key = without_dots(&key);
     let objects = Objects::new(builder.clone(), connector.clone(), &upload, &clean_key)?;

@@ -10,6 +10,7 @@ use crate::error::printable;
 use crate::remote::variables::{Variables as _, is_false, is_true};
 
 /// Messages name settings, but never quote their values, which may be secrets.
+#[derive(Clone)]
 pub(crate) struct Settings {
     values: Map<String, Json>,
     /// The name of the enclosing setting, followed by a dot.

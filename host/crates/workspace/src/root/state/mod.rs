@@ -16,7 +16,7 @@ use pravo_model::state::{
 };
 use pravo_model::{Address, Prefixes};
 use pravo_specification::Root;
-use pravo_state::{KeptFiles, Prune, Pruned, State};
+use pravo_state::{Backup, BackupOptions, KeptFiles, Prune, Pruned, State};
 use pravo_terraform::tree::is_project;
 
 pub use self::edit::Removed;
@@ -183,6 +183,18 @@ impl RootState {
         self.loader
             .warn(state_check::foreign_results(store, &files).as_slice());
         Ok((files, store.recover(discard)?))
+    }
+
+    /// Makes a backup, and warns if the state has gone back in time.
+    #[doc(hidden)]
+    pub fn backup(&self, options: BackupOptions) -> Result<Backup, Error> {
+        let backup = self.store.backup_with(options)?;
+        if !options.partial {
+            let warning =
+                state_check::rollback::outdated_backup(&self.loader, &self.settings, &self.store)?;
+            self.loader.warn(warning.as_slice());
+        }
+        Ok(backup)
     }
 
     pub fn prune(&self, request: &mut Prune) -> Result<Pruned, Error> {

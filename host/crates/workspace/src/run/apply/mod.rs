@@ -226,6 +226,9 @@ impl PendingApply<'_> {
 
         let memory = workspace.memory_annotation(Memory::before_apply)?;
         let publisher = Publisher::new(lock.write()?, memory);
+        let outdated = workspace
+            .state_check()
+            .outdated_reads(&*workspace.view()?)?;
         let front_end: &dyn FrontEnd = match &origin {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
             Origin::Undo(undo) => *undo,
@@ -253,6 +256,10 @@ impl PendingApply<'_> {
             Some(undone) => undone.store(workspace, &*publisher).await,
             None => Ok(()),
         };
+        let marked = match outdated.filter(|_| publisher.has_transaction()) {
+            Some(outdated) => outdated.mark(&workspace.store, &*publisher).await,
+            None => Ok(()),
+        };
         // Under the lock, reading the state takes no request.
         let is_accepted =
             publisher.commits() > 0 && applied.as_ref().is_ok_and(Applied::is_complete);
@@ -261,7 +268,15 @@ impl PendingApply<'_> {
         }
         workspace.keep_project_outputs();
         let last = binding.into_iter().chain(activity).collect();
-        let concluded = publisher.conclude(last).await.and(published).and(restored);
+        let concluded = publisher
+            .conclude(last)
+            .await
+            .and(published)
+            .and(restored)
+            .and(marked);
+        if is_accepted && concluded.is_ok() {
+            workspace.state_check().note_end(publisher.transaction().0);
+        }
         // Releases the lock.
         drop(publisher);
         let errors = applied

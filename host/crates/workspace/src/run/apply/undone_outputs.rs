@@ -2,7 +2,7 @@
 //!
 //! Their earlier values would be wrong, because an object that is created again has a new id. So
 //! they are evaluated. The project or its variables may have changed since the last apply, so a
-//! result is trusted only if the same evaluation gave the stored value before the undo.
+//! result is trusted only if the same evaluation gave the stored value before the undo, or gives it now.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -48,10 +48,15 @@ impl UndoneOutputs {
         let mut removed = BTreeSet::<Name>::new();
         for (name, before) in self.affected {
             let Some(stored) = self.stored.0.remove(&name) else {
+                // A destroy has removed it.
+                let is_back = evaluated
+                    .get(&name)
+                    .is_some_and(|after| after.value.is_wholly_known() && !after.value.is_null());
+                removed.extend(is_back.then_some(name));
                 continue;
             };
             let after = evaluated.remove(&name).filter(|after| {
-                before.value == stored.value
+                (before.value == stored.value || after.value == stored.value)
                     && after.value.is_wholly_known()
                     && after.resources.iter().all(|one| recorded.contains(one))
             });

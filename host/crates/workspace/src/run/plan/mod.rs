@@ -22,6 +22,7 @@ use super::saved::codec;
 use crate::root::policies::Policies;
 use crate::root::{protected, published};
 use crate::sync::Syncer;
+use crate::tfstate::display::TerraformAddresses;
 use crate::{Error, Workspace, state_check};
 
 /// What to plan. The fields correspond to the options of `pravo plan`, and the default plans the
@@ -207,6 +208,7 @@ impl Workspace {
             self.loaded.with_sources(failure)
         })?;
         plan.document.warnings.retain(&mut is_wanted);
+        self.spell_moved_blocks(&mut plan.document.warnings, &*view)?;
         unmounted::check(self.root(), &*view, &plan.document)?;
         let unchecked = self.state_check().check_predecessor(&*view, &plan)?;
         plan.document.warnings.extend(unchecked);
@@ -250,6 +252,24 @@ impl Workspace {
         Ok(CheckedPlan::new(plan, policies, Some(&*view)))
     }
 
+    /// Gives the `moved` blocks that the engine suggests Terraform's addresses.
+    fn spell_moved_blocks(
+        &self,
+        warnings: &mut [Diagnostic],
+        state: &dyn StateView,
+    ) -> Result<(), Error> {
+        if let Some(project) = self.root().project()
+            && let Some(warning) = warnings
+                .iter_mut()
+                .find(|warning| warning.code == "plan.regenerated")
+        {
+            let addresses = TerraformAddresses::default();
+            addresses.add_state(project, state)?;
+            warning.help = addresses.in_text(&warning.help);
+        }
+        Ok(())
+    }
+
     /// A warning if another run is in the middle of its changes.
     fn running_apply(&self, state: &dyn StateView) -> Result<Option<Diagnostic>, Error> {
         let Some(open) = state
@@ -289,12 +309,14 @@ impl Workspace {
     ) -> Result<pravo_engine::PlanOptions, Error> {
         let mut departures = Departures::default();
         departures.forget.clone_from(&self.settings().forget);
+        let refresh = match options.refresh {
+            _ if self.state_check().outdated_reads(state)?.is_some() => Refresh::All,
+            Some(refresh) => refresh,
+            None if self.settings().refresh_all => Refresh::All,
+            None => Refresh::Aged,
+        };
         Ok(pravo_engine::PlanOptions {
-            refresh: options.refresh.unwrap_or(if self.settings().refresh_all {
-                Refresh::All
-            } else {
-                Refresh::Aged
-            }),
+            refresh,
             destroy: self.is_destroy,
             departures,
             targets: options.targets.clone(),

@@ -4,6 +4,7 @@ use super::Dispatcher;
 use crate::bodies::Body;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::NodeId;
+use crate::plan::graph::report::Unlocated;
 use crate::providers::pool::Slot;
 use crate::providers::subject::Subject;
 use crate::records::Record;
@@ -52,7 +53,7 @@ impl Dispatcher<'_> {
             .instances
             .stored_slot(&self.pool, &record.instance, &record.binding)
             .filter(|last| last.package() == slot.package());
-        let mismatch = last.and_then(|last| {
+        let mut presumed = last.and_then(|last| {
             let mut recorded = self.pool.site(&last).location()?.clone();
             if let Ok(subject) = Subject::of_record(&self.pool, record)
                 && let Some(object) = &mut record.object
@@ -61,8 +62,20 @@ impl Dispatcher<'_> {
                 draft.graph.node_mut(id).is_relocated = true;
                 draft.report.followed.push(id);
             }
-            site.check(&recorded).err()
+            Some(recorded)
         });
+        if self.instances.is_synced {
+            draft.report.unlocated.push(Unlocated {
+                id,
+                instance: record.instance.clone(),
+                presumed: presumed.as_ref().unwrap_or(current).clone(),
+            });
+            // Logins are compared at the end of the plan, when the provider has named its account.
+            if let Some(presumed) = &mut presumed {
+                presumed.login.clone_from(&current.login);
+            }
+        }
+        let mismatch = presumed.and_then(|presumed| site.check(&presumed).err());
         draft
             .report
             .displaced

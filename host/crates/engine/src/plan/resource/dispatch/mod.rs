@@ -169,10 +169,14 @@ impl Dispatcher<'_> {
         let dependency_changes = uses_change(&mut draft.graph, id, &body, provider);
         draft.graph.node_mut(id).may_read = self.rules.is_due(&body, LastRead::Never, true);
         let node = draft.graph.node(id);
-        if self.instances.is_synced && node.last_read() == Some(LastRead::Never) {
-            self.causes
-                .entry(node.address.clone())
-                .or_insert(Cause::Terraform);
+        let cause = match node.last_read() {
+            Some(LastRead::Never) if self.instances.is_synced => Some(Cause::Terraform),
+            Some(LastRead::Never) => Some(Cause::Unread),
+            Some(LastRead::Unverified | LastRead::Suspect) => Some(Cause::Unverified),
+            _ => None,
+        };
+        if let Some(cause) = cause {
+            self.causes.entry(node.address.clone()).or_insert(cause);
         }
         let intents = draft.prior.intents_of(node).to_vec();
         let fingerprint = match &node.head {
@@ -298,15 +302,17 @@ impl Dispatcher<'_> {
                         && !self.is_within_reach(draft, record);
             }
         }
-        let is_as_stored = |record: &Record| {
-            record.instance == provider.instance.address
-                && record
-                    .object
-                    .as_ref()
-                    .is_some_and(|object| object.schema_version == subject.schema().version)
-        };
-        visit.plans_first &=
-            source == Source::Record && !rebinds && visit.record.as_ref().is_some_and(is_as_stored);
+        let record = visit.record.as_ref();
+        visit.plans_first &= source == Source::Record
+            && !rebinds
+            && record.is_some_and(|record| record.instance == provider.instance.address);
+        let version = record.and_then(|record| Some(record.object.as_ref()?.schema_version));
+        if visit.plans_first && version != Some(subject.schema().version) {
+            visit.plans_first = false;
+            self.causes
+                .entry(body.address.clone())
+                .or_insert(Cause::Schema);
+        }
         if visit.plans_first && subject.storage() != Storage::State {
             self.inputs.add_aged(id);
         }

@@ -14,7 +14,9 @@ use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::NodeId;
 use crate::plan::order::actions::{PlannedAction, planned_actions};
 use crate::plan::order::renames::Rename;
-use crate::plan::order::{contents, holds, prerequisites, provisioners, renames, replacements};
+use crate::plan::order::{
+    contents, generated, holds, prerequisites, provisioners, renames, replacements,
+};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::run::planner::Planner;
@@ -69,6 +71,10 @@ pub(super) fn adjust(
         .report
         .warnings
         .extend(renames::warning(&draft.graph, &renames));
+    if !dispatcher.rules.options.departures.is_undo {
+        let warning = generated::warning(&draft.graph, &renames, dispatcher.rules.language);
+        draft.report.warnings.extend(warning);
+    }
     // This hold follows from all the others, so it comes last.
     holds::hold_back_deletions(&mut draft.graph, dispatcher);
     let (waiting, held) = holds::settle(draft);

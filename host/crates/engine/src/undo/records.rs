@@ -1,0 +1,268 @@
+//! Writes records back from the history: those that are their own objects, such as passwords, and
+//! those that were forgotten. A provider could only create something new.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_model::Address;
+use pravo_model::plan::{Action, Reason, ResourceChange};
+use pravo_model::provider::Storage;
+use pravo_model::purged::is_purged;
+use pravo_model::state::{StateCommand, StateError, StateView, Status, TransactionId};
+
+use super::events::Event;
+use super::shared::Owners;
+use super::{NOW, Undo, irreversible, living};
+use crate::providers::subject::Subject;
+use crate::records::ledger::Extent;
+use crate::records::{Intent, LastRead, Load, Record, recorded_marks};
+use crate::secrets::marks;
+
+/// What has happened at an address that had a record.
+pub(super) struct Course<'a> {
+    pub(super) old: &'a Record,
+    pub(super) current: Option<&'a Record>,
+    pub(super) events: &'a [Event],
+    /// What pravo has changed in the object, if anything.
+    pub(super) changed: Option<&'a Extent>,
+    pub(super) was_lost: bool,
+}
+
+/// What decides whether a record can come back, apart from its [`Course`].
+pub(super) struct Candidates {
+    interrupted: HashMap<Address, Intent>,
+    /// The earlier addresses of the records that have moved.
+    origins: HashMap<Address, Address>,
+    /// The transaction that last removed each record, unless that only followed Terraform, which may
+    /// have destroyed the object.
+    removals: HashMap<Address, Option<TransactionId>>,
+    /// The forgotten records that return unless another one has their object, and whether that object was
+    /// changed before.
+    forgotten: Vec<(Record, bool)>,
+}
+
+impl Candidates {
+    pub(super) fn since(state: &dyn StateView, then: TransactionId) -> Result<Self, StateError> {
+        let mut imports = state.transactions()?;
+        imports.retain(|run| StateCommand::of(run) == Some(StateCommand::ImportTfstate));
+        let imports: HashSet<_> = imports.iter().map(|run| TransactionId(run.id)).collect();
+        let removals = state
+            .history(then, NOW)?
+            .into_iter()
+            .filter(|entry| entry.record.is_none());
+        Ok(Self {
+            interrupted: state
+                .load_abandoned()?
+                .into_iter()
+                .map(|intent| (intent.address.clone(), intent))
+                .collect(),
+            origins: state
+                .moves(then, NOW)?
+                .into_iter()
+                .map(|(earlier, present)| (present, earlier))
+                .collect(),
+            removals: removals
+                .map(|entry| {
+                    (
+                        entry.address,
+                        Some(entry.transaction).filter(|id| !imports.contains(id)),
+                    )
+                })
+                .collect(),
+            forgotten: Vec::new(),
+        })
+    }
+}
+
+impl Undo {
+    /// Returns whether the address is taken care of.
+    pub(super) fn restore_record(
+        &mut self,
+        state: &dyn StateView,
+        candidates: &mut Candidates,
+        course: &Course<'_>,
+    ) -> Result<bool, StateError> {
+        let Course {
+            old,
+            current,
+            events,
+            ..
+        } = *course;
+        let address = &old.address;
+        let Ok(subject) = Subject::of_record(&self.services.pool, old) else {
+            return Ok(false);
+        };
+        let is_declared = std::iter::once(address)
+            .chain(candidates.origins.get(address))
+            .any(|address| self.declared.get(address) == Some(&subject.type_name));
+        let removal = candidates.removals.get(address).copied().flatten();
+        let is_reversible = |event: &Event| match event {
+            Event::Created | Event::Destroyed => true,
+            Event::Forgotten => is_declared && removal.is_some(),
+            _ => false,
+        };
+        // An interrupted create may have left something in a service.
+        let begun = candidates
+            .interrupted
+            .get(address)
+            .and_then(|intent| intent.record.as_deref());
+        // Gains and losses alternate, unless a move has merged the histories of two records.
+        if current.is_none() != (events.len() % 2 == 1)
+            || !events.iter().all(is_reversible)
+            || begun.is_some_and(|begun| !self.is_own_object(begun))
+            || is_purged(&old.clone().into())
+        {
+            return Ok(false);
+        }
+
+        let is_generated = subject.storage() == Storage::State
+            && !self.rules.refuses_create(address, &old.type_name);
+        if let ([Event::Forgotten], Some(removal)) = (events, removal) {
+            let last = if is_generated {
+                Some(old.clone())
+            } else {
+                living(state.load_at(address, TransactionId(removal.0.saturating_sub(1)))?)
+            };
+            let Some(last) = last
+                .filter(|last| last.type_name == old.type_name && !is_purged(&last.clone().into()))
+            else {
+                return Ok(false);
+            };
+            candidates
+                .forgotten
+                .push((last, !is_generated && course.changed.is_some()));
+            return Ok(true);
+        }
+        Ok(is_generated && self.restore_generated(&subject, course))
+    }
+
+    fn is_own_object(&self, record: &Record) -> bool {
+        Subject::of_record(&self.services.pool, record)
+            .is_ok_and(|subject| subject.storage() == Storage::State)
+    }
+
+    fn restore_generated(&mut self, subject: &Subject, course: &Course<'_>) -> bool {
+        let record = Record {
+            deposed: Vec::new(),
+            ..course.old.clone()
+        };
+        let address = &course.old.address;
+        let Some(current) = course.current else {
+            self.write_back(subject, record, None, Action::Create);
+            return true;
+        };
+        if !self.is_own_object(current) {
+            return false;
+        }
+        if current.object == record.object {
+            return true;
+        }
+        // The plan of a replacement does not know the new ID, so the ledger lists that as changed.
+        let is_replaced = course.was_lost
+            || !course.events.is_empty()
+            || subject.shape().attribute("id").is_none()
+            || course.changed.is_some_and(|extent| extent.covers("id"));
+        if current.type_name != record.type_name
+            || is_replaced && self.rules.guards_destroy(address, &current.type_name)
+        {
+            // The plan deletes the current object like any other.
+            self.write_back(subject, record, None, Action::Create);
+            self.departures.keep.remove(address);
+        } else {
+            let action = if is_replaced {
+                Action::DeleteThenCreate
+            } else {
+                Action::Update
+            };
+            self.write_back(subject, record, Some(current), action);
+        }
+        true
+    }
+
+    /// Takes the forgotten records back, once it is known which other records stay.
+    pub(super) fn restore_forgotten(
+        &mut self,
+        state: &dyn StateView,
+        candidates: Candidates,
+    ) -> Result<(), StateError> {
+        if candidates.forgotten.is_empty() {
+            return Ok(());
+        }
+        let mut owners = Owners::default();
+        for record in state.load_all()? {
+            if self.departures.keep.contains(&record.address)
+                || self.wanted.contains_key(&record.address)
+            {
+                owners.add(&self.services.pool, &record);
+            }
+        }
+        for (mut record, was_changed) in candidates.forgotten {
+            let Ok(subject) = Subject::of_record(&self.services.pool, &record) else {
+                continue;
+            };
+            if let Some(owner) = owners.of(&subject, &record) {
+                let why = format!("its record was dropped, and {owner} manages its object");
+                self.warnings.push(irreversible(&record.address, &why));
+                continue;
+            }
+            if was_changed {
+                let why =
+                    "its record comes back, but its object was changed before it was forgotten";
+                self.warnings.push(
+                    irreversible(&record.address, why)
+                        .with_help("run the same undo again to revert that too"),
+                );
+            }
+            record.head.last_read = LastRead::Unverified;
+            self.write_back(&subject, record, None, Action::NoOp);
+        }
+        Ok(())
+    }
+
+    /// Without an action, the record returns like an import.
+    fn write_back(
+        &mut self,
+        subject: &Subject,
+        record: Record,
+        current: Option<&Record>,
+        action: Action,
+    ) {
+        let (address, is_import) = (record.address.clone(), action == Action::NoOp);
+        let after = subject.restore_current(Some(&record));
+        let before = if is_import {
+            after.clone()
+        } else {
+            subject.restore_current(current)
+        };
+        let id = subject.clone().hiding_record(Some(&record)).id(&after);
+        if record.head.status == Status::Tainted {
+            self.warnings.push(
+                irreversible(&address, "it was tainted, so the next apply replaces it").with_help(
+                    format!("to keep it, run pravo state untaint '{address}' afterwards"),
+                ),
+            );
+        }
+        let change = ResourceChange {
+            address: address.clone(),
+            previous: None,
+            kind: record.head.kind,
+            type_name: record.type_name.clone(),
+            provider: record.binding.package.clone(),
+            action,
+            // An undo has no `--replace`, so this tells restored records from its other changes.
+            reason: Reason::Requested,
+            import: is_import.then(|| id.unwrap_or_default()),
+            deposed: None,
+            sensitive: marks::union([
+                &subject.sensitive(&before),
+                &subject.sensitive(&after),
+                recorded_marks(Some(&record)),
+                recorded_marks(current),
+            ]),
+            before,
+            after,
+            replace_paths: Vec::new(),
+        };
+        self.departures.keep.insert(address.clone());
+        self.restored.insert(address, (record, change));
+    }
+}

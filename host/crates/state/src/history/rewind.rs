@@ -1,0 +1,194 @@
+//! Takes the tables back to the end of an earlier transaction.
+//!
+//! Only records have a history. Provider configurations and published values stay as they are now. A
+//! project's outputs are dropped, so that they are evaluated from the records.
+
+use std::collections::{BTreeMap, BTreeSet, HashMap};
+
+use pravo_model::state::{AnnotationKey, Change, Record, TransactionId};
+use pravo_model::{Address, Dependencies};
+use redb::{ReadableTable as _, WriteTransaction};
+
+use super::{is_lost, start};
+use crate::encode;
+use crate::error::Failure;
+use crate::junctions::Junctions;
+use crate::tables::{ANNOTATIONS, META, ORIGINS, TRANSACTIONS, Tables};
+
+/// The past of one address, by transaction.
+#[derive(Default)]
+struct Past {
+    versions: BTreeMap<u64, Option<Record>>,
+    /// The address before each move.
+    moves: BTreeMap<u64, Address>,
+}
+
+/// Returns the addresses whose records are in doubt, because a move has mixed two histories.
+pub(crate) fn rewind(to: &WriteTransaction, at: u64) -> Result<BTreeSet<Address>, Failure> {
+    let start = start(&to.open_table(META)?)?;
+    if at < start {
+        return Err(Failure::BeforeHistory(start));
+    }
+    let junctions = Junctions::default();
+    let mut tables = Tables::open(to, &junctions)?;
+    let (mut earlier, mut mixed) = (BTreeMap::<Address, Past>::new(), BTreeSet::new());
+    for (address, mut past) in read(&tables)? {
+        let is_mixed = past.drop_foreign_removal(at, tables.record(&address)?.is_some());
+        let later_moves = past.moves.split_off(&(at + 1));
+        let then = later_moves.into_values().next().unwrap_or(address);
+        past.versions.retain(|transaction, _| *transaction <= at);
+        if past.record().is_some_and(is_lost) {
+            return Err(Failure::LostVersion(then.to_string()));
+        }
+        let is_taken = earlier
+            .get(&then)
+            .is_some_and(|other| other.record().is_some());
+        if past.record().is_some() && (is_mixed || is_taken) {
+            mixed.insert(then.clone());
+        }
+        if !is_taken && !past.versions.is_empty() {
+            earlier.insert(then, past);
+        }
+    }
+    follow_moves(&mut earlier);
+
+    let removals = tables
+        .addresses()?
+        .into_iter()
+        .map(Change::Remove)
+        .collect();
+    tables.apply(removals, TransactionId(at))?;
+    tables.history.retain(|_, _| false)?;
+    tables.written.retain(|_, ()| false)?;
+    tables.moves.retain(|_, _| false)?;
+    for (address, past) in earlier {
+        for (transaction, version) in past.versions {
+            let address = address.clone();
+            let change = match version {
+                Some(record) => Change::Put(Box::new(Record { address, ..record })),
+                None => Change::Remove(address),
+            };
+            tables.apply(vec![change], TransactionId(transaction))?;
+        }
+        for (transaction, before) in past.moves {
+            tables
+                .moves
+                .insert((address.as_str(), transaction), before.as_str())?;
+        }
+    }
+    tables
+        .written
+        .retain(|(transaction, _), ()| transaction > start)?;
+    tables.retain_intents(|intent| intent.transaction.0 <= at)?;
+    for table in [TRANSACTIONS, ORIGINS] {
+        to.open_table(table)?
+            .retain(|transaction, _| transaction <= at)?;
+    }
+    let outputs = AnnotationKey::ProjectOutputs.name();
+    to.open_table(ANNOTATIONS)?.retain(|name, _| {
+        name != outputs
+            && AnnotationKey::in_history(name).is_none_or(|(_, transaction)| transaction.0 <= at)
+    })?;
+    Ok(mixed)
+}
+
+/// The past of every address, under its present name.
+fn read(tables: &Tables<'_>) -> Result<BTreeMap<Address, Past>, Failure> {
+    let parse = |text: &str| encode::address(text).map_err(Failure::broken("the history", text));
+    let mut all = BTreeMap::<Address, Past>::new();
+    for row in tables.history.iter()? {
+        all.entry(parse(row?.0.value().0)?).or_default();
+    }
+    for row in tables.moves.iter()? {
+        let (key, before) = row?;
+        let (address, transaction) = key.value();
+        all.entry(parse(address)?)
+            .or_default()
+            .moves
+            .insert(transaction, parse(before.value())?);
+    }
+    for (address, past) in &mut all {
+        past.versions.extend(tables.history_of(address)?);
+        // Whatever follows the current version belongs to a record that had the address before.
+        if let Some(current) = tables.record(address)?
+            && past.versions.contains_key(&current.transaction.0)
+            && past
+                .moves
+                .last_key_value()
+                .is_some_and(|(moved, _)| *moved > current.transaction.0)
+        {
+            past.versions.retain(|transaction, version| {
+                *transaction <= current.transaction.0 || version.is_none()
+            });
+        }
+    }
+    Ok(all)
+}
+
+impl Past {
+    fn record(&self) -> Option<&Record> {
+        self.versions.last_key_value()?.1.as_ref()
+    }
+
+    /// A record exists when it moves, so a removal just before that is of the record that had its new
+    /// address. Returns whether the version at `at` may be one of that record too.
+    fn drop_foreign_removal(&mut self, at: u64, exists_now: bool) -> bool {
+        let mut is_mixed = false;
+        for moved in self.moves.keys() {
+            let Some((&removed, _)) = self
+                .versions
+                .range(..=*moved)
+                .rfind(|(_, version)| version.is_none())
+            else {
+                continue;
+            };
+            let next = self
+                .versions
+                .range(removed.saturating_add(1)..)
+                .next()
+                .map(|(next, _)| *next);
+            // The record itself was moved and then deleted.
+            if removed == *moved && next.is_none() && !exists_now {
+                continue;
+            }
+            is_mixed |= next.is_none_or(|next| next > at);
+            if next.is_none_or(|next| next >= *moved) {
+                self.versions.remove(&removed);
+            }
+        }
+        is_mixed
+    }
+}
+
+/// A version names its dependencies as they were called when it was written.
+fn follow_moves(all: &mut BTreeMap<Address, Past>) {
+    let mut moves = HashMap::<Address, BTreeMap<u64, Address>>::new();
+    for (address, past) in &*all {
+        for (transaction, before) in &past.moves {
+            moves
+                .entry(before.clone())
+                .or_default()
+                .insert(*transaction, address.clone());
+        }
+    }
+    for past in all.values_mut().filter(|_| !moves.is_empty()) {
+        if let Some((written, Some(record))) = past.versions.iter_mut().next_back() {
+            let moved = |old: &Address| {
+                Some(
+                    moves
+                        .get(old)?
+                        .range(written.saturating_add(1)..)
+                        .next()?
+                        .1
+                        .clone(),
+                )
+            };
+            let renamed = record
+                .head
+                .dependencies
+                .iter()
+                .map(|old| moved(old).unwrap_or_else(|| old.clone()));
+            record.head.dependencies = Dependencies::from_iter(renamed);
+        }
+    }
+}

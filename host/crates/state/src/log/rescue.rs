@@ -1,0 +1,153 @@
+//! Reads around the objects of a log that are missing, archived or damaged.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
+use pravo_model::Address;
+use pravo_model::state::{Change, StateError, StateErrorKind};
+
+use super::Log;
+use super::entry::{Tip, entry_name};
+use super::replica::Replica;
+use super::walk::Walk;
+use crate::operator::Warning;
+use crate::system::locked;
+
+/// The end of a log, from its first unreadable entry on.
+#[derive(Debug)]
+#[non_exhaustive]
+#[doc(hidden)]
+pub struct Gap {
+    /// The name of that entry.
+    pub first: String,
+    /// How many entries follow it.
+    pub later: u64,
+    /// The addresses that those have changed, as far as they can be read.
+    pub addresses: BTreeSet<Address>,
+}
+
+impl Log {
+    /// The same log, up to its first unreadable entry.
+    pub(crate) fn partial(&self) -> Result<Arc<Self>, StateError> {
+        let log = Self::new(
+            self.client.clone(),
+            self.locking.clone(),
+            self.context.clone(),
+            false,
+        )?;
+        Ok(Arc::new(Self {
+            is_partial: true,
+            ..log
+        }))
+    }
+
+    /// What a partial log has left out when it was last read.
+    pub(crate) fn gap(&self) -> Result<Option<Gap>, StateError> {
+        let known = locked(&self.known);
+        let Some(replica) = known
+            .replica
+            .as_ref()
+            .filter(|replica| replica.tip.number < replica.expected)
+        else {
+            return Ok(None);
+        };
+        let (first, mut addresses) = (replica.tip.number + 1, BTreeSet::new());
+        for entry in Walk::new(self, replica, first..=replica.expected) {
+            let (number, entry) = entry?;
+            let commit = Tip::before(number, &entry)
+                .read_entry(&entry)
+                .unwrap_or_default();
+            addresses.extend(
+                commit
+                    .changes
+                    .into_iter()
+                    .filter_map(|change| match change {
+                        Change::Put(record) => Some(record.address),
+                        Change::Open(intent) => Some(intent.address),
+                        Change::Remove(address) | Change::Move { to: address, .. } => Some(address),
+                        _ => None,
+                    }),
+            );
+        }
+        Ok(Some(Gap {
+            first: entry_name(first),
+            later: replica.expected - first,
+            addresses,
+        }))
+    }
+
+    pub(super) fn warn_of_cached_end(&self) {
+        self.warn(Warning {
+            code: "state.replaced",
+            message: "the backup includes changes that the store no longer has".to_owned(),
+            help: "They come from this checkout's cache. To get them back, restore the \
+                   backup to an empty location."
+                .to_owned(),
+        });
+    }
+
+    /// Treats a snapshot or segment that is archived or damaged as missing, and has the next checkpoint
+    /// replace it.
+    pub(super) fn unless_unusable<T>(
+        &self,
+        name: &str,
+        read: Result<Option<T>, StateError>,
+    ) -> Result<Option<T>, StateError> {
+        match read {
+            Err(error) if error.kind == StateErrorKind::Damaged => {
+                locked(&self.unusable).insert(name.to_owned());
+                self.warn(Warning {
+                    code: "state.snapshot",
+                    message: format!("a snapshot is skipped: {}", error.message),
+                    help: "pravo reads the log's entries instead, and an apply that comes across \
+                           the snapshot replaces it. Keep lifecycle rules and other programs \
+                           away from the state."
+                        .to_owned(),
+                });
+                Ok(None)
+            }
+            read => read,
+        }
+    }
+}
+
+impl Replica {
+    /// The plaintext of entries. The cache stands in for those that the store has lost.
+    pub(super) fn fetch_readable(
+        &self,
+        log: &Log,
+        names: &[String],
+    ) -> Result<Vec<Option<Vec<u8>>>, StateError> {
+        let fetch = |names: &[String]| unless_damaged(self.fetch(log, names, |_| false));
+        let found = match fetch(names)? {
+            Some(found) => found,
+            None => names
+                .chunks(1)
+                .map(|name| Ok(fetch(name)?.and_then(|mut one| one.pop()?)))
+                .collect::<Result<_, StateError>>()?,
+        };
+        Ok(found
+            .into_iter()
+            .zip(names)
+            .map(|(found, name)| found.or_else(|| self.cached(log, name)))
+            .collect())
+    }
+}
+
+/// `None` if the object is archived or damaged.
+pub(super) fn unless_damaged<T>(read: Result<T, StateError>) -> Result<Option<T>, StateError> {
+    match read {
+        Err(error) if error.kind == StateErrorKind::Damaged => Ok(None),
+        read => read.map(Some),
+    }
+}
+
+/// Adds the last resort to an error about an entry.
+pub(super) fn offer_rescue(mut error: StateError) -> StateError {
+    if error.kind == StateErrorKind::Damaged {
+        error.help.push_str(
+            " Failing that, pravo state backup --partial FILE rescues what can still be read.",
+        );
+    }
+    error
+}

@@ -1,0 +1,279 @@
+//! The commits of a running transaction, which are saved if the state does not take them or loses
+//! them.
+//!
+//! Nothing is saved unless the result of a provider call is at stake. Otherwise the command has simply
+//! failed, and must not take effect later.
+
+use std::collections::{BTreeSet, HashSet};
+use std::io::{self, ErrorKind};
+use std::sync::Mutex;
+use std::time::Duration;
+
+use pravo_model::Address;
+use pravo_model::state::{Change, StateError, TransactionRecord};
+
+use super::{SavedRun, Unrecorded, written};
+use crate::commit::Commit;
+use crate::log::Context;
+use crate::operator::{Notice, Warning};
+use crate::system::locked;
+use crate::view::View;
+
+/// How far a state can go back and still be recognised as an earlier version, in transactions.
+const REMEMBERED: usize = 1000;
+const WAIT_FOR_SPACE: Duration = Duration::from_millis(500);
+
+pub(crate) struct Journal {
+    context: Context,
+    /// The ID that the file is named after.
+    id: String,
+    entries: Mutex<Entries>,
+}
+
+#[derive(Default)]
+struct Entries {
+    transaction: u64,
+    seen: Vec<(u64, u64)>,
+    /// The changes of the commits that the state has acknowledged.
+    stored: Vec<Vec<Change>>,
+    /// Whether the state no longer has all of those.
+    is_lost: bool,
+    /// The commit that is being written, or all commits since the first failure.
+    pending: Vec<Commit>,
+    /// Changes that are not in any commit yet.
+    waiting: Vec<Vec<Change>>,
+    /// The addresses that have had a durable intent.
+    started: HashSet<Address>,
+    /// Those that still have it.
+    open: HashSet<Address>,
+    is_on_disk: bool,
+    /// The addresses that the user has been told about.
+    reported: HashSet<Address>,
+}
+
+impl Journal {
+    /// `view` is the state before the transaction.
+    pub(crate) fn new(context: &Context, id: &str, view: &View) -> Result<Self, StateError> {
+        let entries = Entries {
+            seen: view.latest_transactions(REMEMBERED)?,
+            ..Entries::default()
+        };
+        Ok(Self {
+            context: context.clone(),
+            id: id.to_owned(),
+            entries: Mutex::new(entries),
+        })
+    }
+
+    pub(crate) fn begin(&self, transaction: &TransactionRecord) {
+        let mut entries = locked(&self.entries);
+        entries.transaction = transaction.id;
+        entries.seen.push((transaction.id, transaction.begun));
+    }
+
+    /// Notes a commit that is about to be written.
+    pub(crate) fn add(&self, commit: &Commit) -> Result<(), StateError> {
+        let mut entries = locked(&self.entries);
+        entries
+            .waiting
+            .retain(|kept| !commit.changes.windows(kept.len()).any(|part| part == kept));
+        entries.pending.push(commit.clone());
+        drop(entries);
+        self.context.operator.before_commit()
+    }
+
+    /// Saves changes that cannot be committed yet.
+    pub(crate) fn keep(&self, changes: Vec<Change>) {
+        if !changes.is_empty() {
+            locked(&self.entries).waiting.push(changes);
+            self.save_quietly();
+        }
+    }
+
+    /// Notes that the pending commit is durable. It must leave the file before the next call, or a
+    /// recovery would withdraw the intent of that call.
+    pub(crate) fn acknowledge(&self) -> Result<(), StateError> {
+        let entries = &mut *locked(&self.entries);
+        for commit in entries.pending.drain(..) {
+            for change in &commit.changes {
+                match change {
+                    Change::Open(intent) => {
+                        entries.started.insert(intent.address.clone());
+                        entries.open.insert(intent.address.clone());
+                    }
+                    Change::Close(address, _) => _ = entries.open.remove(address),
+                    _ => {}
+                }
+            }
+            entries.stored.push(commit.changes);
+        }
+        self.update_file(entries)
+    }
+
+    /// Notes that the state has everything.
+    pub(crate) fn clear(&self) -> Result<(), StateError> {
+        let entries = &mut *locked(&self.entries);
+        (entries.pending, entries.waiting) = (Vec::new(), Vec::new());
+        self.update_file(entries)
+    }
+
+    /// Notes that the state has gone back in time, so that all commits have to be saved.
+    pub(crate) fn mark_lost(&self) {
+        locked(&self.entries).is_lost = true;
+    }
+
+    /// What the state lacks, as one commit, with the number of its results.
+    pub(crate) fn unrecorded(&self) -> Option<(Commit, usize)> {
+        let entries = locked(&self.entries);
+        let run = entries.unrecorded()?;
+        Some((run.merged(), entries.results(&run).len()))
+    }
+
+    /// Saves in case of a kill. If the run has to give up, it saves again and reports a failure.
+    pub(crate) fn save_quietly(&self) {
+        let _ = self.save(&mut locked(&self.entries));
+    }
+
+    /// Saves after a commit has failed, and names the new results.
+    pub(crate) fn save_and_report(&self) {
+        let entries = &mut *locked(&self.entries);
+        if self.save(entries).is_ok() {
+            self.report(entries, Ok(()));
+        }
+    }
+
+    /// Saves for the last time. If the disk is full, this waits for as long as the user lets it,
+    /// because the results exist nowhere else.
+    pub(crate) fn save_before_exit(&self) {
+        let (entries, operator) = (&mut *locked(&self.entries), &self.context.operator);
+        let is_full = |saved: &io::Result<()>| {
+            saved.as_ref().is_err_and(|error| {
+                matches!(
+                    error.kind(),
+                    ErrorKind::StorageFull | ErrorKind::QuotaExceeded
+                )
+            })
+        };
+        let mut saved = self.save(entries);
+        if is_full(&saved) && !operator.is_interrupted() {
+            operator.warn(Warning {
+                code: "state.disk_full",
+                message: format!(
+                    "results cannot be saved, because the disk with {} is full",
+                    self.context.root.display()
+                ),
+                help: "Free some space: pravo waits for that. \
+                       If you interrupt it, these results are lost."
+                    .to_owned(),
+            });
+        }
+        while is_full(&saved) && !operator.is_interrupted() {
+            std::thread::sleep(WAIT_FOR_SPACE);
+            saved = self.save(entries);
+        }
+        self.report(entries, saved);
+    }
+
+    fn report(&self, entries: &mut Entries, saved: io::Result<()>) {
+        let Some(run) = entries.unrecorded() else {
+            return;
+        };
+        let mut addresses = entries.results(&run);
+        addresses.retain(|address| entries.reported.insert(address.clone()));
+        if !addresses.is_empty() {
+            let file = self.file();
+            let kept = saved
+                .map(|()| file.path.clone())
+                .map_err(|error| file.not_written(&error));
+            self.context
+                .operator
+                .notice(Notice::NotRecorded { addresses, kept });
+        }
+    }
+
+    fn update_file(&self, entries: &mut Entries) -> Result<(), StateError> {
+        if !entries.is_on_disk {
+            return Ok(());
+        }
+        self.save(entries)
+            .map_err(|error| self.file().not_written(&error))
+    }
+
+    fn save(&self, entries: &mut Entries) -> io::Result<()> {
+        let (own, file) = (entries.unrecorded(), self.file());
+        let is_needed = own.is_some();
+        if is_needed || entries.is_on_disk {
+            let mut runs = file.read().map_err(io::Error::other)?;
+            runs.retain(|run| run.seen.last() != entries.seen.last());
+            runs.extend(own);
+            file.try_write(&runs)?;
+            entries.is_on_disk = is_needed;
+        }
+        Ok(())
+    }
+
+    fn file(&self) -> Unrecorded<'_> {
+        Unrecorded::new(&self.context, &self.id)
+    }
+}
+
+impl Entries {
+    /// `None` if no result is at stake.
+    fn unrecorded(&self) -> Option<SavedRun> {
+        let commit = |changes| Commit {
+            transaction: self.transaction,
+            changes,
+            ..Commit::default()
+        };
+        let lost = self.stored.iter().filter(|_| self.is_lost).cloned();
+        let pending = self.pending.iter().map(|pending| Commit {
+            annotations: pending.annotations.clone(),
+            ..commit(without_intents(&pending.changes))
+        });
+        let waiting = self.waiting.iter().cloned().map(commit);
+        let run = SavedRun {
+            transaction: self.transaction,
+            seen: self.seen.clone(),
+            commits: lost.map(commit).chain(pending).chain(waiting).collect(),
+        };
+        (!self.results(&run).is_empty()).then_some(run)
+    }
+
+    /// The addresses whose calls have changed their records, or else those whose intents have changed.
+    fn results(&self, run: &SavedRun) -> Vec<Address> {
+        let changed = run.changes().filter_map(written);
+        let mut addresses =
+            BTreeSet::from_iter(changed.filter(|address| self.started.contains(*address)));
+        if addresses.is_empty() {
+            addresses.extend(run.changes().filter_map(|change| match change {
+                Change::Close(address, _) => self.open.get(address),
+                Change::Open(intent) => self.open.get(&intent.address),
+                _ => None,
+            }));
+        }
+        addresses.into_iter().cloned().collect()
+    }
+}
+
+/// No call follows an intent that was not acknowledged, so no object is deposed for it. It is closed
+/// in case it has arrived.
+fn without_intents(changes: &[Change]) -> Vec<Change> {
+    let mut kept = Vec::new();
+    for change in changes {
+        let Change::Open(intent) = change else {
+            kept.push(change.clone());
+            continue;
+        };
+        kept.pop_if(|last| match (&*last, &intent.record) {
+            (Change::Put(old), Some(new)) => {
+                old.address == new.address && old.object.is_none() && new.create_before_destroy
+            }
+            _ => false,
+        });
+        kept.push(Change::Close(
+            intent.address.clone(),
+            intent.deposed.clone(),
+        ));
+    }
+    kept
+}

@@ -1,0 +1,179 @@
+//! Records saved results. If no other run has written since, the commits are replayed whole. Otherwise
+//! each address is judged on its own, and nothing newer is overwritten.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_model::Address;
+use pravo_model::state::{
+    AnnotationKey, Change, Head, Record, StateCommand, StateError, StateView as _, Status,
+    Timestamp, TransactionRecord,
+};
+
+use super::{SavedRun, Unrecorded, record, written};
+use crate::commit::Commit;
+use crate::operator::Notice;
+use crate::view::View;
+
+/// Records the saved results that the state is waiting for, in a separate transaction that `write`
+/// makes durable.
+pub(crate) fn recover(
+    files: &[Unrecorded<'_>],
+    view: &View,
+    write: impl FnOnce(Commit, TransactionRecord) -> Result<(), StateError>,
+) -> Result<(), StateError> {
+    let Some((first, last)) = files.first().zip(view.last_transaction()?) else {
+        return Ok(());
+    };
+    if view.annotation(&AnnotationKey::Frozen.name())?.is_some() {
+        return Ok(());
+    }
+    let (operator, mut left) = (&first.context.operator, Vec::new());
+    let mut commit = Commit {
+        transaction: last.id.saturating_add(1),
+        ..Commit::default()
+    };
+    for file in files {
+        let mut overtaken = Vec::new();
+        for run in file.read()? {
+            let is_seen = run.seen.contains(&(last.id, last.begun));
+            if is_seen && last.id < run.transaction {
+                commit.changes.extend(for_earlier_state(&run, view)?);
+            } else if is_seen && last.ended.is_none() {
+                let whole = run.merged();
+                commit.changes.extend(whole.changes);
+                commit.annotations.extend(whole.annotations);
+            } else {
+                overtaken.extend(after_other_runs(&run, view, &mut commit.changes)?);
+            }
+        }
+        left.push(overtaken);
+    }
+
+    if !commit.changes.is_empty() {
+        let (recovered, now) = (addresses(commit.changes.iter()), Timestamp::now().0);
+        let record = TransactionRecord {
+            command: StateCommand::Recover.name().to_owned(),
+            begun: now,
+            ended: Some(now),
+            ..TransactionRecord::default()
+        };
+        write(commit, record)?;
+        if !recovered.is_empty() {
+            operator.notice(Notice::Recovered(recovered));
+        }
+    }
+    for (file, overtaken) in files.iter().zip(left) {
+        if !overtaken.is_empty() {
+            operator.notice(Notice::Overtaken(addresses(
+                overtaken.iter().flat_map(SavedRun::changes),
+            )));
+        }
+        file.write(&overtaken)?;
+    }
+    Ok(())
+}
+
+fn addresses<'c>(changes: impl Iterator<Item = &'c Change>) -> Vec<Address> {
+    let all = BTreeSet::from_iter(changes.filter_map(written));
+    all.into_iter().cloned().collect()
+}
+
+/// The changes of a run for a state that has gone back to before it. The records may be older than
+/// those that the run has seen, so they get none of its fingerprints, and no move overwrites one.
+fn for_earlier_state(run: &SavedRun, view: &View) -> Result<Vec<Change>, StateError> {
+    let mut taken: HashSet<_> = view
+        .heads()?
+        .into_iter()
+        .map(|(address, _)| address)
+        .collect();
+    let mut changes = Vec::new();
+    for mut change in run.changes().cloned() {
+        match &mut change {
+            Change::Put(record) => _ = taken.insert(record.address.clone()),
+            Change::Remove(address) => _ = taken.remove(address),
+            Change::Move { from, to } => {
+                if taken.contains(to) || !taken.remove(from) {
+                    continue;
+                }
+                taken.insert(to.clone());
+            }
+            Change::Head(_, head) => head.fingerprint = None,
+            _ => {}
+        }
+        changes.push(change);
+    }
+    Ok(changes)
+}
+
+/// Adds the changes that the state is still waiting for. Returns the results that it can no longer
+/// take, and that have an object which could be lost.
+fn after_other_runs(
+    run: &SavedRun,
+    view: &View,
+    changes: &mut Vec<Change>,
+) -> Result<Option<SavedRun>, StateError> {
+    // After a restore, the number of its transaction may belong to another one.
+    let is_superseded = match run.seen.last() {
+        Some(&(id, begun)) => view
+            .transactions()?
+            .iter()
+            .any(|now| now.id == id && now.begun != begun),
+        None => false,
+    };
+    let intents = view.intents()?.into_iter();
+    let intents: HashMap<_, _> = intents
+        .map(|intent| (intent.address, intent.transaction.0))
+        .collect();
+    let (results, mut overtaken, earlier) = (run.results(), Vec::new(), changes.len());
+    for (&address, result) in &results {
+        let (saved, now) = (record(result), view.record(address)?);
+        let is_same = attributes(saved) == attributes(now.as_ref());
+        let is_awaited = match (intents.get(address), saved.and(now.as_ref())) {
+            (Some(transaction), _) => *transaction == run.transaction,
+            (None, Some(now)) => match now.head.status {
+                // The next run turned the intent into this record, and no run has retried it since.
+                Status::Uncertain => now.transaction.0 == run.transaction.saturating_add(1),
+                // Its provisioners were still running.
+                Status::Tainted => now.transaction.0 == run.transaction && is_same,
+                Status::Ready => false,
+            },
+            (None, None) => false,
+        };
+        if is_awaited && !is_superseded {
+            changes.extend_from_slice(result);
+        } else if attributes(saved).is_some() && !is_same {
+            overtaken.extend_from_slice(result);
+        }
+    }
+
+    // A result taints the resources whose replacement it triggers.
+    let has_results = changes.len() > earlier;
+    for change in run.changes().filter(|_| has_results) {
+        if let Change::Head(address, head) = change
+            && head.status == Status::Tainted
+            && !intents.contains_key(address)
+            && !results.contains_key(address)
+            && let Some(now) = view.record(address)?
+            && now.transaction.0 <= run.transaction
+        {
+            let head = Head {
+                status: Status::Tainted,
+                ..now.head
+            };
+            changes.push(Change::Head(address.clone(), Box::new(head)));
+        }
+    }
+    Ok((!overtaken.is_empty()).then(|| SavedRun {
+        transaction: run.transaction,
+        seen: Vec::from_iter(run.seen.last().copied()),
+        commits: vec![Commit {
+            transaction: run.transaction,
+            changes: overtaken,
+            ..Commit::default()
+        }],
+    }))
+}
+
+fn attributes(record: Option<&Record>) -> Option<&[u8]> {
+    Some(&record?.object.as_ref()?.attributes)
+}
