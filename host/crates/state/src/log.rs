@@ -39,7 +39,7 @@ mod walk;
 mod warnings;
 mod writing;
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
@@ -90,6 +90,8 @@ pub(crate) struct Log {
     accepts_plain: bool,
     /// Whether the log ends at its first unreadable entry. Such a log is never written.
     is_partial: bool,
+    /// The entries that a partial log has taken from the cache, in place of the store's.
+    rescued: Mutex<BTreeMap<u64, Vec<u8>>>,
     /// The snapshots and segments that have turned out to be archived or damaged.
     unusable: Mutex<BTreeSet<String>>,
     /// The fingerprint key that the state gets if this process creates it.
@@ -141,6 +143,7 @@ impl Log {
             context,
             accepts_plain,
             is_partial: false,
+            rescued: Mutex::default(),
             unusable: Mutex::default(),
             new_key: NewKey::random()?,
             known: Mutex::default(),

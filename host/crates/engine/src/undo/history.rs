@@ -263,8 +263,12 @@ impl Undo {
         if is_purged(&earlier.clone().into()) {
             return Err("a secret was purged from its earlier version".to_owned());
         }
-        let subject =
-            Subject::of_record(&self.services.pool, earlier).map_err(|error| error.summary)?;
+        let subject = Subject::of_record(&self.services.pool, earlier).map_err(|error| {
+            format!(
+                "{}; once that is fixed, run this undo again before any apply",
+                error.summary
+            )
+        })?;
         let (mut body, object) = self.earlier_body(earlier, current)?;
         let specified = self
             .written

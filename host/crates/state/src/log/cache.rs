@@ -2,9 +2,13 @@
 //! from the store, so nothing here needs to be durable or atomic, and every failure is treated as a
 //! cache miss.
 //!
+//! An entry that differs from the store's is set aside, not removed: after the store was restored,
+//! it may be the only copy. Only a partial backup reads those. Pruning and rekeying remove them.
+//!
 //! Files are removed only if they are named like such copies, and directories only if they are
 //! empty.
 
+use std::collections::BTreeMap;
 use std::fs;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
@@ -52,6 +56,9 @@ impl Cache {
 
     pub(super) fn put(&self, name: &str, bytes: &[u8]) {
         if let Some((directory, path)) = self.0.as_ref().zip(self.path(name)) {
+            if entry_number(name).is_some() && fs::read(&path).is_ok_and(|old| old != bytes) {
+                set_aside(&path);
+            }
             // If there is a symbolic link at this path, it is replaced, not followed.
             let _ = fs::remove_file(&path);
             let _ = fs::create_dir_all(directory).and_then(|()| {
@@ -75,9 +82,55 @@ impl Cache {
             .for_each(|path| _ = fs::remove_file(path));
     }
 
+    /// Makes everything a cache miss.
     pub(super) fn clear(&self) {
-        self.0.iter().for_each(|directory| remove_copies(directory));
+        let Some(directory) = &self.0 else { return };
+        children(directory, is_entry_copy).for_each(|path| set_aside(&path));
+        children(directory, |name| {
+            is_entry_copy(name) || is_snapshot_copy(name)
+        })
+        .for_each(|path| _ = fs::remove_file(path));
     }
+
+    /// The files of the entries that were set aside, by number.
+    pub(super) fn former_entries(&self) -> BTreeMap<u64, Vec<PathBuf>> {
+        let mut entries = BTreeMap::<u64, Vec<PathBuf>>::new();
+        let files = self
+            .0
+            .iter()
+            .flat_map(|directory| children(directory, |name| former_number(name).is_some()));
+        for path in files {
+            if let Some(number) = path
+                .file_name()
+                .and_then(|name| former_number(name.to_str()?))
+            {
+                entries.entry(number).or_default().push(path);
+            }
+        }
+        entries
+    }
+}
+
+/// Renames the copy of an entry to `NUMBER.HASH`.
+fn set_aside(path: &Path) {
+    if !path.is_symlink()
+        && let Ok(bytes) = fs::read(path)
+    {
+        let _ = fs::rename(path, path.with_extension(file_name(&bytes)));
+    }
+}
+
+fn former_number(name: &str) -> Option<u64> {
+    let (number, hash) = name.split_once('.')?;
+    number.parse().ok().filter(|_| is_hash(hash))
+}
+
+fn is_hash(name: &str) -> bool {
+    name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
+}
+
+fn is_entry_copy(name: &str) -> bool {
+    name.parse::<u64>().is_ok()
 }
 
 /// Removes the entire cache of the log with this ID.
@@ -92,10 +145,7 @@ fn directory_of(root: &Path, id: &str) -> PathBuf {
 }
 
 fn generations(of_state: &Path) -> impl Iterator<Item = PathBuf> {
-    children(of_state, |name| {
-        name.len() == 16 && name.bytes().all(|byte| byte.is_ascii_hexdigit())
-    })
-    .filter(|path| !path.is_symlink())
+    children(of_state, is_hash).filter(|path| !path.is_symlink())
 }
 
 fn is_snapshot_copy(name: &str) -> bool {
@@ -104,7 +154,7 @@ fn is_snapshot_copy(name: &str) -> bool {
 
 fn remove_copies(directory: &Path) {
     children(directory, |name| {
-        is_snapshot_copy(name) || name.parse::<u64>().is_ok()
+        is_snapshot_copy(name) || is_entry_copy(name) || former_number(name).is_some()
     })
     .for_each(|path| _ = fs::remove_file(path));
     let _ = fs::remove_dir(directory);

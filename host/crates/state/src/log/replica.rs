@@ -124,6 +124,10 @@ impl Replica {
 
     /// If the store has lost an entry, the cache is kept, because it may have the only copy.
     fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
+        // The end of a partial log may not be the store's, so it is read only once.
+        if log.is_partial && self.expected > 0 {
+            return Ok(());
+        }
         let last = self.last_number(log)?;
         self.expected = last;
         if last > 0 && self.manifest.version.is_none() {
@@ -149,16 +153,10 @@ impl Replica {
             log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
             self.advance(&entry);
         }
-        // A store that has gone back in time does not know that it lacks these.
-        while log.is_partial
-            && let Some(entry) = self.cached(log, &entry_name(self.tip.number + 1))
-            && let Ok(commit) = self.commit_after(log, self.tip, &entry)
-        {
-            log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
-            self.advance(&entry);
-        }
-        if log.is_partial && self.tip.number > last {
-            log.warn_of_cached_end();
+        if log.is_partial {
+            for commit in self.continue_from_cache(log)? {
+                log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
+            }
         }
         if self.tip.number < last && !log.is_partial {
             let missing = entry_name(self.tip.number + 1);

@@ -7,9 +7,10 @@ use pravo_model::Address;
 use pravo_model::state::{Change, StateError, StateErrorKind};
 
 use super::Log;
-use super::entry::{Tip, entry_name};
+use super::entry::{Tip, entry_name, entry_number};
 use super::replica::Replica;
 use super::walk::Walk;
+use crate::commit::Commit;
 use crate::operator::Warning;
 use crate::system::locked;
 
@@ -76,7 +77,11 @@ impl Log {
         }))
     }
 
-    pub(super) fn warn_of_cached_end(&self) {
+    pub(super) fn rescued_entry(&self, number: u64) -> Option<Vec<u8>> {
+        locked(&self.rescued).get(&number).cloned()
+    }
+
+    fn warn_of_cached_end(&self) {
         self.warn(Warning {
             code: "state.replaced",
             message: "the backup includes changes that the store no longer has".to_owned(),
@@ -129,8 +134,71 @@ impl Replica {
         Ok(found
             .into_iter()
             .zip(names)
-            .map(|(found, name)| found.or_else(|| self.cached(log, name)))
+            .map(|(found, name)| {
+                found
+                    .or_else(|| log.rescued_entry(entry_number(name)?))
+                    .or_else(|| self.cached(log, name))
+            })
             .collect())
+    }
+
+    /// Moves the tip to the end of the cached entries that continue the log, and returns their
+    /// commits. A store that has gone back in time does not know that it lacks them. Runs that have
+    /// only taken the lock since then have reused their numbers, but changed nothing.
+    pub(super) fn continue_from_cache(&mut self, log: &Log) -> Result<Vec<Commit>, StateError> {
+        let (former, is_complete) = (
+            self.cache.former_entries(),
+            self.tip.number >= self.expected,
+        );
+        // The tips with the current tables, each with the empty entries of the cache that lead to it.
+        let mut tips = Vec::from_iter(
+            self.equal_tips(log)?
+                .into_iter()
+                .map(|tip| (tip, Vec::new())),
+        );
+        let mut commits = Vec::new();
+        while let Some((tip, before)) = tips.pop() {
+            let (number, name) = (tip.number + 1, entry_name(tip.number + 1));
+            let copies = (former.get(&number).into_iter().flatten())
+                .filter_map(|path| self.open(log, &name, &std::fs::read(path).ok()?).ok());
+            for entry in Vec::from_iter(self.cached(log, &name).into_iter().chain(copies)) {
+                let Ok(commit) = self.commit_after(log, tip, &entry) else {
+                    continue;
+                };
+                let (next, mut entries) = (tip.after(&entry), before.clone());
+                entries.push((number, entry));
+                if commit != Commit::default() {
+                    locked(&log.rescued).extend(entries);
+                    commits.push(commit);
+                    (self.tip, tips) = (next, vec![(next, Vec::new())]);
+                    break;
+                } else if tips.iter().all(|(known, _)| *known != next) {
+                    tips.push((next, entries));
+                }
+            }
+        }
+        if !commits.is_empty() && (is_complete || self.tip.number > self.expected) {
+            self.expected = self.tip.number;
+            log.warn_of_cached_end();
+        }
+        Ok(commits)
+    }
+
+    /// The tip, and those before the empty entries that the log ends with.
+    fn equal_tips(&self, log: &Log) -> Result<Vec<Tip>, StateError> {
+        let (mut tip, mut tips) = (self.tip, vec![self.tip]);
+        while tip.number > self.manifest.first
+            && let Some(Some(entry)) = self.fetch_readable(log, &[entry_name(tip.number)])?.pop()
+            && let before = Tip::before(tip.number, &entry)
+            && before.after(&entry) == tip
+            && before
+                .read_entry(&entry)
+                .is_ok_and(|commit| commit == Commit::default())
+        {
+            tip = before;
+            tips.push(tip);
+        }
+        Ok(tips)
     }
 }
 

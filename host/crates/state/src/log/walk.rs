@@ -125,6 +125,10 @@ impl Iterator for Walk<'_> {
                 Err(error) => return Some(Err(error)),
             }
         }
-        self.ready.next().map(Ok)
+        let (number, entry) = self.ready.next()?;
+        Some(Ok((
+            number,
+            self.log.rescued_entry(number).unwrap_or(entry),
+        )))
     }
 }

@@ -236,18 +236,50 @@ fn a_partial_backup_has_everything_before_the_gap() {
 
 #[test]
 fn a_partial_backup_has_what_a_restored_store_has_lost() {
-    let (store, machine) = (Memory::holding(&["a"]), Machine::new());
-    let copy = store.contents().objects.clone();
-    transact(&machine.open(&store), ["b", "c"].map(result));
-    store.contents().objects = copy;
-    assert_eq!(names(&machine.open(&store)).unwrap(), "a");
-    let options = BackupOptions {
-        at: None,
-        partial: true,
-    };
-    let backup = machine.open(&store).backup_with(options).unwrap();
-    assert_eq!(names(&restored(&backup.bytes)).unwrap(), "abc");
-    assert_eq!(machine.warnings().len(), 1);
+    // A refused or cancelled apply takes the lock, and with it the number of a lost entry.
+    for (locks, is_own, has_planned) in [
+        (0, false, true),
+        (1, false, false),
+        (1, false, true),
+        (2, false, true),
+        (2, true, false),
+        (9, false, true),
+        (20, true, true),
+    ] {
+        let (store, machine) = (Memory::holding(&["a"]), Machine::new());
+        let copy = store.contents().objects.clone();
+        transact(&machine.open(&store), ["b", "c"].map(result));
+        store.contents().objects = copy;
+        for _ in 0..locks {
+            let state = if is_own {
+                machine.open(&store)
+            } else {
+                fresh(&store)
+            };
+            drop(state.lock("apply").unwrap());
+        }
+        if has_planned {
+            assert_eq!(names(&machine.open(&store)).unwrap(), "a");
+        }
+        let options = BackupOptions {
+            at: None,
+            partial: true,
+        };
+        let backup = machine.open(&store).backup_with(options).unwrap();
+        assert!(backup.gap.is_none(), "{locks} locks");
+        assert_eq!(
+            names(&restored(&backup.bytes)).unwrap(),
+            "abc",
+            "{locks} locks"
+        );
+        assert_eq!(machine.warnings().len(), 1);
+
+        // Lost changes never take the place of newer ones.
+        transact(&fresh(&store), [result("d")]);
+        let backup = machine.open(&store).backup_with(options).unwrap();
+        assert_eq!(names(&restored(&backup.bytes)).unwrap(), "ad");
+        assert!(machine.warnings().is_empty());
+    }
 }
 
 #[test]
