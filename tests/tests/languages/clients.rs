@@ -276,6 +276,12 @@ fn typescript_behaves_as_in_node_and_in_lab() {
             assert!(stderr.contains(&text), "{name} lacks {text}: {stderr}");
         }
     }
+    let other = Site::of_component(&project, &endpoint);
+    other.apply("lock", 4).exits(0);
+    assert_eq!(
+        echo.request("GET", "/list", &json!({})),
+        json!(vec!["lock"; 4])
+    );
     site.run("destroy --auto-approve")
         .exits(1)
         .says(&["was still running"]);

@@ -323,12 +323,8 @@ impl Pool {
         &self,
         operation: &str,
     ) -> Result<tokio::sync::SemaphorePermit<'_>, ProviderFailure> {
-        let terraform = self
-            .loaded
-            .schema
-            .known()
-            .and_then(|schema| schema.terraform.as_ref());
-        let is_single = terraform.is_some_and(|terraform| terraform.single_instance);
+        let schema = self.loaded.schema.known();
+        let is_single = schema.is_some_and(|schema| schema.single_instance);
         // A call that takes all permits runs alone, and so finds the previous call's instance idle.
         let count = if is_single { self.size } else { 1 };
         // The semaphore is never closed, so this error should not occur.

@@ -703,8 +703,10 @@ impl Provider for WasmProvider {
     }
 
     fn applies_serially(&self) -> bool {
-        self.terraform()
-            .is_some_and(|terraform| !terraform.concurrent)
+        match self.terraform() {
+            Some(terraform) => !terraform.concurrent,
+            None => (self.pool.loaded.schema.known()).is_some_and(|schema| schema.single_instance),
+        }
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

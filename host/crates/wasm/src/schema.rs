@@ -36,6 +36,8 @@ pub(crate) struct TypedSchema {
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) provider: Type,
     pub(crate) terraform: Option<Terraform>,
+    /// Whether all calls have to share one instance, and so its locks.
+    pub(crate) single_instance: bool,
     /// By the name of the resource type.
     pub(crate) defaults: BTreeMap<String, Defaults>,
     types: BTreeMap<(Kind, String), Type>,
@@ -77,8 +79,14 @@ impl TypedSchema {
             format: u32,
             #[serde(default)]
             terraform: Option<Terraform>,
+            #[serde(default)]
+            single_instance: bool,
         }
-        let Head { format, terraform } = read(bytes)?;
+        let Head {
+            format,
+            terraform,
+            single_instance,
+        } = read(bytes)?;
         if format != SCHEMA_FORMAT {
             return Err(format!(
                 "a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"
@@ -116,6 +124,10 @@ impl TypedSchema {
         Ok(Self {
             defaults: defaults.collect(),
             provider: schema.provider.value_type(),
+            single_instance: single_instance
+                || terraform
+                    .as_ref()
+                    .is_some_and(|terraform| terraform.single_instance),
             terraform,
             types,
             schema: Arc::new(schema),

@@ -4,6 +4,7 @@ package host
 
 import (
 	"context"
+	"io"
 	"maps"
 	"net/textproto"
 	"runtime"
@@ -54,16 +55,27 @@ type httpError struct {
 
 // Positions in the WIT enum.
 const (
-	timeoutCode  = 5
-	tooLargeCode = 8
+	timeoutCode    = 5
+	lostCode       = 6
+	incompleteCode = 7
+	tooLargeCode   = 8
 )
 
 func (e *httpError) Error() string   { return e.message }
 func (e *httpError) Timeout() bool   { return e.code == timeoutCode }
 func (e *httpError) Temporary() bool { return e.Timeout() }
 
+// Is matches the errors that Go's own transport returns, which libraries look for before they retry.
 func (e *httpError) Is(target error) bool {
-	return e.Timeout() && target == context.DeadlineExceeded
+	switch e.code {
+	case timeoutCode:
+		return target == context.DeadlineExceeded
+	case lostCode:
+		return target == io.EOF
+	case incompleteCode:
+		return target == io.ErrUnexpectedEOF
+	}
+	return false
 }
 
 type header struct {

@@ -24,6 +24,7 @@ export function describe(provider: AnyProvider, version: string): Entries {
   return {
     format: 1,
     version,
+    ...(provider.concurrent === false && { single_instance: true }),
     provider: describeBlock(provider, { name: "provider", owner: "provider" }),
     resources: mapEntries(provider.resources ?? {}, describeResource),
     data_sources: mapEntries(provider.dataSources ?? {}, (source, name) => ({ block: describeBlock(source, { name, owner: "data source" }) })),

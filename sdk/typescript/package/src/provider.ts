@@ -102,6 +102,8 @@ export type Members<C = never> = Readonly<Record<string, Member<C>>>;
 export interface Provider<A extends Attributes, C, R, D> extends Partial<Described<A>> {
   /** Builds what the operations get as `context.configuration`, such as an API client. It runs once for each instance of the component. */
   configure?(config: Planned<A>, context: Reporter): Awaitable<C>;
+  /** Unless this is `false`, pravo runs several instances of the component. They share no variables, so a lock protects nothing. */
+  readonly concurrent?: boolean;
   /** Resource types by name. */
   readonly resources?: R;
   /** Data sources by name. */

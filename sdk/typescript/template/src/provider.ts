@@ -46,5 +46,7 @@ export default defineProvider({
     endpoint: optional(t.string, { default: "https://api.example.com", description: "The URL of the service." }),
   },
   configure: ({ endpoint }): Api => ({ cards: `${endpoint}/cards` }),
+  // One operation at a time, so that locks work. Remove this if the operations share nothing.
+  concurrent: false,
   resources: { greeting_card: card },
 });

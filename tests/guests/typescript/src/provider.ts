@@ -13,6 +13,12 @@ const behaviours: Record<string, (base: string) => unknown> = {
   checks: runChecks,
   date: () => new Date() > loaded,
   variables: () => `${env("DECLARED")} ${env("UNDECLARED")}`,
+  order: () => ["b", "é", "A", "a-2", "z", "a", "B"].sort((one, other) => one.localeCompare(other, "en")),
+  locales: () => [(1234.5).toLocaleString("en-US"), new Date(1e12).toLocaleDateString("en-CA"), new Date(0).toLocaleString("de")].join(" "),
+  async lock(base) {
+    const list = (await http.get(`${base}/list`)).json<string[]>();
+    await http.put(`${base}/list`, { json: [...list, "lock"] });
+  },
   timers: () => void [setTimeout(never, 600_000), setInterval(never, 1)],
   race: (base) => Promise.race([http.get(base).then(({ status }) => status), sleep(600_000).then(never)]),
   unawaitedSuccess: (base) => void http.put(base),
@@ -54,5 +60,6 @@ const check: Resource<typeof attributes, string> = {
 export default defineProvider({
   attributes: { endpoint: required(t.string) },
   configure: ({ endpoint }) => endpoint,
+  concurrent: false,
   resources: { greeting_check: check },
 });

@@ -65,6 +65,32 @@ for (const [owner, name] of [
   });
 }
 
+// QuickJS has no locales, and its time zone is UTC.
+for (const [owner, name, replacement] of [
+  [String.prototype, "localeCompare", (text: string, other: string) => Buffer.compare(...normalized(text, other))],
+  [Number.prototype, "toLocaleString", String],
+  [Date.prototype, "toLocaleDateString", localeDate],
+  [Date.prototype, "toLocaleTimeString", localeTime],
+  [Date.prototype, "toLocaleString", (date: Date) => `${localeDate(date)}, ${localeTime(date)}`],
+] as const) {
+  const apply = (method: () => unknown, receiver: unknown, values: unknown[]) =>
+    hosts.getStore() ? Reflect.apply(replacement, undefined, [receiver, ...values]) : Reflect.apply(method, receiver, values);
+  Reflect.set(owner, name, new Proxy(Reflect.get(owner, name), { apply }));
+}
+
+function normalized(one: unknown, other: unknown): [Buffer, Buffer] {
+  return [Buffer.from(String(one).normalize()), Buffer.from(String(other).normalize())];
+}
+
+function localeDate(date: Date): string {
+  return date.toISOString().replace(/(.+)-(..)-(..)T.*/, "$2/$3/$1");
+}
+
+function localeTime(date: Date): string {
+  const hours = date.getUTCHours();
+  return `${String(hours % 12 || 12).padStart(2, "0")}${date.toISOString().slice(-11, -5)} ${hours < 12 ? "AM" : "PM"}`;
+}
+
 // A listener would not do, because the test runner has its own, which fails the test instead of the operation.
 const rejected = new WeakMap<object, LabHost>();
 intercept(process, "emit", (host, original, event: string, reason: unknown, promise: object) => {
