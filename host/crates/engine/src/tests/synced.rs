@@ -229,6 +229,19 @@ async fn an_unread_record_changes_no_namesake_in_another_account() {
 }
 
 #[tokio::test]
+async fn a_read_that_fails_in_another_account_holds_the_records_back() {
+    let mut bench = first_day([]).await;
+    bench.applied().await;
+    bench.options.refresh = Refresh::All;
+    bench.fault("read b", Fault::Reject);
+    bench.plan().await.unwrap_err();
+    answer(&bench, Some("222"));
+    let plan = bench.plan().await.unwrap().document;
+    assert_eq!(plan.held_back, ["a", "b"].map(address));
+    assert!(plan.warnings[0].detail.contains("\"222\""));
+}
+
+#[tokio::test]
 async fn a_record_with_an_older_schema_is_read() {
     let mut bench = first_day([]).await;
     bench.world.lock().unwrap().schema_version = 1;

@@ -211,6 +211,34 @@ fn compare_unlocated_records(
     Ok(())
 }
 
+/// Notes the instances of a failed pass that are in another account than Terraform's records, whose
+/// reads may have failed for that reason alone. Returns whether one is new.
+pub(crate) fn note_other_accounts(
+    draft: &Draft<'_>,
+    dispatcher: &mut Dispatcher<'_>,
+) -> Result<bool, Failure> {
+    let instances = BTreeSet::from_iter(draft.report.unlocated.iter().map(|one| &one.instance));
+    if instances.is_empty() {
+        return Ok(false);
+    }
+    let (mut accounts, known) = (recorded_accounts(draft)?, dispatcher.elsewhere.len());
+    for (instance, provider) in dispatcher.instances.started(&dispatcher.pool) {
+        let Ok(Some(current)) = provider.site.account() else {
+            continue;
+        };
+        let recorded = match accounts.remove(&instance) {
+            _ if !instances.contains(&instance) => None,
+            None => other_account(draft, &dispatcher.pool, &instance, &provider)?,
+            recorded => recorded,
+        };
+        if let Some(recorded) = recorded.filter(|recorded| recorded != current) {
+            let mismatch = Mismatch::of_accounts(&recorded, current);
+            dispatcher.elsewhere.insert(instance, mismatch);
+        }
+    }
+    Ok(dispatcher.elsewhere.len() > known)
+}
+
 /// For each instance, the account of its first record that has one.
 fn recorded_accounts(draft: &Draft<'_>) -> Result<BTreeMap<Address, String>, Failure> {
     let (state, mut accounts) = (draft.prior.view, BTreeMap::new());

@@ -6,12 +6,13 @@
 //! - a change needs an ephemeral that was not opened,
 //! - a change has used a value from an outdated record,
 //! - a record was skipped although its login has changed and its account is not confirmed,
+//! - a failure may be due to another account than that of Terraform's records,
 //! - a data source that was answered from its record has to be read,
 //! - a data source has to wait for a deletion, or
 //! - one address gains the object that another one loses, which is a move.
 //!
-//! Each restart adds an ephemeral, a record to read, a deferred read or a matched resource, and
-//! none is added twice, so the passes come to an end.
+//! Each restart adds an ephemeral, a record to read, an account, a deferred read or a matched
+//! resource, and none is added twice, so the passes come to an end.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -35,9 +36,11 @@ use crate::plan::data::reads::Cause;
 use crate::plan::data::scope::{Edges, Scope};
 use crate::plan::data::{outputs, withheld};
 use crate::plan::moves::implied::ImpliedMoves;
+use crate::plan::order::locations::note_other_accounts;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::providers::instances::{logins, stored};
 use crate::providers::services::Services;
+use crate::records::location::Mismatch;
 use crate::run::failure::Failure;
 
 /// What one pass leaves to the next.
@@ -47,6 +50,7 @@ struct Learned {
     data_sources: HashSet<Address>,
     inputs: HashSet<Address>,
     causes: HashMap<Address, Cause>,
+    elsewhere: HashMap<Address, Mismatch>,
     late_reads: HashSet<Address>,
     moves: ImpliedMoves,
     scope: Option<Scope>,
@@ -110,6 +114,7 @@ async fn plan(
         planner.dispatcher.reuse.due = learned.data_sources;
         planner.dispatcher.inputs.due = learned.inputs;
         planner.dispatcher.causes = learned.causes;
+        planner.dispatcher.elsewhere = learned.elsewhere;
         planner.dispatcher.late_reads.due = learned.late_reads;
         planner.draft.prior.readdress(&learned.moves.origins);
         let has_values = request.publishes(mode) || settings.language == Language::Terraform;
@@ -133,7 +138,14 @@ async fn plan(
             .await
         };
         match decided {
-            Err(Halt::Failed(failure)) => return Err(located(failure, specification.as_ref())),
+            Err(Halt::Failed(failure)) => {
+                if failure.interrupted
+                    || !note_other_accounts(&planner.draft, &mut planner.dispatcher)?
+                {
+                    return Err(located(failure, specification.as_ref()));
+                }
+                planner.dispatcher.jobs.abandon().await?;
+            }
             Err(Halt::Restart) => planner.dispatcher.jobs.abandon().await?,
             // An import must not take over another address's record, so it implies no move.
             Ok(invocations) if mode.is_import() => {
@@ -161,6 +173,7 @@ async fn plan(
         learned.data_sources = planner.dispatcher.reuse.due;
         learned.inputs = planner.dispatcher.inputs.due;
         learned.causes = planner.dispatcher.causes;
+        learned.elsewhere = planner.dispatcher.elsewhere;
         learned.late_reads = planner.dispatcher.late_reads.due;
     }
 }

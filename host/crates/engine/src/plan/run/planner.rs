@@ -199,6 +199,7 @@ impl<'a> Planner<'a> {
             ephemerals: NeededEphemerals::default(),
             inputs: Default::default(),
             causes: HashMap::new(),
+            elsewhere: HashMap::new(),
             late_reads: Default::default(),
             triggers: Default::default(),
             block_rules: Default::default(),

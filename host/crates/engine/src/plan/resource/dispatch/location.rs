@@ -75,7 +75,9 @@ impl Dispatcher<'_> {
                 presumed.login.clone_from(&current.login);
             }
         }
-        let mismatch = presumed.and_then(|presumed| site.check(&presumed).err());
+        let mismatch = presumed
+            .and_then(|presumed| site.check(&presumed).err())
+            .or_else(|| self.elsewhere.get(&record.instance).cloned());
         draft
             .report
             .displaced

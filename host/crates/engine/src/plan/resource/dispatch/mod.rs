@@ -40,6 +40,7 @@ use crate::providers::instances::{self, Instances, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::Match;
+use crate::records::location::Mismatch;
 use crate::records::{LastRead, Record, recorded_marks};
 use crate::run::options::Refresh;
 use crate::run::shell::Provisioning;
@@ -63,6 +64,8 @@ pub(crate) struct Dispatcher<'a> {
     pub(crate) inputs: Inputs,
     /// Why resources are not skipped although no change reaches them.
     pub(crate) causes: HashMap<Address, Cause>,
+    /// The instances that have turned out to be in another account than Terraform's records.
+    pub(crate) elsewhere: HashMap<Address, Mismatch>,
     pub(crate) late_reads: LateReads,
     pub(crate) triggers: Triggers,
     pub(crate) block_rules: BlockRules,
