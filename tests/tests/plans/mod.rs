@@ -2,6 +2,7 @@
 
 mod drift;
 mod html;
+mod passed_instances;
 mod references;
 mod review;
 mod rounds;

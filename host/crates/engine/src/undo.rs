@@ -184,6 +184,8 @@ impl Undo {
             self.declared,
         ) = configured.found;
         self.replay.follow(configured.rules);
+        self.protection.passed.clone_from(&configured.passed);
+        self.replay.passed = configured.passed;
         for rule in &self.replay.rules {
             self.rules.add(rule.clone());
         }

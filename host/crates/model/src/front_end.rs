@@ -30,7 +30,7 @@ use self::provisioner::Provisioner;
 use crate::pattern::AddressPattern;
 use crate::settings::EngineSettings;
 use crate::specification::{
-    Answer, Body, Demand, Group, Input, Instance, Move, Output, Question, QuestionId,
+    Answer, Body, Demand, Group, Input, Instance, InstanceId, Move, Output, Question, QuestionId,
 };
 use crate::{Address, Dependencies, Name, Path, Type, Value};
 
@@ -114,6 +114,15 @@ pub enum Event {
     /// A sensitive or ephemeral argument of a function. It comes before the question for the call.
     #[doc(hidden)]
     SecretArgument(Value),
+    /// An instance is only another name for an earlier one, which was passed to it unchanged. This
+    /// comes before the [`Event::Instance`] of the copy.
+    #[doc(hidden)]
+    PassedInstance {
+        /// The field that it was passed to.
+        copy: InstanceId,
+        /// Never a copy itself.
+        original: InstanceId,
+    },
 }
 
 /// How a body relates to other addresses, beyond what the released [`Body`] can say.

@@ -18,7 +18,7 @@ use std::time::Instant;
 
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{BlockRule, Conversation};
-use pravo_model::specification::{Answer, Instance, Kind, Question, QuestionId};
+use pravo_model::specification::{Answer, Instance, InstanceId, Kind, Question, QuestionId};
 use pravo_model::state::{Change, StateError};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
@@ -117,6 +117,14 @@ impl Participant for Applier<'_> {
         match instances::fingerprint(&self.key, &self.context.pool, &instance) {
             Ok(fingerprint) => self.instances.add(instance, fingerprint),
             Err(failure) => self.applied.errors.push(unavailable(failure)),
+        }
+    }
+
+    fn on_passed_instance(&mut self, copy: Instance, original: InstanceId) {
+        self.schedule.wake(&copy.address);
+        if let Some(original) = self.instances.get(original).cloned() {
+            self.instances
+                .add_passed(&copy.address, &original.instance.address);
         }
     }
 

@@ -16,6 +16,8 @@ pub(crate) struct Body {
     pub(crate) role: Role,
     pub(crate) type_name: Arc<str>,
     pub(crate) instance: InstanceId,
+    /// The address of the copy through which it uses that instance, if any.
+    pub(crate) passed_as: Option<Address>,
     pub(crate) config: Value,
     pub(crate) sensitive: Vec<Path>,
     pub(crate) ephemeral: Vec<Path>,
@@ -109,6 +111,7 @@ impl From<specification::Body> for Body {
             reads_failed: body.reads_failed,
             span: body.span,
             role: Role::Ordinary,
+            passed_as: None,
             relations: Relations::default(),
         }
     }

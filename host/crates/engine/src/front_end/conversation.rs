@@ -4,15 +4,16 @@
 //! Plans, applies, surveys and `pravo graph` all use this loop. They differ only in their
 //! [`Participant`].
 
+use std::collections::HashMap;
 use std::thread;
 
 use pravo_diag::Diagnostic;
-use pravo_model::Value;
 use pravo_model::front_end::{
     Batch, BlockRule, Conversation, Event, Expansion, Needs, ProjectOutputs, Relations,
     ReplaceTrigger,
 };
-use pravo_model::specification::{Group, Instance, Output, Question, QuestionId};
+use pravo_model::specification::{Group, Instance, InstanceId, Output, Question, QuestionId};
+use pravo_model::{Address, Value};
 use tokio::runtime::Handle;
 
 use crate::bodies::{Body, Role};
@@ -28,6 +29,10 @@ pub(crate) trait Participant: Send {
     const CONCURRENT: bool = false;
 
     fn on_instance(&mut self, instance: Instance);
+
+    /// An instance that stands for an earlier one. Its bodies come with that one, but records,
+    /// plans and options may name the copy.
+    fn on_passed_instance(&mut self, _copy: Instance, _original: InstanceId) {}
 
     fn on_body(&mut self, body: Box<Body>);
 
@@ -92,7 +97,7 @@ pub(crate) async fn converse<P: Participant>(
 ) -> Result<Ending, P::Error> {
     // Whether the batch in `ahead` was evaluated before the latest answers were given.
     let mut outdated = false;
-    let mut relations = None;
+    let (mut relations, mut copies) = (None, Copies::default());
     loop {
         let Batch {
             events, more, done, ..
@@ -103,7 +108,7 @@ pub(crate) async fn converse<P: Participant>(
         let was_empty = events.is_empty();
         let (delivered, next) = overlap(
             (P::CONCURRENT && more).then_some(&mut *conversation),
-            || deliver(events, &mut relations, participant),
+            || deliver(events, &mut relations, &mut copies, participant),
         );
         if let Some(unsupported) = delivered? {
             return Ok(Ending::Invalid(vec![unsupported]));
@@ -135,12 +140,30 @@ pub(crate) async fn converse<P: Participant>(
     }
 }
 
+/// The instances that were passed unchanged, by the IDs of their copies.
+#[derive(Default)]
+struct Copies {
+    originals: HashMap<InstanceId, InstanceId>,
+    addresses: HashMap<InstanceId, Address>,
+}
+
+impl Copies {
+    fn resolve(&self, body: Body) -> Body {
+        Body {
+            instance: *self.originals.get(&body.instance).unwrap_or(&body.instance),
+            passed_as: self.addresses.get(&body.instance).cloned(),
+            ..body
+        }
+    }
+}
+
 /// Passes a batch to the participant. Stops with a diagnostic at a kind of event that the engine
 /// does not handle, since ignoring one could lead to a wrong plan. `relations` are those of the
 /// next body, which may be in the next batch.
 fn deliver<P: Participant>(
     events: Vec<Event>,
     relations: &mut Option<Relations>,
+    copies: &mut Copies,
     participant: &mut P,
 ) -> Result<Option<Diagnostic>, P::Error> {
     for event in events {
@@ -150,10 +173,19 @@ fn deliver<P: Participant>(
             return Ok(Some(unexpected("relations without their body")));
         }
         match event {
-            Event::Instance(instance) => participant.on_instance(*instance),
+            Event::PassedInstance { copy, original } => _ = copies.originals.insert(copy, original),
+            Event::Instance(instance) => match copies.originals.get(&instance.id) {
+                Some(&original) => {
+                    copies
+                        .addresses
+                        .insert(instance.id, instance.address.clone());
+                    participant.on_passed_instance(*instance, original);
+                }
+                None => participant.on_instance(*instance),
+            },
             Event::Relations(next) => *relations = Some(*next),
             Event::Body(body) => {
-                let mut body = Body::from(*body);
+                let mut body = copies.resolve(Body::from(*body));
                 if let Some(relations) = relations.take() {
                     body.relate(relations);
                 }
@@ -164,7 +196,7 @@ fn deliver<P: Participant>(
             Event::Warning(warning) => participant.on_warning(*warning),
             Event::Action(action) => participant.on_action(Box::new(Body {
                 role: Role::Action,
-                ..Body::from(*action)
+                ..copies.resolve(Body::from(*action))
             })),
             Event::Question(question) => participant.on_question(question),
             Event::SecretArgument(argument) => participant.on_secret_argument(&argument),

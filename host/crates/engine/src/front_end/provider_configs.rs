@@ -16,6 +16,7 @@ use pravo_model::{Address, Dependencies};
 
 use crate::front_end::survey::{Findings, Found, Known, Survey};
 use crate::front_end::{FrontEnd, inspection};
+use crate::providers::instances::PassedInstances;
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
@@ -33,6 +34,7 @@ pub(crate) struct Configuring<'a> {
 pub(crate) struct Configured<T> {
     pub(crate) found: T,
     pub(crate) rules: Vec<BlockRule>,
+    pub(crate) passed: PassedInstances,
     /// The data sources and ephemerals that were fetched for the configurations.
     pub(crate) inputs: HashSet<Address>,
     /// Why some of them could not be fetched. That is an error only for work that needs their
@@ -73,13 +75,14 @@ impl<'a> Configuring<'a> {
             needs.note(&item, self.reads_data);
             collect(&mut found, item);
         };
-        let Findings { rules, .. } = survey().run(specification.as_mut(), note).await?;
+        let Findings { rules, passed, .. } = survey().run(specification.as_mut(), note).await?;
         let inputs = needs.inputs();
         let deciding = needs.deciding(specification.locator());
         if inputs.is_empty() && deciding.is_empty() {
             return Ok(Configured {
                 found,
                 rules,
+                passed,
                 inputs,
                 warnings: Vec::new(),
             });
@@ -87,7 +90,7 @@ impl<'a> Configuring<'a> {
 
         let (mut found, mut errors) = (T::default(), Vec::new());
         *specification = self.start()?;
-        survey()
+        let Findings { passed, .. } = survey()
             .fetching(self.services, &inputs, &mut errors)
             .refreshing(&deciding)
             .run(specification.as_mut(), |item| collect(&mut found, item))
@@ -102,6 +105,7 @@ impl<'a> Configuring<'a> {
         Ok(Configured {
             found,
             rules,
+            passed,
             inputs,
             warnings,
         })

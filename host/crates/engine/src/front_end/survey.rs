@@ -22,6 +22,7 @@ use crate::front_end::conversation::{Ending, Participant, converse, declared_twi
 use crate::front_end::known_objects::KnownObjects;
 use crate::front_end::upgraded;
 use crate::providers::functions::{self, Functions};
+use crate::providers::instances::PassedInstances;
 use crate::providers::pool::Pool;
 use crate::providers::services::Services;
 use crate::providers::subject::Subject;
@@ -52,6 +53,7 @@ pub(crate) struct Findings {
     pub(crate) warnings: Vec<Diagnostic>,
     /// What was fetched, and gave an answer that its record does not.
     pub(crate) outdated: HashSet<Address>,
+    pub(crate) passed: PassedInstances,
 }
 
 /// A survey in progress.
@@ -474,6 +476,14 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
     fn on_instance(&mut self, instance: Instance) {
         self.survey.instances.insert(instance.id, instance.clone());
         (self.found)(Found::Instance(instance));
+    }
+
+    fn on_passed_instance(&mut self, copy: Instance, original: InstanceId) {
+        if let Some(original) = self.survey.instances.get(&original) {
+            self.findings.passed.add(&copy.address, &original.address);
+        }
+        // Records may name it.
+        self.on_instance(copy);
     }
 
     fn on_body(&mut self, mut body: Box<Body>) {

@@ -98,15 +98,18 @@ impl<'a> Configured<'a> {
         let shape = subject.shape();
         // A provider may record a value that was applied in another spelling.
         let key = self.state.key();
-        let fingerprints = [
-            instance.fingerprints(&self.pool, &key, shape, body),
-            instance.earlier_fingerprints(&self.pool, &key, shape, body),
-        ];
+        let mut fingerprints = [&instance.instance.address]
+            .into_iter()
+            .chain(&body.passed_as)
+            .flat_map(|at| {
+                [
+                    instance.fingerprints_at(at, &self.pool, &key, shape, body),
+                    instance.earlier_fingerprints(at, &self.pool, &key, shape, body),
+                ]
+            })
+            .flatten();
         if let Some(applied) = record.and_then(|one| one.head.fingerprint)
-            && fingerprints
-                .iter()
-                .flatten()
-                .any(|now| now.compare(applied).0 != Match::Different)
+            && fingerprints.any(|now| now.compare(applied).0 != Match::Different)
         {
             return None;
         }

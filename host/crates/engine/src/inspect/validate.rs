@@ -51,7 +51,10 @@ impl Evaluation<'_> {
         let pool = self.new_pool();
         let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
         let Findings {
-            actions, warnings, ..
+            actions,
+            warnings,
+            passed,
+            ..
         } = self
             .run(specification, &pool, |found| match found {
                 Found::Instance(instance) => {
@@ -63,7 +66,9 @@ impl Evaluation<'_> {
             .await?;
 
         let mut diagnostics = [warnings, specification.locator().incomplete_resources()].concat();
-        for provider in ids.into_iter().filter_map(|id| instances.get(id)) {
+        let providers = ids.into_iter().filter_map(|id| instances.get(id));
+        let originals = providers.filter(|one| !passed.is_copy(&one.instance.address));
+        for provider in Vec::from_iter(originals) {
             let _ = check_instance(&pool, provider, &mut diagnostics).await;
         }
         bodies.extend(actions.into_iter().map(|action| (Box::new(action), true)));

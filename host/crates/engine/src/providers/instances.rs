@@ -4,6 +4,7 @@
 //! not applied yet.
 
 pub(crate) mod logins;
+mod passed;
 pub(crate) mod routes;
 pub(crate) mod settings;
 pub(crate) mod stored;
@@ -18,6 +19,7 @@ use pravo_model::specification::{Instance, InstanceId, Kind};
 use pravo_model::state::{InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Dependencies, Path, Value};
 
+pub(crate) use self::passed::PassedInstances;
 use self::routes::Route;
 use self::settings::Contribution;
 pub(crate) use self::settings::fingerprint;
@@ -134,23 +136,18 @@ impl ProviderInstance {
         self.fingerprints_with((&own.settings, own.login), instance, pool, key, shape, body)
     }
 
-    /// The fingerprints that releases up to 0.5 give a body, if they are different ones.
+    /// The fingerprints that releases up to 0.5 give a body with the instance at this address, if
+    /// they are different ones.
     pub(crate) fn earlier_fingerprints(
         &self,
+        instance: &Address,
         pool: &Pool,
         key: &[u8; 32],
         shape: Shape<'_>,
         body: &Body,
     ) -> Option<Fingerprints> {
         let earlier = self.fingerprint.as_ref()?.earlier.as_ref()?;
-        self.fingerprints_with(
-            (earlier, None),
-            &self.instance.address,
-            pool,
-            key,
-            shape,
-            body,
-        )
+        self.fingerprints_with((earlier, None), instance, pool, key, shape, body)
     }
 
     fn fingerprints_with(
@@ -209,6 +206,7 @@ impl ProviderInstance {
 pub(crate) struct Instances {
     by_id: HashMap<InstanceId, Arc<ProviderInstance>>,
     by_address: HashMap<Address, InstanceId>,
+    passed: PassedInstances,
     stored: HashMap<Address, InstanceRecord>,
     is_encrypted: bool,
     /// Whether records come from Terraform's state, which has no configurations.
@@ -244,6 +242,11 @@ impl Instances {
         );
     }
 
+    /// Adds another name for an instance of the specification.
+    pub(crate) fn add_passed(&mut self, copy: &Address, original: &Address) {
+        self.passed.add(copy, original);
+    }
+
     pub(crate) fn get(&self, id: InstanceId) -> Option<&Arc<ProviderInstance>> {
         self.by_id.get(&id)
     }
@@ -255,12 +258,12 @@ impl Instances {
 
     /// Whether the specification or the state knows an instance at an address.
     pub(crate) fn has(&self, address: &Address) -> bool {
-        self.by_address.contains_key(address) || self.stored.contains_key(address)
+        self.at(address).is_some() || self.stored.contains_key(address)
     }
 
     /// The instance at an address of the specification.
     pub(crate) fn at(&self, address: &Address) -> Option<&Arc<ProviderInstance>> {
-        self.get(*self.by_address.get(address)?)
+        self.get(*self.by_address.get(self.passed.resolve(address))?)
     }
 
     /// Whether the state has a configuration of an instance for this provider.
@@ -407,7 +410,7 @@ impl Instances {
             || route().is_some() && stored::differ_only_in_address(pool.providers(), stored, record)
     }
 
-    /// Addresses of instances that only the state knows.
+    /// Addresses of instances that only the state knows, or that are copies now.
     pub(crate) fn left(&self) -> Vec<Address> {
         let mut left: Vec<Address> = self
             .stored

@@ -14,6 +14,7 @@ use crate::front_end::survey::Found;
 use crate::objects::losses::Loss;
 use crate::objects::names;
 use crate::plan::{configured_deletion_settings, protected_loss};
+use crate::providers::instances::PassedInstances;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::ledger::Ledger;
@@ -26,6 +27,7 @@ type ObjectName = (Address, Vec<(String, String)>);
 pub(super) struct Protection {
     /// The address and the package of each provider instance.
     pub(super) instances: HashMap<InstanceId, (Address, String)>,
+    pub(super) passed: PassedInstances,
     /// The resources with `prevent_destroy`.
     protected: HashSet<Address>,
     /// The records whose objects were there before they were created.
@@ -110,7 +112,8 @@ impl Protection {
             let resource = Subject::of_record(pool, &record).ok().and_then(|subject| {
                 let name =
                     names::qualifiers(subject.features(), &subject.restore_current(Some(&record)));
-                self.named.get(&(record.instance.clone(), name)).cloned()
+                let instance = self.passed.resolve(&record.instance).clone();
+                self.named.get(&(instance, name)).cloned()
             });
             if let Some(resource) = resource {
                 self.extend(&resource, record.address);

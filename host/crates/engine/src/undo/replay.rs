@@ -1,10 +1,14 @@
 //! A specification that is built from records. It returns all its instances and bodies at once, and
 //! asks nothing.
 
+use std::collections::HashMap;
+
 use pravo_diag::{Diagnostic, SourceMap};
 use pravo_model::front_end::{Batch, BlockRule, Conversation, Effect, Event};
 use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Body, Instance, QuestionId};
+
+use crate::providers::instances::PassedInstances;
 
 #[derive(Clone)]
 pub(crate) struct Replay {
@@ -12,6 +16,7 @@ pub(crate) struct Replay {
     sources: SourceMap,
     pub(super) rules: Vec<BlockRule>,
     pub(super) instances: Vec<Instance>,
+    pub(super) passed: PassedInstances,
     pub(super) bodies: Vec<Body>,
 }
 
@@ -23,6 +28,7 @@ impl Replay {
             sources: current.sources().clone(),
             rules: Vec::new(),
             instances: Vec::new(),
+            passed: PassedInstances::default(),
             bodies: Vec::new(),
         }
     }
@@ -52,12 +58,24 @@ impl Conversation for Replay {
     }
 
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
+        let ids: HashMap<_, _> = self
+            .instances
+            .iter()
+            .map(|one| (&one.address, one.id))
+            .collect();
+        let passed = Vec::from_iter(self.passed.iter().filter_map(|(copy, original)| {
+            Some(Event::PassedInstance {
+                copy: *ids.get(copy)?,
+                original: *ids.get(original)?,
+            })
+        }));
         let instances = self
             .instances
             .drain(..)
             .map(|instance| Event::Instance(Box::new(instance)));
         let rules = self.rules.drain(..).map(|rule| Event::Rule(Box::new(rule)));
         let events = rules
+            .chain(passed)
             .chain(instances)
             .chain(
                 self.bodies

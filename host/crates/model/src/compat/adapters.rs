@@ -230,7 +230,9 @@ impl<C: Conversation> Specification for AsSpecification<C> {
                 }
                 front_end::Event::Action(action) => self.actions.push(*action),
                 front_end::Event::ReplaceTrigger(trigger) => self.triggers.push(trigger),
-                front_end::Event::SecretArgument(_) | front_end::Event::Warning(_) => {}
+                front_end::Event::SecretArgument(_)
+                | front_end::Event::Warning(_)
+                | front_end::Event::PassedInstance { .. } => {}
                 // Dropping one of these could make a plan delete an object.
                 front_end::Event::Relations(_)
                 | front_end::Event::Expansion(_)

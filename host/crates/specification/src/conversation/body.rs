@@ -102,7 +102,8 @@ pub(super) fn read(
         return Err(errors);
     }
 
-    let instance = &cx.registry.instance(resource.instance).address;
+    let instance = cx.registry.original_instance(resource.instance);
+    let instance = &cx.registry.instance(instance).address;
     let moves = cx
         .groups
         .moves_of(&own_moves, resource.group, address, instance)

@@ -1,7 +1,7 @@
 //! Provider instances: their package, their configuration and their `$allow`.
 
-use pravo_cue::Node;
 use pravo_cue::session::{Session, Want};
+use pravo_cue::{Map, Node, Set};
 use pravo_diag::Diagnostic;
 use pravo_model::Type;
 use pravo_model::front_end::Event;
@@ -12,8 +12,9 @@ use pravo_model::specification::{Demand, Instance, InstanceId};
 use super::attributes::Attributes;
 use super::context::Context;
 use super::parked::Parked;
+use super::passed_instances::{is_unchanged, sources};
 use super::presence::unknown_presence;
-use super::registry::{RegisteredInstance, Registry};
+use super::registry::{MAXIMUM_ALIASES, RegisteredInstance, Registry};
 use super::scan::{Scan, schema_paths};
 use crate::Conventions;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
@@ -30,6 +31,9 @@ pub(super) struct InstanceQueue {
     /// How many of the registered ones have been queued.
     seen: u32,
     waiting: Parked<InstanceId>,
+    /// Those that have been read, or are being read.
+    started: Set<InstanceId>,
+    emitted: Map<InstanceId, Instance>,
 }
 
 impl InstanceQueue {
@@ -47,14 +51,49 @@ impl InstanceQueue {
                 Readiness::Failed { .. } => cx.errors.extend(cx.evaluator.errors(node)),
                 Readiness::Ready => {
                     progressed = true;
-                    if let Some(instance) = read(cx, id, requirements) {
-                        cx.registry.emit_instance(id, instance.dependencies.clone());
-                        cx.events.push(Event::Instance(Box::new(instance)));
-                    }
+                    self.emit_ready(cx, id, requirements, 0);
                 }
             }
         }
         progressed
+    }
+
+    /// Emits an instance after those that were passed to it.
+    fn emit_ready(
+        &mut self,
+        cx: &mut Context,
+        id: InstanceId,
+        requirements: &Requirements,
+        depth: u32,
+    ) {
+        if !self.started.insert(id) {
+            return;
+        }
+        let sources = sources(cx, id);
+        for &source in sources.iter().filter(|_| depth < MAXIMUM_ALIASES) {
+            let node = cx.registry.instance(source).node;
+            if matches!(Readiness::of(&cx.evaluator.session, node), Readiness::Ready) {
+                self.emit_ready(cx, source, requirements, depth + 1);
+                // The copy would repeat its errors.
+                if !self.emitted.contains_key(&source) && !cx.errors.is_empty() {
+                    return;
+                }
+            }
+        }
+        let Some(instance) = read(cx, id, requirements) else {
+            return;
+        };
+        let original = sources
+            .iter()
+            .filter_map(|source| self.emitted.get(source))
+            .find(|source| is_unchanged(&instance, source))
+            .map(|source| cx.registry.original_instance(source.id));
+        cx.registry
+            .emit_instance(id, instance.dependencies.clone(), original);
+        cx.events
+            .extend(original.map(|original| Event::PassedInstance { copy: id, original }));
+        cx.events.push(Event::Instance(Box::new(instance.clone())));
+        self.emitted.insert(id, instance);
     }
 
     pub(super) fn wake_all(&mut self) {
@@ -110,6 +149,7 @@ fn describe(cx: &Context, node: Node) -> Result<RegisteredInstance, Diagnostic> 
         schema,
         span: span.unwrap_or(NO_SPAN),
         dependencies: None,
+        original: None,
     })
 }
 

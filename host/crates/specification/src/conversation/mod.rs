@@ -35,6 +35,7 @@ mod missing;
 mod mounts;
 mod output;
 mod parked;
+mod passed_instances;
 mod presence;
 mod preview;
 mod questions;

@@ -76,6 +76,8 @@ pub(super) struct RegisteredInstance {
     pub(super) span: Span,
     /// What its configuration reads; `None` until it is emitted.
     pub(super) dependencies: Option<Dependencies>,
+    /// The instance that was passed to it unchanged; `None` until it is emitted.
+    pub(super) original: Option<InstanceId>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
@@ -233,8 +235,19 @@ impl Registry {
         &self.instances[id.0 as usize]
     }
 
-    pub(super) fn emit_instance(&mut self, id: InstanceId, dependencies: Dependencies) {
-        self.instances[id.0 as usize].dependencies = Some(dependencies);
+    /// The instance that a copy stands for, or else the instance itself.
+    pub(super) fn original_instance(&self, id: InstanceId) -> InstanceId {
+        self.instance(id).original.unwrap_or(id)
+    }
+
+    pub(super) fn emit_instance(
+        &mut self,
+        id: InstanceId,
+        dependencies: Dependencies,
+        original: Option<InstanceId>,
+    ) {
+        let instance = &mut self.instances[id.0 as usize];
+        (instance.dependencies, instance.original) = (Some(dependencies), original);
         self.emitted_instances.push(id);
     }
 

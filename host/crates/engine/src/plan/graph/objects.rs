@@ -182,7 +182,11 @@ impl Draft<'_> {
         };
         Ok(record.map(|record| Record {
             address: node.address.clone(),
-            instance: node.moved_instance.clone().unwrap_or(record.instance),
+            instance: node
+                .moved_instance
+                .as_ref()
+                .unwrap_or_else(|| self.prior.passed.resolve(&record.instance))
+                .clone(),
             ..record
         }))
     }
@@ -193,7 +197,8 @@ impl Draft<'_> {
         subject: &Subject,
         record: &Record,
     ) -> Description {
-        let instance = self.canonical.of(providers, subject, &record.instance);
+        let instance = self.prior.passed.resolve(&record.instance);
+        let instance = self.canonical.of(providers, subject, instance);
         Description::new(
             &record.address,
             Side::Prior,

@@ -8,6 +8,7 @@ use pravo_model::state::{IntentAction, StateError, StateView, Status, Transactio
 use pravo_model::{Address, Dependencies};
 
 use super::node::Node;
+use crate::providers::instances::PassedInstances;
 use crate::records::{Head, Intent, Load, Record};
 use crate::run::failure::state_diagnostic;
 
@@ -28,6 +29,9 @@ pub(crate) struct Prior<'a> {
     pub(crate) intents: HashMap<Address, Vec<Intent>>,
     /// The loaded records, by their stored addresses.
     pub(crate) stamps: HashMap<Address, Stamps>,
+    pub(crate) passed: PassedInstances,
+    /// The nodes whose loaded records name one of those copies in the state.
+    pub(crate) with_copy: HashSet<Address>,
 }
 
 /// What an apply compares to find out whether a record has changed since the plan.
@@ -50,6 +54,8 @@ impl<'a> Prior<'a> {
             begun: HashSet::new(),
             intents: HashMap::new(),
             stamps: HashMap::new(),
+            passed: PassedInstances::default(),
+            with_copy: HashSet::new(),
         };
         for intent in view.load_abandoned()? {
             if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) = (
@@ -103,7 +109,8 @@ impl<'a> Prior<'a> {
             .map_or(&[], Vec::as_slice)
     }
 
-    /// The record of a node, under the address that it has after its move.
+    /// The record of a node, under the address that it has after its move, and with the original
+    /// of its provider instance.
     pub(crate) fn load(&mut self, node: &Node) -> Result<Option<Record>, Diagnostic> {
         let stored = node.stored_address();
         let Some(head) = node.head.as_ref().filter(|_| !self.begun.contains(stored)) else {
@@ -119,9 +126,13 @@ impl<'a> Prior<'a> {
                 head: record.head.stamp(),
                 written_in: record.transaction,
             });
+            if self.passed.is_copy(&record.instance) {
+                self.with_copy.insert(node.address.clone());
+            }
+            let instance = node.moved_instance.as_ref().unwrap_or(&record.instance);
             Record {
                 address: node.address.clone(),
-                instance: node.moved_instance.clone().unwrap_or(record.instance),
+                instance: self.passed.resolve(instance).clone(),
                 ..record
             }
         }))

@@ -5,6 +5,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::StateView;
 use pravo_model::{Address, Location};
 
+use crate::providers::instances::PassedInstances;
 use crate::records::addresses::{ConfirmedAddresses, Server};
 use crate::records::imported::ImportedLocations;
 use crate::records::location::{add_address, addresses_of, is_reached_by};
@@ -15,9 +16,16 @@ pub(super) fn addresses(
     state: &dyn StateView,
     also_at: &[Address],
     relocate: &[Address],
+    passed: &PassedInstances,
 ) -> Result<ConfirmedAddresses, Failure> {
     let is_relocated = |instance: &Address| relocate.iter().any(|named| named.contains(instance));
     let mut confirmed = ConfirmedAddresses::read(state)?;
+    for (copy, original) in passed.iter() {
+        if let Some(server) = confirmed.by_instance.remove(copy) {
+            let own = confirmed.by_instance.entry(original.clone());
+            own.or_insert(server);
+        }
+    }
     confirmed
         .by_instance
         .retain(|instance, _| !is_relocated(instance));
@@ -30,7 +38,11 @@ pub(super) fn addresses(
         if is_relocated(instance) {
             return Err(Failure::of(contradiction(instance)));
         }
-        let own = || records.iter().filter(|record| record.instance == *instance);
+        let own = || {
+            records
+                .iter()
+                .filter(|record| passed.resolve(&record.instance) == instance)
+        };
         let mut recorded = Vec::from_iter(own().flat_map(Record::locations));
         if recorded.is_empty() {
             recorded.extend(imported.by_instance.get(instance));

@@ -17,10 +17,17 @@ pub(super) fn confirm(
     displaced: &[Address],
 ) -> Result<(), Failure> {
     let rules = dispatcher.rules;
-    if rules.relocate.is_empty() && rules.also_at.is_empty() {
-        return Ok(());
-    }
     let stored = ConfirmedAddresses::read(draft.prior.view)?.by_instance;
+    // What was confirmed for a copy holds for its original.
+    for (copy, original) in draft.prior.passed.iter() {
+        if let Some(server) = stored.get(copy)
+            && !stored.contains_key(original)
+            && dispatcher.pool.server(original).is_some()
+        {
+            let inherited = draft.content.addresses.entry(original.clone());
+            inherited.or_insert_with(|| Some(server.addresses.clone()));
+        }
+    }
     let replaced = stored
         .into_keys()
         .filter(|instance| dispatcher.pool.server(instance).is_none());

@@ -47,10 +47,14 @@ pub(super) async fn decide_all(
     let Configured {
         found: (surveyed, secrets),
         rules,
+        passed,
         inputs,
         warnings,
     } = configuring.run(specification, collect).await?;
     planner.secrets = Some(secrets);
+    passed
+        .iter()
+        .for_each(|(copy, original)| planner.add_passed(copy, original));
     rules
         .into_iter()
         .for_each(|rule| planner.dispatcher.block_rules.add(rule));
@@ -83,10 +87,11 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     check_prevent_destroy(planner, &bodies)?;
     planner.corrected_edges = corrected_edges(surveyed, &planner.draft.prior, &bodies);
 
-    surveyed
-        .instances
-        .values()
-        .for_each(|instance| planner.add_instance(instance.clone()));
+    surveyed.instances.values().for_each(|instance| {
+        if !planner.draft.prior.passed.is_copy(&instance.address) {
+            planner.add_instance(instance.clone());
+        }
+    });
 
     for &(address, body) in &bodies {
         let Planner {

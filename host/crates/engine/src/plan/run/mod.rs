@@ -10,6 +10,7 @@
 //! | In which order are the addresses decided? | `change`, or `destroy` and `destroy_order` |
 //! | How are targets resolved before the plan? | `surveyed` |
 //! | What does `--also-at` do? | `also_at`, `confirmed_addresses` |
+//! | What if an option names the copy of a provider instance? | `copies` |
 //! | How do the decided nodes become a plan? | `finish` |
 //! | What is shown? | `document`, `warnings`, `extra_reads` |
 
@@ -18,6 +19,7 @@ mod affected;
 mod also_at;
 mod change;
 mod confirmed_addresses;
+mod copies;
 mod destroy;
 mod destroy_order;
 mod document;

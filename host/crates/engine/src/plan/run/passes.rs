@@ -24,7 +24,7 @@ use pravo_model::specification::Output;
 use super::planner::{Halt, Planner};
 use super::request::PlanRun;
 use super::surveyed::resolve_aliases;
-use super::{also_at, change, destroy, finish};
+use super::{also_at, change, copies, destroy, finish};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
@@ -36,7 +36,7 @@ use crate::plan::data::scope::{Edges, Scope};
 use crate::plan::data::{outputs, withheld};
 use crate::plan::moves::implied::ImpliedMoves;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
-use crate::providers::instances::{logins, stored};
+use crate::providers::instances::{PassedInstances, logins, stored};
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
@@ -59,6 +59,18 @@ impl PlanRun<'_> {
     /// If the specification is invalid, a provider rejects it, `prevent_destroy` forbids a change,
     /// the state cannot be read, or a value to publish is incomplete.
     pub async fn run(self) -> Result<Plan, Failure> {
+        let passed = Box::pin(copies::find(&self)).await?;
+        let originals = |named: &[Address]| {
+            let unique = BTreeSet::from_iter(named.iter().map(|one| passed.resolve(one).clone()));
+            Vec::from_iter(unique)
+        };
+        let (relocate, also_at) = (originals(self.relocate), originals(self.also_at));
+        let mut request: PlanRun<'_> = self;
+        (request.relocate, request.also_at) = (&relocate, &also_at);
+        request.run_with(&passed).await
+    }
+
+    async fn run_with(self, passed: &PassedInstances) -> Result<Plan, Failure> {
         let mode = match self.remaining {
             Some(remaining) => Mode::NextRound(remaining),
             None => Mode::of(&self.options).map_err(Failure::of)?,
@@ -66,9 +78,12 @@ impl PlanRun<'_> {
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
         services.pool.load_known_attributes(self.state)?;
-        services
-            .pool
-            .set_addresses(also_at::addresses(self.state, self.also_at, self.relocate)?);
+        services.pool.set_addresses(also_at::addresses(
+            self.state,
+            self.also_at,
+            self.relocate,
+            passed,
+        )?);
         // Boxed to keep the callers' futures small, and with them their stack frames.
         let planned = Box::pin(plan(&self, mode, &services)).await;
         let warnings = services.ephemerals.close().await;

@@ -90,6 +90,12 @@ impl Participant for Planner<'_> {
         self.add_instance(instance);
     }
 
+    fn on_passed_instance(&mut self, copy: Instance, original: InstanceId) {
+        if let Some(original) = self.dispatcher.instances.get(original).cloned() {
+            self.add_passed(&copy.address, &original.instance.address);
+        }
+    }
+
     fn on_body(&mut self, body: Box<Body>) {
         self.add_body(body);
     }
@@ -343,6 +349,12 @@ impl<'a> Planner<'a> {
         }
     }
 
+    /// Has the records that name a copy belong to its original.
+    pub(super) fn add_passed(&mut self, copy: &Address, original: &Address) {
+        self.dispatcher.instances.add_passed(copy, original);
+        self.draft.prior.passed.add(copy, original);
+    }
+
     fn add_body(&mut self, mut body: Box<Body>) {
         if let Mode::Import { address, id } = self.dispatcher.rules.mode
             && *address == body.address
@@ -452,10 +464,18 @@ impl<'a> Planner<'a> {
             let mut ignored = false;
             if let Some(recorded) = node.head.as_ref().and_then(|head| head.fingerprint) {
                 (node.matched, ignored) = fingerprints.compare(recorded);
+                let (own, shape) = (&provider.instance.address, subject.shape());
+                let copy = body.passed_as.iter();
+                let mut earlier = copy
+                    .clone()
+                    .chain([own])
+                    .filter_map(|at| provider.earlier_fingerprints(at, pool, key, shape, &body))
+                    .chain(
+                        copy.filter_map(|at| provider.fingerprints_at(at, pool, key, shape, &body)),
+                    )
+                    .map(|earlier| earlier.with_files(files).compare(recorded));
                 if node.matched == Match::Different
-                    && let Some(earlier) =
-                        provider.earlier_fingerprints(pool, key, subject.shape(), &body)
-                    && let (Match::Same, was_ignored) = earlier.with_files(files).compare(recorded)
+                    && let Some((_, was_ignored)) = earlier.find(|(found, _)| *found == Match::Same)
                 {
                     (node.matched, ignored) = (Match::EarlierFormat, was_ignored);
                 }

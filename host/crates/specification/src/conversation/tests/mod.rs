@@ -154,7 +154,7 @@ fn drive(specification: &mut dyn Conversation, answers: Answers<'_>) -> Result<T
                 }
                 Event::Expansion(expansion) => told.expansions.push(*expansion),
                 Event::Warning(warning) => told.warnings.push(warning.summary),
-                Event::Action(_) | Event::SecretArgument(_) => {}
+                Event::Action(_) | Event::SecretArgument(_) | Event::PassedInstance { .. } => {}
                 other => panic!("unexpected event: {other:?}"),
             }
         }

@@ -22,6 +22,7 @@ fn body() -> Body {
         references: Dependencies::default(),
         depends_on: Dependencies::default(),
         role: Default::default(),
+        passed_as: None,
         relations: Default::default(),
         reads_failed: false,
         span: Span::new(FileId(0), 0, 0),

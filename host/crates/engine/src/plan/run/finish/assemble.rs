@@ -186,6 +186,7 @@ fn add_writes(
     former: &FormerDependencies,
 ) -> Result<(), Failure> {
     let content = &mut draft.content;
+    let written: HashSet<Address> = content.puts.iter().map(|one| one.address.clone()).collect();
     for (id, node) in draft.graph.iter() {
         let is_current = node.walked && !node.has_action();
         let updated = |head: &Head| match is_current {
@@ -238,6 +239,18 @@ fn add_writes(
                 }),
                 _,
             ) => content.removes.push(node.address.clone()),
+            // The steps find the provider of an object through its stored record.
+            (Some(_), Some(head))
+                if !is_current
+                    && draft.prior.with_copy.contains(&node.address)
+                    && !written.contains(&node.address) =>
+            {
+                let record = draft.prior.load(node).map_err(Failure::of)?;
+                content.puts.extend(record.map(|record| Record {
+                    head: updated(head),
+                    ..record
+                }));
+            }
             (_, Some(head))
                 if is_current && node.head_changed
                     || node.has_action() && updated(head) != *head =>
@@ -245,7 +258,9 @@ fn add_writes(
                 match draft.prior.load(node).map_err(Failure::of)? {
                     Some(record)
                         if is_current
-                            && (node.moved_instance.is_some() || node.found_at.is_some()) =>
+                            && (node.moved_instance.is_some()
+                                || node.found_at.is_some()
+                                || draft.prior.with_copy.contains(&node.address)) =>
                     {
                         content.puts.push(Record {
                             head: updated(head),
