@@ -13,6 +13,7 @@ use pravo_diag::{Diagnostic, SourceMap, Style, render_all};
 use pravo_workspace::{Interrupt, Reporter};
 
 use crate::render::document::own_first;
+use crate::render::logins;
 use crate::render::paint::Paint;
 use crate::render::plan::Wording;
 use crate::render::repeated::advise_once;
@@ -21,8 +22,8 @@ use crate::render::warnings::{Remark, fold};
 /// Erases the line that the cursor is on.
 const ERASE: &str = "\r\u{1b}[2K";
 
-/// The maximum width of the live line.
-const MAXIMUM_COLUMNS: usize = 78;
+/// The width of the live line if the terminal does not tell its own.
+const DEFAULT_COLUMNS: usize = 78;
 
 /// The maximum length of a line of input.
 const MAXIMUM_LINE: u64 = 1 << 20;
@@ -154,7 +155,7 @@ impl Terminal {
         if !diagnostics.is_empty() {
             self.refusals.note_shown(diagnostics);
             locked(&self.remarks).extend(diagnostics.iter().filter_map(Remark::of));
-            let diagnostics = fold(diagnostics);
+            let diagnostics = logins::once(fold(diagnostics));
             let diagnostics: Vec<Diagnostic> = advise_once(&diagnostics, sources)
                 .iter()
                 .map(|diagnostic| self.wording.diagnostic(own_first(diagnostic, sources)))
@@ -205,9 +206,9 @@ impl Terminal {
         let width = terminal_size::terminal_size_of(std::io::stderr())
             .map_or(0, |(width, _)| usize::from(width.0));
         if width == 0 {
-            MAXIMUM_COLUMNS
+            DEFAULT_COLUMNS
         } else {
-            MAXIMUM_COLUMNS.min(width - 1)
+            width - 1
         }
     }
 

@@ -18,6 +18,7 @@ pub mod json;
 pub(crate) mod junit;
 mod kubernetes;
 mod line;
+pub(crate) mod logins;
 pub mod markdown;
 pub mod marks;
 mod markup;

@@ -37,6 +37,18 @@ fn an_apply_shows_its_progress_and_what_it_publishes() {
 }
 
 #[test]
+fn the_live_line_is_as_wide_as_the_terminal() {
+    let name = "a".repeat(120);
+    let whole = format!("0 of 1 done, running {name}");
+    for (columns, is_whole) in [(200, true), (100, false)] {
+        let root = Root::new(&format!("{name}: #Pet"));
+        let screen = on_terminal(&root, &format!("{APPLY} $(stty cols {columns} rows 24)"));
+        assert!(screen.stdout.contains(&whole[..90]));
+        assert_eq!(screen.stdout.contains(&whole), is_whole, "{columns}");
+    }
+}
+
+#[test]
 fn a_real_test_shows_the_progress_of_its_steps_and_its_clean_up() {
     let root = Root::new(CHAIN);
     root.0.write(

@@ -1,0 +1,39 @@
+//! Shows once that a login has failed, although a provider reports it for each object. This is for
+//! people. JSON keeps a diagnostic for each resource.
+
+use std::collections::HashMap;
+
+use pravo_diag::Diagnostic;
+
+use super::text::some_of;
+
+/// How a provider starts the detail of such an error. The rest of that line names the server.
+const FAILED_LOGIN: &str = "The login has failed for ";
+
+/// How many other resources the error names.
+const MOST_NAMED: usize = 3;
+
+/// Keeps the first error for each server.
+pub(crate) fn once(diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
+    let mut kept: Vec<(Diagnostic, Vec<String>)> = Vec::new();
+    let mut positions = HashMap::new();
+    for diagnostic in diagnostics {
+        let line = diagnostic.detail.lines().next();
+        let position = line
+            .filter(|line| diagnostic.is_error() && line.starts_with(FAILED_LOGIN))
+            .map(|line| *positions.entry(line.to_owned()).or_insert(kept.len()));
+        match position.and_then(|position| kept.get_mut(position)) {
+            Some((_, others)) => others.push(diagnostic.path),
+            None => kept.push((diagnostic, Vec::new())),
+        }
+    }
+    let folded = |(mut first, mut others): (Diagnostic, Vec<String>)| {
+        if !others.is_empty() {
+            others.sort();
+            let named = some_of(others, MOST_NAMED);
+            first.detail = format!("{}\nThis also affects {named}.", first.detail);
+        }
+        first
+    };
+    kept.into_iter().map(folded).collect()
+}
