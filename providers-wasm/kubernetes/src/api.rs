@@ -104,6 +104,12 @@ impl Api {
         self.unless_gone(target, object(Request::get(self.url(target)).send()))
     }
 
+    /// The namespace with this name.
+    pub fn namespace(&self, name: &str) -> Result<Json> {
+        let url = format!("{}/namespaces/{}", self.version_url("v1"), escape(name));
+        object(Request::get(url).send())
+    }
+
     /// Returns `None` if the object does not exist. The API server lacks a route only if the kind's
     /// definition is gone, but a misconfigured router in front of it returns the same 404 for
     /// everything.
@@ -180,9 +186,7 @@ pub fn send_all(requests: Vec<Request>) -> impl Iterator<Item = http::Result<Res
 
 pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T> {
     let response = outcome?;
-    if !response.is_success()
-        && let Some(status) = status(&response)
-    {
+    if let Some(status) = refusal(&response) {
         return Err(Error::Status(status));
     }
     let response = response.error_for_status()?;
@@ -194,7 +198,10 @@ pub fn answer<T: DeserializeOwned>(outcome: http::Result<Response>) -> Result<T>
 
 /// The API server's own error, if the response is one. A 404 from a gateway in front of it does not
 /// mean that an object is gone.
-fn status(response: &Response) -> Option<Status> {
+pub fn refusal(response: &Response) -> Option<Status> {
+    if response.is_success() {
+        return None;
+    }
     match (response.status, response.text().trim()) {
         (code @ 404, message @ NO_ROUTE)
         | (code @ 429, message @ "Too many requests, please try again later.") => Some(Status {

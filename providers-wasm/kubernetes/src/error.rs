@@ -66,10 +66,19 @@ impl Error {
 
     pub fn describe(&self, verb: &str, object: &str, server: &str) -> Diagnostic {
         let advice = self.status().map(Status::advice).unwrap_or_default();
+        // The host shows one of the errors that start with this line.
+        let login = self
+            .is_about_login()
+            .then(|| format!("The login has failed for {server}.\n"));
         Diagnostic::error(
             format!("Cannot {verb} {object} on {server}"),
-            format!("{self}\n{advice}").trim_end(),
+            format!("{}{self}\n{advice}", login.unwrap_or_default()).trim_end(),
         )
+    }
+
+    fn is_about_login(&self) -> bool {
+        self.code() == Some(401)
+            || matches!(self, Self::Http(error) if error.code == http::ErrorCode::Credential)
     }
 }
 

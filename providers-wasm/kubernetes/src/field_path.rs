@@ -7,13 +7,18 @@
 use pravo_sdk::{Path, PathStep, Value};
 
 /// The steps of a path, as far as the manifest has them.
-pub fn resolve(manifest: &Value, mut rest: &str) -> Path {
+pub fn resolve(manifest: &Value, path: &str) -> Path {
+    split(manifest, path).0
+}
+
+/// Those steps, and the rest of the path.
+pub fn split<'p>(manifest: &Value, mut rest: &'p str) -> (Path, &'p str) {
     let (mut value, mut steps) = (manifest, Vec::new());
     while let Some((step, child, after)) = first_step(value, rest) {
         steps.push(step);
         (value, rest) = (child, after);
     }
-    Path(steps)
+    (Path(steps), rest)
 }
 
 /// A path that starts at an attribute of the resource.

@@ -43,6 +43,15 @@ fn require(holds: bool, state: impl FnOnce() -> String) -> Readiness {
 
 impl Awaited {
     pub fn check(&self, object: &Json) -> Readiness {
+        let readiness = self.compare(object);
+        if readiness.is_err() && object["apiVersion"] == "batch/v1" && object["kind"] == "Job" {
+            // A Job that has failed does not change any more.
+            fail_on(object, "Failed", "status", "True")?;
+        }
+        readiness
+    }
+
+    fn compare(&self, object: &Json) -> Readiness {
         if object["kind"] == "CustomResourceDefinition" {
             fail_on(object, "NamesAccepted", "status", "False")?;
             has_condition(object, "Established")?;
@@ -84,7 +93,7 @@ fn plain(value: &Json) -> String {
         .map_or_else(|| value.to_string(), str::to_owned)
 }
 
-fn condition<'o>(object: &'o Json, name: &str) -> &'o Json {
+pub fn condition<'o>(object: &'o Json, name: &str) -> &'o Json {
     let mut conditions = object["status"]["conditions"]
         .as_array()
         .into_iter()

@@ -26,10 +26,30 @@ pub struct Details {
 
 #[derive(Clone, Debug, Default, Deserialize)]
 #[serde(default)]
-struct Cause {
+pub struct Cause {
     reason: String,
-    message: String,
-    field: String,
+    pub message: String,
+    pub field: String,
+}
+
+/// A field that a kind does not have, or that has the wrong type.
+pub struct Misfit<'s> {
+    pub field: &'s str,
+    problem: &'s str,
+}
+
+impl Misfit<'_> {
+    pub fn is_undeclared(&self) -> bool {
+        self.problem.starts_with("field not declared")
+    }
+
+    /// The type that the field needs: `numeric`, `boolean`, `map`, `list` or `string`.
+    pub fn expected(&self) -> Option<&str> {
+        self.problem
+            .strip_prefix("expected ")?
+            .split([' ', ','])
+            .next()
+    }
 }
 
 /// The phrases that validation uses for an immutable field.
@@ -53,10 +73,29 @@ const MISSING_FOR_A_POD: [(&str, &str); 3] = [
     ("pod rejected: RuntimeClass", "its RuntimeClass"),
 ];
 
+/// The phrases that validation uses for a value that is wrong whatever the other fields are.
+const MALFORMED: [&str; 6] = [
+    "regex used for validation",
+    "must be between",
+    "must be greater than or equal to 0",
+    "must be no more than",
+    "must contain",
+    " in body should ",
+];
+
 const CAUSES_SHOWN: usize = 10;
 
 impl Cause {
-    fn is_immutable(&self) -> bool {
+    /// Whether no other field can have caused it.
+    pub fn is_self_contained(&self) -> bool {
+        matches!(
+            &*self.reason,
+            "FieldValueNotSupported" | "FieldValueTooLong"
+        ) || self.message == "Required value" && self.field.ends_with(".image")
+            || MALFORMED.iter().any(|words| self.message.contains(words))
+    }
+
+    pub fn is_immutable(&self) -> bool {
         // Values may contain any phrase. They are quoted before the explanation, or in a diff on
         // the following lines.
         let line = self.message.lines().next().unwrap_or_default();
@@ -147,23 +186,67 @@ impl Status {
     /// The first field that the refusal is about, in the server's notation.
     pub fn field(&self) -> Option<&str> {
         if self.is_misshapen() {
-            // `failed to create typed patch object (…): .spec.replica: field not declared in
-            // schema`, or `…): errors:` and a line for each.
-            let errors = self.message.split_once("): ")?.1;
-            return Some(
-                errors
-                    .trim_start_matches("errors:")
-                    .trim_start()
-                    .split_once(": ")?
-                    .0,
-            )
-            .filter(|field| field.starts_with('.'));
+            return self.misfits().next().map(|misfit| misfit.field);
         }
         self.details
             .causes
             .iter()
             .map(|cause| &*cause.field)
             .find(|field| !field.is_empty())
+    }
+
+    /// Parses `failed to create typed patch object (…): .spec.replica: field not declared in
+    /// schema`, or `…): errors:` and a line for each.
+    pub fn misfits(&self) -> impl Iterator<Item = Misfit<'_>> {
+        let errors = self
+            .message
+            .split_once("): ")
+            .filter(|_| self.is_misshapen());
+        let lines = errors.map_or("", |(_, errors)| errors).lines();
+        lines.filter_map(|line| {
+            let (field, problem) = line.trim_start().split_once(": ")?;
+            field.starts_with('.').then_some(Misfit { field, problem })
+        })
+    }
+
+    /// Whether validation has refused the object, and says for which fields.
+    pub fn names_fields(&self) -> bool {
+        self.has_only(|cause| !cause.field.is_empty())
+    }
+
+    /// The refusal with only some of its misfits, unless there are none.
+    pub fn with_misfits(&self, wanted: impl Fn(&Misfit) -> bool) -> Option<Self> {
+        let lines: Vec<_> = self
+            .misfits()
+            .filter(wanted)
+            .map(|Misfit { field, problem }| format!("{field}: {problem}"))
+            .collect();
+        let (start, _) = self.message.split_once("): ")?;
+        (!lines.is_empty()).then(|| Self {
+            message: format!("{start}): {}", lines.join("\n")),
+            ..self.clone()
+        })
+    }
+
+    /// The refusal with only some of its causes, unless there are none.
+    pub fn with_causes(&self, wanted: impl Fn(&Cause) -> bool) -> Option<Self> {
+        let mut reduced = self.clone();
+        reduced.details.causes.retain(wanted);
+        let first = reduced.details.causes.first()?;
+        if reduced.details.causes.len() < self.details.causes.len() {
+            // What precedes the causes tells a webhook from the server's own validation.
+            let (start, _) = self.message.split_once(": ").unwrap_or_default();
+            reduced.message = format!("{start}: {}: {}", first.field, first.message);
+        }
+        Some(reduced)
+    }
+
+    /// Whether the user may not write such objects at all.
+    pub fn is_write_denied(&self) -> bool {
+        self.code == 403
+            && ["cannot patch resource", "cannot create resource"]
+                .iter()
+                .any(|words| self.message.contains(words))
     }
 
     pub fn conflicts(&self) -> Vec<Conflict> {
@@ -201,7 +284,7 @@ impl Status {
     }
 
     /// An unknown field or a wrong type. The server reports these as its own fault.
-    fn is_misshapen(&self) -> bool {
+    pub fn is_misshapen(&self) -> bool {
         self.code == 500
             && [
                 "failed to create typed patch object",
@@ -235,10 +318,7 @@ impl Status {
     pub fn advice(&self) -> &'static str {
         match self.code {
             401 => "The kubeconfig's credential is wrong or has expired; log in again.",
-            403 if self.message.contains("cannot patch") => {
-                "The kubeconfig's user needs this permission for a plan too, because a plan is a \
-                 dry run."
-            }
+            _ if self.is_write_denied() => "Apply with a user that has this permission.",
             429 => {
                 "The server stayed busy; try again later, or with a lower PRAVO_LIMIT_REQUEST_RATE."
             }

@@ -43,6 +43,25 @@ impl Cluster {
         self.kubectl(&format!("{command} -f {file}"));
     }
 
+    /// Creates a namespace, and a kubeconfig for a user with these verbs on the usual kinds in it.
+    pub fn user_in(&self, namespace: &str, verbs: &str) -> String {
+        let kinds =
+            "configmaps,secrets,services,pods,persistentvolumeclaims,jobs,deployments,statefulsets";
+        for line in [
+            format!("namespace {namespace}"),
+            format!("role limited -n {namespace} --verb={verbs} --resource={kinds}"),
+            format!("serviceaccount limited -n {namespace}"),
+            format!(
+                "rolebinding limited -n {namespace} --role=limited --serviceaccount={namespace}:limited"
+            ),
+        ] {
+            self.kubectl(&format!("create {line}"));
+        }
+        let token = self.kubectl(&format!("create token limited -n {namespace}"));
+        self.kubeconfig()
+            .replace(&self.token("admin"), token.trim())
+    }
+
     /// An initialised project with these declarations.
     pub fn project(&self, declarations: &str) -> Sandbox {
         project_at(&self.kubeconfig(), declarations)
@@ -67,6 +86,14 @@ pub fn project_at(kubeconfig: &str, declarations: &str) -> Sandbox {
 
 pub fn declare(project: &Sandbox, declarations: &str) {
     project.write("main.cue", format!("{HEAD}{declarations}\n"));
+}
+
+/// Like [`declare`], with a default namespace.
+pub fn declare_in(project: &Sandbox, namespace: &str, declarations: &str) {
+    declare(
+        project,
+        &format!("$k8s: namespace: {namespace:?}\n{declarations}"),
+    );
 }
 
 /// A resource of the core group.

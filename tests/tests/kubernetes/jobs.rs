@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use pravo_tests::support::sandbox::{Ran, Sandbox};
 
-use super::cluster::{APPLY, CHECK, Cluster, DESTROY, declare, object, project_at, run};
+use super::cluster::{
+    APPLY, CHECK, Cluster, DESTROY, declare, declare_in, object, project_at, run,
+};
 use super::contents::await_output;
 use super::proxy::{Fault, Proxy};
 
@@ -264,4 +266,123 @@ fn hooks() {
         );
     }
     assert!(!run(&project, DESTROY, 0, &[]).contains("Helm hook"));
+}
+
+/// Applies a project, and ends the new Pod of its Job in a phase.
+fn apply_with_pod(cluster: &Cluster, project: &Sandbox, namespace: &str, phase: &str) -> Ran {
+    let applying = project
+        .command(&format!("{APPLY} --refresh=all"))
+        .stdout(Stdio::piped())
+        .stderr(Stdio::piped())
+        .spawn()
+        .expect("pravo starts");
+    end_pod(cluster, namespace, phase);
+    applying.wait_with_output().expect("it ends").into()
+}
+
+fn end_pod(cluster: &Cluster, namespace: &str, phase: &str) {
+    let pending = format!("get pods -n {namespace} --field-selector status.phase=Pending -o name");
+    let pod = await_output(cluster, &pending, "pod/");
+    cluster.kubectl(&format!(
+        r#"patch {pod} -n {namespace} --subresource=status --type=merge -p {{"status":{{"phase":"{phase}"}}}}"#
+    ));
+}
+
+#[test]
+fn a_failed_job_runs_again_and_a_running_one_stays() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let namespace = "failed-job";
+    cluster.kubectl(&format!("create namespace {namespace}"));
+    let project = cluster.project("");
+    let awaited = |timeout: &str| {
+        let fields =
+            format!("{WAIT}, timeout: {timeout:?}, manifest: spec: ttlSecondsAfterFinished: 3600");
+        declare_in(&project, namespace, &job("migrate", &fields));
+    };
+    awaited("1s");
+    run(&project, APPLY, 1, &["Timed out"]);
+    run(
+        &project,
+        "plan",
+        0,
+        &["0 to add, 1 to change, 0 to destroy"],
+    );
+
+    // It fails while nobody is watching.
+    end_pod(cluster, namespace, "Failed");
+    cluster.kubectl(&format!(
+        "wait -n {namespace} --for=condition=Failed job/migrate --timeout=60s"
+    ));
+    let replaced = [
+        "has failed, so it is replaced",
+        "backoff limit",
+        "1 to add, 0 to change, 1 to destroy",
+    ];
+    run(&project, "plan --refresh=false", 0, &replaced);
+    awaited("2m");
+    apply_with_pod(cluster, &project, namespace, "Failed")
+        .exits(1)
+        .says(&["Pod migrate-"]);
+    run(&project, "plan", 0, &replaced);
+    apply_with_pod(cluster, &project, namespace, "Succeeded").exits(0);
+    run(&project, CHECK, 0, &[]);
+}
+
+#[test]
+fn a_rebuilt_namespace_needs_the_job_again() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let namespace = "rebuilt-job";
+    cluster.kubectl(&format!("create namespace {namespace}"));
+    let proxy = Proxy::start(cluster);
+    let project = project_at(&proxy.kubeconfig(), "");
+    declare_in(&project, namespace, &job("migrate", WAIT));
+    let hide_namespace = || {
+        proxy.fail(|line| {
+            line.contains("/namespaces/rebuilt-job ")
+                .then_some(FORBIDDEN)
+        })
+    };
+    let migrate = || {
+        apply_with_pod(cluster, &project, namespace, "Succeeded").exits(0);
+        cluster.kubectl(&format!(
+            "wait -n {namespace} --for=delete job/migrate --timeout=60s"
+        ));
+        run(&project, CHECK, 0, &[]);
+    };
+
+    // The record lacks the namespace's identity until a refresh may read it.
+    hide_namespace();
+    migrate();
+    proxy.fail(|_| None);
+    run(
+        &project,
+        "apply --auto-approve --refresh=all",
+        0,
+        &["0 added"],
+    );
+
+    cluster.kubectl(&format!("delete namespace {namespace}"));
+    run(&project, CHECK, 2, &["1 to add"]);
+    cluster.kubectl(&format!("create namespace {namespace}"));
+    hide_namespace();
+    run(&project, CHECK, 0, &[]);
+    proxy.fail(|_| None);
+    run(&project, CHECK, 2, &["1 to add"]);
+    migrate();
+
+    // Without the namespace, another cluster shows in its own identity.
+    let other = r#"{"metadata":{"name":"kube-system","uid":"another"}}"#;
+    proxy.fail(move |line| match line {
+        _ if line.contains("/namespaces/kube-system ") => {
+            Some(Fault::Answer(200, "application/json", other))
+        }
+        _ => line
+            .contains("/namespaces/rebuilt-job ")
+            .then_some(FORBIDDEN),
+    });
+    run(&project, "plan --relocate $k8s", 0, &["1 to add"]);
 }

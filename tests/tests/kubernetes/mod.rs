@@ -18,16 +18,20 @@ mod lists;
 mod locations;
 mod manifests;
 mod order;
+mod passed;
 mod plans;
 mod pod;
 mod prerequisites;
 mod proxy;
+mod read_only;
 mod refusals;
 mod scaling;
 mod secrets;
 mod settings;
+mod stalled;
 mod takeover;
 mod undo_takeover;
+mod unknowns;
 
 use std::os::unix::fs::PermissionsExt;
 

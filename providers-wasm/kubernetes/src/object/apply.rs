@@ -7,7 +7,7 @@ use serde_json::Value as Json;
 use super::claim::{Claim, Migration};
 use super::takeover::{Takeover, with_managers};
 use super::update::Update;
-use super::{Context, Object, prerequisites, replace, settle, stale};
+use super::{Context, Object, jobs, prerequisites, replace, settle, stale};
 use crate::api::{self, Api, Target};
 use crate::body::body;
 use crate::error::{Error, Result};
@@ -48,6 +48,7 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
         })
     })?;
     Claim::store(context, &target.id, &live, Migration::Done);
+    jobs::home::note(&live, context);
     (
         object.unchecked,
         object.prerequisite,
@@ -76,7 +77,9 @@ fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Targe
     object.id = target.id.to_string().into();
     let live = match mode {
         Mode::Create => create_or_adopt(object, &target, context),
-        Mode::Update { prior } => update_own(prior, object, &target, context),
+        Mode::Update { prior } => {
+            update_own(prior, object, &target, context).map_err(replace::with_advice)
+        }
     };
     Ok((target, live?))
 }

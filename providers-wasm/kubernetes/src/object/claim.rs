@@ -4,6 +4,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
 use super::Context;
+use super::jobs::home::Home;
 use crate::fields::managers::{Manager, fields_of};
 use crate::id::Id;
 use crate::manifest;
@@ -26,6 +27,9 @@ pub struct Claim {
     /// In the plan for a replacement, whether the old manifest named its namespace.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     named_namespace: bool,
+    /// For a Job that deletes itself, where it has run.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub home: Option<Home>,
 }
 
 /// Whether kubectl or Helm still have to hand over the fields that they set before the import.
@@ -40,11 +44,21 @@ pub enum Migration {
 }
 
 impl Claim {
-    pub fn load(context: &Context) -> Self {
-        let mut claim = serde_json::from_slice(&context.private()).unwrap_or(Self {
+    fn as_stored(context: &Context) -> Self {
+        serde_json::from_slice(&context.private()).unwrap_or(Self {
             migration: Migration::Done,
             ..Self::default()
-        });
+        })
+    }
+
+    pub fn store_home(context: &Context, home: Home) {
+        let mut claim = Self::as_stored(context);
+        claim.home = Some(home);
+        claim.save(context);
+    }
+
+    pub fn load(context: &Context) -> Self {
+        let mut claim = Self::as_stored(context);
         if claim.mark.is_empty() {
             claim.mark.clone_from(&context.configuration.owner);
         }
@@ -162,6 +176,14 @@ mod tests {
         let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-adopted.json");
         let claim: Claim = serde_json::from_str(fixture).unwrap();
         assert_eq!(claim.last_manager(), "platform");
+        assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
+    }
+
+    #[test]
+    fn the_home_of_a_job_is_read_and_written() {
+        let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-job.json");
+        let claim: Claim = serde_json::from_str(fixture).unwrap();
+        assert!(claim.home.is_some());
         assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
     }
 

@@ -1,21 +1,23 @@
 //! Objects that run once: Jobs that delete themselves, and Helm's hooks.
 //!
 //! The cluster deletes a Job with `ttlSecondsAfterFinished` whether it has succeeded or failed. Its
-//! record stays, so that it does not run twice, unless pravo knows that it did not succeed.
+//! record stays, so that it does not run twice, unless pravo knows that it did not succeed, or that
+//! its namespace was rebuilt.
 
 pub mod history;
+pub mod home;
 mod hooks;
 
 use std::time::{Duration, SystemTime};
 
-use pravo_sdk::Json as _;
+use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Path, Plan};
 use serde_json::Value as Json;
 
 use super::{Context, Object};
-use crate::api::found;
+use crate::api::{Api, found};
 use crate::error::{Error, Result};
 use crate::manifest::is_terminating;
-use crate::ready::is_true;
+use crate::ready::{NotReady, is_true};
 pub use hooks::check_hook;
 
 /// How far the clocks of this machine and the server may differ.
@@ -68,6 +70,48 @@ fn may_have_expired(job: &Json) -> bool {
     earliest.is_some_and(|earliest| earliest <= SystemTime::now() + CLOCK_SKEW)
 }
 
+/// Replaces a Job that is awaited and has failed, since waiting for it again cannot succeed. The
+/// record may be outdated, so only the live object decides.
+pub fn replace_if_failed(plan: &mut Plan<Object>, context: &Context) {
+    let api = context.configuration;
+    let Some((prior, wait)) = plan.prior.as_ref().zip(plan.planned.wait.known()) else {
+        return;
+    };
+    if prior.field(&["kind"]) != "Job" || !plan.replace.is_empty() || plan.diagnostics.has_errors()
+    {
+        return;
+    }
+    let job = match read(prior, api) {
+        Ok(live) => live.unwrap_or_default(),
+        Err(error) => return plan.diagnostics.push(prior.failure("read", &error, api)),
+    };
+    if is_job(&job)
+        && job["metadata"]["uid"].as_str() == prior.uid()
+        && is_true(&job, "Failed")
+        && let Err(NotReady::Failed(state)) = wait.check(&job)
+    {
+        let cause = if prior.wait == plan.planned.wait {
+            "object"
+        } else {
+            "wait"
+        };
+        plan.replace.push(Path::attribute(cause));
+        plan.diagnostics.push(Diagnostic::warning(
+            format!(
+                "{} has failed, so it is replaced and runs again",
+                prior.title()
+            ),
+            prior.redact(&format!(
+                "{state}\nIts Pods are deleted with it, so read their logs first."
+            )),
+        ));
+    }
+}
+
+fn read(recorded: &Object, api: &Api) -> Result<Option<Json>> {
+    found(recorded.location(api))?.map_or(Ok(None), |target| api.get(&target))
+}
+
 /// The result of an update that changes only pravo's own settings, such as `timeout`, of a Job that
 /// has removed itself. An apply would run it again.
 pub fn update_record(
@@ -82,9 +126,7 @@ pub fn update_record(
     else {
         return Ok(None);
     };
-    let read =
-        || -> Result<_> { found(prior.location(api))?.map_or(Ok(None), |target| api.get(&target)) };
-    if read()
+    if read(prior, api)
         .map_err(failed)?
         .is_some_and(|live| !is_removing_itself(&live))
     {

@@ -3,12 +3,14 @@
 mod apply;
 mod claim;
 mod delete;
+mod immutable;
 mod import;
 mod jobs;
 mod leftovers;
 mod order;
 mod plan;
 mod plan_update;
+mod pods;
 mod ports;
 mod prerequisites;
 mod read;
@@ -18,6 +20,7 @@ mod settle;
 mod stale;
 mod takeover;
 mod update;
+mod volumes;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -10,7 +10,7 @@ use super::claim::Claim;
 use super::plan_update::Planner;
 use super::takeover::Takeover;
 use super::update::Update;
-use super::{Context, Object, import, ports, replace};
+use super::{Context, Object, import, jobs, ports, replace};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::field_path;
@@ -20,6 +20,10 @@ use crate::manifest::{NAMING, all_of_kind, is_terminating, part, stored};
 use crate::mark::is_made_by;
 use crate::refusal::Status;
 use crate::secrets;
+use crate::stand_ins::StandIns;
+
+/// How often a dry run is repeated to find the types of its stand-ins.
+const CORRECTIONS: usize = 4;
 
 /// A dry run that has been prepared.
 struct DryRun<'a> {
@@ -28,6 +32,7 @@ struct DryRun<'a> {
     update: Option<Update<'a>>,
     /// Whether the plan needs the live object too.
     reads: bool,
+    stand_ins: StandIns,
 }
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
@@ -51,6 +56,9 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     first.configuration.discovered.forget_failures();
     dry_run_all(&mut plans);
     check_names(&mut plans);
+    for (plan, context) in plans {
+        jobs::replace_if_failed(plan, context);
+    }
 }
 
 /// Warns that an object whose manifest has no namespace does not follow a new default. The host
@@ -102,26 +110,16 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
         .filter(|(.., dry_run)| dry_run.reads)
         .map(|(.., dry_run)| &dry_run.target);
     let mut objects = api.get_all(&wanted.collect::<Vec<_>>()).into_iter();
-    for (
-        (
-            plan,
-            context,
-            DryRun {
-                target,
-                update,
-                reads,
-            },
-        ),
-        outcome,
-    ) in asked.into_iter().zip(api::send_all(requests))
-    {
-        let live = reads.then(|| objects.next()).flatten().unwrap_or(Ok(None));
-        let concluded = match update {
-            Some(update) => {
-                live.and_then(|live| conclude_update(plan, context, update, live, outcome))
+    for ((plan, context, dry_run), outcome) in asked.into_iter().zip(api::send_all(requests)) {
+        let live = dry_run.reads.then(|| objects.next()).flatten();
+        let target = dry_run.target.clone();
+        let concluded = live.unwrap_or(Ok(None)).and_then(|live| {
+            if dry_run.stand_ins.is_empty() {
+                conclude(plan, context, dry_run, live, outcome)
+            } else {
+                conclude_with_stand_ins(plan, context, dry_run, live, outcome)
             }
-            None => conclude_create(plan, context, &target, outcome),
-        };
+        });
         if let Err(error) = concluded {
             refused(plan, context, Some(&target), &error);
         }
@@ -215,90 +213,217 @@ fn prepare<'a>(
         }
         plan.planned.id = before.to_string().into();
     }
-    if NAMING
-        .iter()
-        .all(|fields| !part(&plan.planned.manifest, fields).is_unknown())
-    {
+    let manifest = &plan.planned.manifest;
+    let is_open = |fields: &[&str]| part(manifest, fields).is_unknown();
+    let is_named = !NAMING.into_iter().any(is_open);
+    let has_kind = plan.prior.is_some() || !is_open(&["apiVersion"]) && !is_open(&["kind"]);
+    if is_named {
         let target = plan.planned.destination(api, claim.predecessor())?;
         plan.planned.id = target.id.to_string().into();
-        if plan.planned.manifest.is_wholly_known() && plan.planned.has_known_settings() {
-            let Some(prior) = &plan.prior else {
-                let request = creation(&plan.planned, &target, api)?.query("dryRun", "All");
-                return Ok(Some((
-                    DryRun {
-                        target,
-                        update: None,
-                        reads: false,
-                    },
-                    request,
-                )));
-            };
-            let update =
-                Update::new(&prior.manifest, &plan.planned, &target, &claim.mark, api)?.dry_run();
-            let (request, reads) = (
-                update.request(false),
-                Takeover::is_possible(&plan.planned, &claim, api),
-            );
-            return Ok(Some((
-                DryRun {
-                    target,
-                    update: Some(update),
-                    reads,
-                },
-                request,
-            )));
-        }
     }
-    unchecked(plan, "a part of it is not known yet");
-    Ok(None)
+    let manifest = &plan.planned.manifest;
+    if !has_kind || manifest.is_unknown() || !plan.planned.has_known_settings() {
+        unchecked(plan, "a part of it is not known yet");
+        replace_without_server(plan, context)?;
+        return Ok(None);
+    }
+    let stand_ins = match &plan.prior {
+        _ if manifest.is_wholly_known() => StandIns::default(),
+        Some(prior) => StandIns::new(manifest, [&prior.manifest, &prior.object]),
+        None => {
+            let namespace = Value::object([("namespace", Value::string(&api.namespace))]);
+            let default = Value::object([("metadata", namespace)]);
+            let is_metadata_known = !manifest.attribute("metadata").is_unknown();
+            let default = if is_metadata_known {
+                &default
+            } else {
+                &Value::Null
+            };
+            StandIns::new(manifest, [default, &Value::Null])
+        }
+    };
+    DryRun::new(plan, context, stand_ins).map(Some)
+}
+
+impl<'a> DryRun<'a> {
+    fn new(
+        plan: &Plan<Object>,
+        context: &Context<'a>,
+        stand_ins: StandIns,
+    ) -> Result<(Self, Request)> {
+        let (api, claim) = (context.configuration, Claim::load(context));
+        let filled = (!stand_ins.is_empty()).then(|| Object {
+            manifest: stand_ins.manifest.clone(),
+            ..plan.planned.clone()
+        });
+        let planned = filled.as_ref().unwrap_or(&plan.planned);
+        let target = planned.destination(api, claim.predecessor())?;
+        let update = plan
+            .prior
+            .as_ref()
+            .map(|prior| Update::new(&prior.manifest, planned, &target, &claim.mark, api))
+            .transpose()?
+            .map(Update::dry_run);
+        let request = match &update {
+            Some(update) => update.request(false),
+            None => creation(planned, &target, api)?.query("dryRun", "All"),
+        };
+        let dry_run = Self {
+            reads: update.is_some() && Takeover::is_possible(planned, &claim, api),
+            target,
+            update,
+            stand_ins,
+        };
+        Ok((dry_run, request))
+    }
+}
+
+fn conclude(
+    plan: &mut Plan<Object>,
+    context: &Context,
+    dry_run: DryRun,
+    live: Option<Json>,
+    outcome: http::Result<Response>,
+) -> Result<()> {
+    let DryRun {
+        target,
+        update,
+        stand_ins,
+        ..
+    } = dry_run;
+    let Some(update) = update else {
+        return conclude_create(plan, context, &target, &stand_ins, outcome);
+    };
+    let prior = plan.prior.take().unwrap_or_default();
+    let concluded = Planner::new(plan, &prior, Claim::load(context), update, live, &stand_ins)
+        .and_then(|planner| planner.conclude(outcome));
+    plan.prior = Some(prior);
+    concluded
+}
+
+/// Keeps what the dry run shows about the known values, and nothing of its result.
+fn conclude_with_stand_ins<'a>(
+    plan: &mut Plan<Object>,
+    context: &Context<'a>,
+    mut dry_run: DryRun<'a>,
+    live: Option<Json>,
+    mut outcome: http::Result<Response>,
+) -> Result<()> {
+    for _ in 0..CORRECTIONS {
+        let refusal = outcome.as_ref().ok().and_then(api::refusal);
+        if !refusal.is_some_and(|refusal| dry_run.stand_ins.correct(&refusal)) {
+            break;
+        }
+        let (corrected, request) = DryRun::new(plan, context, dry_run.stand_ins)?;
+        (dry_run, outcome) = (corrected, request.send());
+    }
+    let manifest = std::mem::replace(
+        &mut plan.planned.manifest,
+        dry_run.stand_ins.manifest.clone(),
+    );
+    let concluded = conclude(plan, context, dry_run, live, outcome);
+    let planned = &mut plan.planned;
+    let was_accepted = !planned.object.is_unknown();
+    (planned.manifest, planned.object) = (manifest, Value::Unknown);
+    // An object in an unknown namespace was tried in the default one, which may be missing or closed.
+    let is_elsewhere =
+        plan.prior.is_none() && part(&planned.manifest, &["metadata", "namespace"]).is_unknown();
+    concluded.or_else(|error| match error.code() {
+        Some(403 | 404) if is_elsewhere => Ok(()),
+        _ => Err(error),
+    })?;
+    if was_accepted {
+        planned.unchecked = "a part of it is not known yet; the server has checked the rest"
+            .to_owned()
+            .into();
+    } else if planned.unchecked.known().is_none() {
+        unchecked(plan, "a part of it is not known yet");
+    }
+    if let Some(prior) = plan.prior.as_ref().filter(|_| was_accepted) {
+        plan.replace
+            .extend(replace::for_unknown(prior, &plan.planned.manifest));
+    } else if plan.replace.is_empty() {
+        replace_without_server(plan, context)?;
+    }
+    Ok(())
+}
+
+fn replace_without_server(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
+    if let Some(prior) = &plan.prior {
+        plan.replace =
+            replace::without_server(prior, &plan.planned.manifest, &Claim::load(context))?;
+    }
+    Ok(())
+}
+
+/// Plans for a user who may read the object, but not write it.
+fn conclude_read_only(
+    plan: &mut Plan<Object>,
+    context: &Context,
+    target: Option<&Target>,
+) -> Result<()> {
+    let api = context.configuration;
+    unchecked(plan, "this user may not write it");
+    // This has the host plan the step again during the apply.
+    plan.planned.conflicts = Attr::Unknown;
+    // The host shows identical warnings once.
+    plan.diagnostics.push(Diagnostic::warning(
+        format!(
+            "{} has not checked some changes, because this user may not write",
+            api.server
+        ),
+        "A dry run needs the permission to write. So this plan misses invalid fields, conflicts \
+         with other managers and some replacements.\nThe apply checks each object before it \
+         writes it, and replaces only what this plan shows.",
+    ));
+    // The old object must not be deleted for a new one whose namespace is missing.
+    let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
+    if let Some(namespace) = target.and_then(|target| target.id.namespace.as_deref())
+        && is_replacement
+        && let Err(error) = api.namespace(namespace)
+        && error.missing().is_some()
+    {
+        return Err(error);
+    }
+    replace_without_server(plan, context)
 }
 
 fn conclude_create(
     plan: &mut Plan<Object>,
     context: &Context,
     target: &Target,
+    stand_ins: &StandIns,
     outcome: http::Result<Response>,
 ) -> Result<()> {
-    plan.diagnostics.0.extend(
-        plan.planned
-            .warnings(outcome.iter().flat_map(api::warnings)),
-    );
+    // With stand-ins, the apply shows the warnings about the real values.
+    if stand_ins.is_empty() {
+        let warnings = outcome.iter().flat_map(api::warnings);
+        plan.diagnostics.0.extend(plan.planned.warnings(warnings));
+    }
     match api::object(outcome) {
         Ok(answer) => expect(plan, stored(answer)?, &Value::Null),
         Err(error) if error.code() == Some(409) => {
             unchecked(plan, "an earlier object of this project still has its name")
         }
         Err(error) => {
-            return Err(replace::behind_allocation(
-                error,
-                &plan.planned,
-                target,
-                context.configuration,
-            ));
+            let error =
+                replace::behind_allocation(error, &plan.planned, target, context.configuration);
+            return stand_ins.screen(error).map_or(Ok(()), Err);
         }
     }
     Ok(())
-}
-
-fn conclude_update(
-    plan: &mut Plan<Object>,
-    context: &Context,
-    update: Update,
-    live: Option<Json>,
-    outcome: http::Result<Response>,
-) -> Result<()> {
-    let prior = plan.prior.take().unwrap_or_default();
-    let concluded = Planner::new(plan, &prior, Claim::load(context), update, live)
-        .and_then(|planner| planner.conclude(outcome));
-    plan.prior = Some(prior);
-    concluded
 }
 
 /// Plans `object` from the result of a dry run. `prior` is null for a new object.
 pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
     let planned = &mut plan.planned;
     planned.object = forecast(answer, &planned.manifest, prior);
-    if let Some(paths) = planned.sensitive.known() {
+    // A stand-in may lack the fields of the real value.
+    if let Some(paths) = planned
+        .sensitive
+        .known()
+        .filter(|_| plan.config.manifest.is_wholly_known())
+    {
         plan.diagnostics.0.extend(secrets::unmatched(
             paths,
             &pravo_sdk::Object::to_value(planned),
@@ -319,6 +444,12 @@ pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
 }
 
 fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {
+    if error.status().is_some_and(Status::is_write_denied) {
+        if let Err(error) = conclude_read_only(plan, context, target) {
+            refused(plan, context, target, &error);
+        }
+        return;
+    }
     let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
     if let Some(status) = error
         .status()

@@ -20,6 +20,7 @@ use crate::fields::step;
 use crate::kind::is_built_in;
 use crate::manifest::{self, stored};
 use crate::refusal::Status;
+use crate::stand_ins::StandIns;
 
 pub struct Planner<'a> {
     plan: &'a mut Plan<Object>,
@@ -27,6 +28,8 @@ pub struct Planner<'a> {
     claim: Claim,
     update: Update<'a>,
     takeover: Takeover,
+    /// Those in the planned manifest.
+    stand_ins: &'a StandIns,
 }
 
 impl<'a> Planner<'a> {
@@ -37,6 +40,7 @@ impl<'a> Planner<'a> {
         claim: Claim,
         update: Update<'a>,
         live: Option<Json>,
+        stand_ins: &'a StandIns,
     ) -> Result<Self> {
         let takeover = match live {
             Some(live) => Takeover::new(
@@ -54,6 +58,7 @@ impl<'a> Planner<'a> {
             claim,
             update,
             takeover,
+            stand_ins,
         })
     }
 
@@ -69,12 +74,20 @@ impl<'a> Planner<'a> {
             );
             true
         });
-        for warning in std::mem::take(&mut self.update.warnings) {
-            self.warn(Diagnostic::warning(warning, ""));
+        conflicts.retain(|conflict| !self.stand_ins.touches(&conflict.field));
+        // With stand-ins, the apply shows the warnings about the real values.
+        if self.stand_ins.is_empty() {
+            for warning in std::mem::take(&mut self.update.warnings) {
+                self.warn(Diagnostic::warning(warning, ""));
+            }
         }
         match outcome {
             Ok(answer) => self.accepted(answer, conflicts.is_empty())?,
-            Err(Error::Status(refusal)) => self.refused(refusal)?,
+            Err(Error::Status(refusal)) => {
+                if let Some(refusal) = self.stand_ins.screen_refusal(refusal) {
+                    self.refused(refusal)?;
+                }
+            }
             Err(error) => return Err(error),
         }
         if self.plan.replace.is_empty() && !conflicts.is_empty() && !self.plan.planned.is_forced() {
@@ -154,6 +167,7 @@ impl<'a> Planner<'a> {
             .collect();
         let answer = stored(answer)?;
         if self.claim.migration == Migration::Pending
+            && self.stand_ins.is_empty()
             && self.claim.previous_mark.is_none()
             && is_uncontested
             && warnings.is_empty()
@@ -217,6 +231,7 @@ impl<'a> Planner<'a> {
             .err()?
             .status()?
             .only_immutable()
+            .and_then(|refusal| self.stand_ins.screen_refusal(refusal))
     }
 
     fn refused(&mut self, refusal: Status) -> Result<()> {
@@ -240,8 +255,16 @@ impl<'a> Planner<'a> {
     /// first, which a dry run cannot do.
     fn is_about_old_fields(&self, refusal: &Status) -> Result<bool> {
         let invalid = refusal.invalid_fields();
-        let Some(copy) = (!invalid.is_empty()).then(|| self.copy().ok()).flatten() else {
+        if invalid.is_empty() {
             return Ok(false);
+        }
+        let copy = match self.copy() {
+            Ok(copy) => copy,
+            // If a new object is refused only for its stand-ins, the known values are valid.
+            Err(error) => {
+                let names_fields = error.status().is_some_and(Status::names_fields);
+                return Ok(names_fields && self.stand_ins.screen(error).is_none());
+            }
         };
         let Some(live) = self.update.api.get(&self.update.target)? else {
             return Ok(false);
@@ -265,6 +288,7 @@ impl<'a> Planner<'a> {
             self.prior,
             &self.plan.planned,
             refusal,
+            self.stand_ins,
             self.update.api,
             &mut self.plan.diagnostics,
         )?;

@@ -38,22 +38,28 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
         .filter_map(|(target, state)| Some((target.as_ref().ok()?.as_ref()?, state)))
         .collect();
     let mut answers = api.get_changed(&wanted).into_iter();
-    let mut exists = |object: &mut Object, context: &Context, target: Result<Option<Target>>| {
-        let Some(target) = target? else {
-            return Ok(false);
-        };
-        let live =
-            answers.next().transpose()?.flatten().filter(|live| {
+    let mut exists =
+        |object: &mut Object, context: &Context, target: Result<Option<Target>>| -> Result<bool> {
+            let Some(target) = target? else {
+                return Ok(false);
+            };
+            let live = answers.next().transpose()?.flatten().filter(|live| {
                 !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object))
             });
-        live.map_or(Ok(false), |live| refresh(object, &target, live, context))
-    };
+            if let Some(live) = live {
+                let uid = object.uid().map(str::to_owned);
+                if refresh(object, &target, live, context)? {
+                    jobs::home::refresh(object, uid.as_deref(), context);
+                    return Ok(true);
+                }
+            }
+            Ok(jobs::has_removed_itself(object) && !jobs::home::is_lost(object, context)?)
+        };
     let read = |((mut object, context), target)| match exists(&mut object, context, target) {
         Ok(true) => {
             object.note_contents();
             Ok(Some(object))
         }
-        Ok(false) if jobs::has_removed_itself(&object) => Ok(Some(object)),
         Ok(false) => {
             // The claim ends with the object.
             context.set_private([]);

@@ -4,8 +4,9 @@ use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Diagnostic, DiagnosticExt, Diagnostics, Path, Value};
 use serde_json::Value as Json;
 
-use super::Object;
 use super::apply::creation;
+use super::claim::{Claim, Migration};
+use super::{Object, immutable};
 use crate::api::{self, Api, Target};
 use crate::error::{Error, Result};
 use crate::forecast::ALLOCATED;
@@ -13,6 +14,10 @@ use crate::id::{Id, group_of};
 use crate::kind::is_built_in;
 use crate::manifest::{self, NAMING, part, text};
 use crate::refusal::Status;
+use crate::stand_ins::StandIns;
+
+const HOLDS_DATA: &str = "A replacement would delete what the object holds.";
+const REPLACE_ANYWAY: &str = "To delete and recreate it anyway, use --replace.";
 
 /// Whether deleting the object also deletes data or other objects that no manifest can restore.
 fn holds_data(object: &Object) -> bool {
@@ -81,6 +86,7 @@ pub fn for_refusal(
     prior: &Object,
     planned: &Object,
     refusal: &Status,
+    stand_ins: &StandIns,
     api: &Api,
     diagnostics: &mut Diagnostics,
 ) -> Result<Vec<Path>> {
@@ -88,17 +94,11 @@ pub fn for_refusal(
         .immutable_fields()
         .filter(|_| prior.manifest != planned.manifest)
         .ok_or_else(|| Error::Status(refusal.clone()))?;
-    let declined = |reason: &str| {
-        Error::Other(format!(
-            "{refusal}\n{reason}\nTo delete and recreate it anyway, use --replace."
-        ))
-    };
+    let declined = |reason: &str| Error::Other(format!("{refusal}\n{reason}\n{REPLACE_ANYWAY}"));
     if holds_data(prior) {
-        return Err(declined(
-            "A replacement would delete what the object holds.",
-        ));
+        return Err(declined(HOLDS_DATA));
     }
-    match try_copy(planned, api) {
+    match try_copy(planned, api).or_else(|error| stand_ins.screen(error).map_or(Ok(()), Err)) {
         Err(Error::Status(status))
             if status.is_about_being_a_copy() || status.missing().is_some() => {}
         Err(Error::Status(status)) if status.is_about_allocation() => {
@@ -120,6 +120,37 @@ pub fn for_refusal(
         .iter()
         .map(|field| changed_path(field, &prior.manifest, &planned.manifest))
         .collect())
+}
+
+/// The fields that force a replacement, as far as that is known without the server.
+///
+/// # Errors
+/// If the object may hold data.
+pub fn without_server(prior: &Object, manifest: &Value, claim: &Claim) -> Result<Vec<Path>> {
+    let mut paths = immutable::changes(prior, manifest, claim.migration == Migration::Pending);
+    if let Some(path) = paths.first().filter(|_| holds_data(prior)) {
+        return Err(Error::Other(format!(
+            "{path} cannot be changed.\n{HOLDS_DATA}\n{REPLACE_ANYWAY}"
+        )));
+    }
+    paths.extend(for_unknown(prior, manifest));
+    Ok(paths)
+}
+
+/// The template of a Job, if it is not wholly known. The Job has to run with the new values.
+pub fn for_unknown(prior: &Object, manifest: &Value) -> Option<Path> {
+    let template = ["spec", "template"];
+    let is_job = (prior.field(&["apiVersion"]), prior.field(&["kind"])) == ("batch/v1", "Job");
+    (is_job && !manifest.is_unknown() && !part(manifest, &template).is_wholly_known())
+        .then(|| manifest::path(&template))
+}
+
+/// Adds the way out to the error of an update that no dry run has checked.
+pub fn with_advice(error: Error) -> Error {
+    match error.status().and_then(Status::immutable_fields) {
+        Some(_) => Error::Other(format!("{error}\n{REPLACE_ANYWAY}")),
+        None => error,
+    }
 }
 
 pub fn allocation_warning(planned: &Object, refusal: &Status) -> Diagnostic {

@@ -96,7 +96,7 @@ impl Scaling<'_> {
 
 /// The numbers of a workload's Pods, as a StatefulSet counts them. `None` for other kinds, and if
 /// they are not known.
-fn ordinals(object: &Value) -> Option<Range<i64>> {
+pub fn ordinals(object: &Value) -> Option<Range<i64>> {
     let kind = (
         group_of(text(object, &["apiVersion"])?),
         text(object, &["kind"])?,

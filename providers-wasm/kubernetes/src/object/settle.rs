@@ -4,13 +4,16 @@ use pravo_sdk::Value;
 use pravo_sdk::wait::{Poll, Wait};
 use serde_json::Value as Json;
 
-use super::Object;
 use super::jobs::{self, history};
+use super::{Object, pods};
 use crate::api::{Api, Target};
 use crate::drift::observe;
 use crate::error::{Error, Result};
 use crate::manifest::{is_terminating, stored};
 use crate::ready::{Awaited, NotReady};
+
+/// From this poll on, which is after about six seconds, the state includes the reasons of the Pods.
+const POLLS_UNTIL_REASONS: usize = 8;
 
 /// Waits for the resource's `wait` conditions, and stores the last observed state of its object.
 pub fn run(
@@ -19,19 +22,37 @@ pub fn run(
     applied: Json,
     api: &Api,
 ) -> pravo_sdk::Result<()> {
-    let (mut last_seen, mut is_first) = (applied, true);
-    Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
-        let outcome = if std::mem::take(&mut is_first) {
-            look(object, target, &last_seen)
-        } else {
-            poll(object, target, &mut last_seen, api)
-        };
-        match outcome {
-            Err(error) if error.is_transient() => {
-                Ok(Poll::Pending(object.redact(&error.to_string())))
+    let (mut last_seen, mut polls) = (applied, 0);
+    let waited =
+        Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
+            polls += 1;
+            let outcome = if polls == 1 {
+                look(object, target, &last_seen)
+            } else {
+                poll(object, target, &mut last_seen, api)
+            };
+            match outcome {
+                Err(error) if error.is_transient() => {
+                    Ok(Poll::Pending(object.redact(&error.to_string())))
+                }
+                Ok(Poll::Pending(state)) if polls >= POLLS_UNTIL_REASONS => {
+                    let reason = pods::reasons(&last_seen, false, api).into_iter().next();
+                    let reason = reason.map(|reason| format!("; {}", object.redact(&reason)));
+                    Ok(Poll::Pending(state + &reason.unwrap_or_default()))
+                }
+                outcome => Ok(outcome.map_err(|error| object.failure("wait for", &error, api))?),
             }
-            outcome => Ok(outcome.map_err(|error| object.failure("wait for", &error, api))?),
+        });
+    waited.map_err(|mut errors| {
+        if let Some(error) = errors.0.first_mut() {
+            for reason in pods::reasons(&last_seen, true, api) {
+                let reason = object.redact(&reason);
+                if !error.detail.contains(&reason) {
+                    error.detail = format!("{}\n{reason}", error.detail);
+                }
+            }
         }
+        errors
     })
 }
 

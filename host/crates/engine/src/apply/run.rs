@@ -7,6 +7,7 @@
 mod finish;
 mod marking;
 mod recheck;
+mod rehearsal;
 mod replacements;
 mod start;
 mod suspects;

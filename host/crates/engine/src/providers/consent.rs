@@ -72,6 +72,13 @@ pub(crate) fn conflicts<'v>(subject: &Subject, planned: &'v Value) -> &'v [Value
         .unwrap_or_default()
 }
 
+/// Whether the provider could not find out what a planned object takes over, as when its login may
+/// not do a dry run.
+pub(crate) fn has_unknown_conflicts(subject: &Subject, planned: &Value) -> bool {
+    let name = subject.features().conflicts.as_ref();
+    name.is_some_and(|name| planned.attribute(name).is_unknown())
+}
+
 /// Turns a provider's warning into an error about the whole resource.
 pub(crate) fn refusal(subject: &Subject, warning: Diagnostic) -> Diagnostic {
     Diagnostic::error("plan.rejected", warning.summary)

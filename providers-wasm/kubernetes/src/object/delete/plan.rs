@@ -20,7 +20,7 @@ use crate::list::inventory::Gap;
 use crate::manifest::{is_terminating, stored};
 use crate::object::claim::Claim;
 use crate::object::scaling::Scaling;
-use crate::object::{Context, Object, jobs};
+use crate::object::{Context, Object, jobs, volumes};
 
 const KEEP: &str = "To leave it in the cluster with all of that, set keep: true.";
 const ORPHAN: &str = r#"To leave them in the cluster, set deletion: "Orphan"."#;
@@ -136,6 +136,9 @@ pub fn plan_replacements(plans: &mut [(&mut Plan<Object>, &Context)]) {
                 }
                 .check(),
             );
+            let api = context.configuration;
+            let smaller = volumes::smaller_claims(&id, &before, &new.manifest, orphans, api);
+            plan.diagnostics.0.extend(smaller);
         }
     }
 }

@@ -56,7 +56,10 @@ impl Applier<'_> {
                 continue;
             };
             let error = match self.bodies.get(address).or(previews.get(address)) {
-                Some(body) => self.difference(step, body),
+                Some(body) => match self.difference(step, body) {
+                    None => Box::pin(self.rehearse(step, body)).await.err(),
+                    difference => difference,
+                },
                 None => {
                     is_evaluated.then(|| changed(address, "It is no longer declared.".to_owned()))
                 }

@@ -51,7 +51,9 @@ impl<'a> RunningStep<'a> {
         ignore: &IgnoreChanges,
     ) -> Option<(ResourcePlan, Value)> {
         let target = &self.job.target;
-        let planned_from = target.planned_from?;
+        // A plan that could not ask about conflicts has not asked the service at all.
+        let is_checked = !consent::has_unknown_conflicts(&self.job.subject, &target.after);
+        let planned_from = target.planned_from.filter(|_| is_checked)?;
         let shape = self.job.subject.shape();
         let config = shape.complete(&self.job.body.as_ref()?.config);
         let input = PlanInput {
@@ -186,10 +188,28 @@ impl<'a> RunningStep<'a> {
     }
 
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {
-        let text = format!(
-            "{}: an update was planned, but the values that are known now require a replacement",
-            self.done.address
-        );
+        let address = &self.done.address;
+        let (text, help) = if consent::has_unknown_conflicts(
+            &self.job.subject,
+            &self.job.target.after,
+        ) {
+            (
+                format!(
+                    "{address}: an update was planned without a check, but the change requires a replacement"
+                ),
+                format!(
+                    "nothing was replaced; to replace it, plan again with --replace '{address}'"
+                ),
+            )
+        } else {
+            (
+                format!(
+                    "{address}: an update was planned, but the values that are known now require a replacement"
+                ),
+                "run pravo plan again: the values that the change depends on are known now"
+                    .to_owned(),
+            )
+        };
         let detail: Vec<String> = paths
             .iter()
             .map(|problem| format!("{}: {}", problem.path, problem.message))
@@ -197,9 +217,7 @@ impl<'a> RunningStep<'a> {
         self.done.diagnostics.push(
             Diagnostic::error("apply.replacement", text)
                 .with_detail(detail.join("\n"))
-                .with_help(
-                    "run pravo plan again: the values that the change depends on are known now",
-                ),
+                .with_help(help),
         );
         Failed
     }

@@ -1,0 +1,88 @@
+//! Where a Job has run. One that has deleted itself leaves no trace there, so only the identity of
+//! its namespace or cluster shows that those were rebuilt.
+
+use serde::{Deserialize, Serialize};
+use serde_json::Value as Json;
+
+use super::{expiring_job, time_to_live};
+use crate::api::Api;
+use crate::error::Result;
+use crate::object::claim::Claim;
+use crate::object::{Context, Object};
+use crate::refusal::Status;
+
+/// The namespace whose UID identifies a cluster.
+const SYSTEM: &str = "kube-system";
+
+/// The UIDs of a Job's namespace and of [`SYSTEM`], as far as the user could read them.
+#[derive(Default, Serialize, Deserialize)]
+pub struct Home {
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    namespace: Option<String>,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    cluster: Option<String>,
+}
+
+/// The UID of a namespace, or `None` if the user may not read it.
+fn uid(namespace: &str, api: &Api) -> Result<Option<String>> {
+    match api.namespace(namespace) {
+        Err(error) if error.code() == Some(403) => Ok(None),
+        found => Ok(found?["metadata"]["uid"].as_str().map(str::to_owned)),
+    }
+}
+
+/// Remembers the home of a live object, if it is a Job that deletes itself. What cannot be read now
+/// is left to the next refresh.
+pub fn note(live: &Json, context: &Context) {
+    let api = context.configuration;
+    if let Some(name) = live["metadata"]["namespace"]
+        .as_str()
+        .filter(|_| time_to_live(live).is_some())
+    {
+        let [namespace, cluster] = [name, SYSTEM].map(|name| uid(name, api).ok().flatten());
+        Claim::store_home(context, Home { namespace, cluster });
+    }
+}
+
+/// Does that for a record that lacks it, or whose Job was restored from a backup.
+pub fn refresh(refreshed: &Object, earlier_uid: Option<&str>, context: &Context) {
+    if let Some(job) = expiring_job(refreshed)
+        && (Claim::load(context).home.is_none() || refreshed.uid() != earlier_uid)
+    {
+        note(&job, context);
+    }
+}
+
+/// Whether the namespace of a Job that has deleted itself is gone or is another one. Without
+/// evidence it is not, and the record takes the present one as its home.
+pub fn is_lost(job: &Object, context: &Context) -> Result<bool> {
+    let api = context.configuration;
+    let Some(name) = job.parsed_id().and_then(|id| id.namespace) else {
+        return Ok(false);
+    };
+    let namespace = match uid(&name, api) {
+        Err(error) if error.status().and_then(Status::missing_namespace).is_some() => {
+            return Ok(true);
+        }
+        found => found?,
+    };
+    let home = Claim::load(context).home.unwrap_or_default();
+    if let Some((then, now)) = home.namespace.as_ref().zip(namespace.as_ref()) {
+        return Ok(then != now);
+    }
+    let cluster = uid(SYSTEM, api)?;
+    if home
+        .cluster
+        .as_ref()
+        .zip(cluster.as_ref())
+        .is_some_and(|(then, now)| then != now)
+    {
+        return Ok(true);
+    }
+    let home = Home {
+        namespace: home.namespace.or(namespace),
+        cluster: home.cluster.or(cluster),
+    };
+    Claim::store_home(context, home);
+    Ok(false)
+}

@@ -1,0 +1,111 @@
+//! Separates what the server says about stand-ins from what it says about the known values. In
+//! doubt it blames a stand-in, because the apply checks the real values before it changes the object.
+
+use super::{StandIn, StandIns, names};
+use crate::error::Error;
+use crate::field_path;
+use crate::refusal::{Cause, Status};
+
+/// The fields whose contents the validation of other fields does not look at.
+const INDEPENDENT: [&str; 14] = [
+    "annotations",
+    "args",
+    "binaryData",
+    "claimName",
+    "command",
+    "configMap",
+    "data",
+    "env",
+    "envFrom",
+    "image",
+    "labels",
+    "replicas",
+    "secretName",
+    "stringData",
+];
+
+impl StandIn {
+    fn is_independent(&self) -> bool {
+        let names = names(&self.path);
+        names.first() == Some(&"metadata") || names.iter().any(|name| INDEPENDENT.contains(name))
+    }
+}
+
+impl StandIns {
+    /// What is left of an error without the complaints that a stand-in may have caused.
+    pub fn screen(&self, error: Error) -> Option<Error> {
+        match error {
+            Error::Status(refusal) => self.screen_refusal(refusal).map(Error::Status),
+            other => Some(other),
+        }
+    }
+
+    /// The same for a refusal.
+    pub fn screen_refusal(&self, refusal: Status) -> Option<Status> {
+        let is_about_contents = matches!(refusal.code, 400 | 403 | 413 | 422)
+            && !refusal.is_write_denied()
+            && refusal.missing().is_none();
+        if self.is_empty() {
+            Some(refusal)
+        } else if refusal.is_misshapen() {
+            refusal.with_misfits(|misfit| {
+                misfit.is_undeclared() && !self.is_inside(misfit.field)
+                    || self.touched_by(misfit.field).is_empty()
+            })
+        } else if refusal.names_fields() {
+            refusal.with_causes(|cause| !self.may_have_caused(cause))
+        } else if is_about_contents {
+            // Admission control does not say what it has looked at.
+            let is_blameless = |one: &StandIn| {
+                let names = names(&one.path);
+                one.invented.is_none()
+                    && one.is_independent()
+                    && !names.contains(&"image")
+                    && !names.contains(&"replicas")
+            };
+            self.all.iter().all(is_blameless).then_some(refusal)
+        } else {
+            Some(refusal)
+        }
+    }
+
+    /// Whether a field, in the server's notation, is a stand-in or has one in it or around it.
+    pub fn touches(&self, field: &str) -> bool {
+        !self.touched_by(field).is_empty()
+    }
+
+    fn may_have_caused(&self, cause: &Cause) -> bool {
+        let touched = self.touched_by(&cause.field);
+        if cause.is_immutable() {
+            // A current value changes nothing.
+            return touched.iter().any(|one| one.invented.is_some());
+        }
+        let mut invented = self.all.iter().filter_map(|one| one.invented);
+        !touched.is_empty()
+            || invented.any(|number| cause.message.contains(&number.to_string()))
+            || !cause.is_self_contained() && !self.all.iter().all(StandIn::is_independent)
+    }
+
+    fn is_inside(&self, field: &str) -> bool {
+        let path = field_path::resolve(&self.manifest, field);
+        self.all
+            .iter()
+            .any(|one| one.path != path && one.path.contains(&path))
+    }
+
+    fn touched_by(&self, field: &str) -> Vec<&StandIn> {
+        // A rule on the whole object has the path `<nil>`.
+        let field = field.trim_start_matches("<nil>");
+        // The server gets a Secret's `stringData` as `data`.
+        let as_text = field.trim_start_matches('.').strip_prefix("data");
+        let as_text = as_text.map(|rest| format!("stringData{rest}"));
+        let mut touched = Vec::new();
+        for field in [field].into_iter().chain(as_text.as_deref()) {
+            let (path, rest) = field_path::split(&self.manifest, field);
+            touched.extend(self.all.iter().filter(|one| {
+                one.path.contains(&path) || rest.is_empty() && path.contains(&one.path)
+            }));
+        }
+        touched
+    }
+}
