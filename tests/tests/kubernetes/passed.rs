@@ -43,10 +43,11 @@ fn options_and_undo_cover_every_use() {
 
     declare(&project, &apps("passed", r#""web""#));
     let printed = run(&project, APPLY, 0, &["1 destroyed"]);
-    let (_, last) = printed
+    let (transaction, _) = printed
         .rsplit_once("[txn ")
+        .and_then(|(_, rest)| rest.split_once(']'))
         .expect("it names the transaction");
-    let undo = format!("undo {} --auto-approve", last.trim().trim_end_matches(']'));
+    let undo = format!("undo {transaction} --auto-approve");
     run(&project, &undo, 0, &["1 added"]);
     cluster.kubectl("get configmap passed-mail");
 }

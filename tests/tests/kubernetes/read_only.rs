@@ -40,7 +40,9 @@ impl<'a> Pipeline<'a> {
     fn apply(&self, code: i32, words: &[&str]) {
         self.project
             .write("cluster.yaml", self.cluster.kubeconfig());
-        assert!(!run(&self.project, "apply saved", code, words).contains(WARNING));
+        // A saved plan repeats its warnings.
+        let printed = run(&self.project, "apply saved", code, words);
+        assert_eq!(printed.matches(WARNING).count(), 1, "{printed}");
     }
 
     fn get(&self, line: &str) -> String {
@@ -147,11 +149,11 @@ fn known_immutable_fields() {
     let pipeline = Pipeline::new(cluster, "read-only-fields", "get,list");
     cluster.kubectl("create clusterrole read-only-fields --verb=get,list --resource=*.*");
     cluster.kubectl("create clusterrolebinding read-only-fields --clusterrole=read-only-fields --serviceaccount=read-only-fields:limited");
-    // Both tests share the cluster.
+    // Both tests share the cluster, which assigns such low addresses and ports only on request.
     let objects = include_str!("immutable.cue")
         .replace("fixed-", "known-")
-        .replace("10.0.0.1", "10.0.0.2")
-        .replace("30001", "30091");
+        .replace(r"10.0.0.1\(_n)", r"10.0.0.\(_n + 7)")
+        .replace("30001", "30071");
     pipeline.project.write("immutable.cue", objects);
     pipeline.plan("", "", &["14 to add"]);
     pipeline.apply(0, &[]);

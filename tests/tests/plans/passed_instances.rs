@@ -20,8 +20,8 @@ fn instance_of(sandbox: &Sandbox, address: &str) -> String {
     let shown = sandbox
         .pravo(&format!("state show {address} --json"))
         .exits(0);
-    let record: Value = serde_json::from_str(&shown.stdout).expect("it is JSON");
-    record["instance"]
+    let shown: Value = serde_json::from_str(&shown.stdout).expect("it is JSON");
+    shown["record"]["instance"]
         .as_str()
         .expect("it has an instance")
         .to_owned()
