@@ -69,6 +69,7 @@ class History:
         self.terraform = terraform
         self.steps: list[Step] = []
         self.setup = Setup()
+        self.is_before_upgrade = terraform.older is not None
         # These last for one episode.
         self.extra: dict[str, str] = {}
         self.stop: Stop | None = None
@@ -114,8 +115,12 @@ class History:
         return self.random.random() < probability
 
     def run(self, *arguments: str, is_for_pravo: bool | None = None) -> Step:
+        # Only the release that saved a plan can apply it.
+        if len(self.steps) >= LENGTH // 2 and arguments != ("apply", "saved"):
+            self.is_before_upgrade = False
         setup = replace(
             self.setup,
+            is_before_upgrade=self.is_before_upgrade,
             state_directory=self.project.key or self.setup.root,
             files=self.setup.files | self.project.files() | self.extra,
             requirements=self.project.requirements(),

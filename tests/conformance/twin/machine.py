@@ -56,6 +56,7 @@ class Setup:
     init_options: list[str] = field(default_factory=list)
     has_variable: bool = True
     shares_data_directory: bool = False
+    is_before_upgrade: bool = False
 
     def state(self, workspace: str) -> str:
         folder = "" if workspace == "default" else f"{WORKSPACES}/{workspace}/"
@@ -77,6 +78,8 @@ class Tool:
     name: str
     program: Path
     cli_configuration: Path
+    # The release that the colleague starts with, in a history with an upgrade.
+    older: Path | None = None
 
 
 @dataclass
@@ -185,9 +188,10 @@ class Machine:
         if arguments[0] == "init":
             arguments = [*arguments, *self.setup.init_options]
             self.requirements[self.setup.root, tool] = self.setup.requirements
+        program = tool.older if tool.older and self.setup.is_before_upgrade else tool.program
         try:
             ran = subprocess.run(
-                [str(tool.program), *arguments],
+                [str(program), *arguments],
                 cwd=self.root,
                 env=environment,
                 umask=UMASK,

@@ -11,11 +11,11 @@ SOURCES = ["checkouts", "configuration", "history", "logins", "machine", "statef
 
 
 class Recordings:
-    def __init__(self, cache: Path, terraform: Path, providers: list[Path]) -> None:
+    def __init__(self, cache: Path, programs: list[Path], providers: list[Path]) -> None:
         digest = hashlib.sha256()
         for name in SOURCES:
             digest.update(Path(__file__).with_stem(name).read_bytes())
-        for program in [terraform, *sorted(it for one in providers for it in one.glob("*/*/*/*"))]:
+        for program in [*programs, *sorted(it for one in providers for it in one.glob("*/*/*/*"))]:
             digest.update(f"{program} {program.stat().st_mtime_ns}".encode())
         self.directory = cache / digest.hexdigest()[:16]
         self.directory.mkdir(parents=True, exist_ok=True)

@@ -20,7 +20,7 @@ from comparison import (
 from history import MIGRATE, Step, Stop
 from known import known_difference
 from machine import Event, Machine, Result, Snapshot, Tool
-from tally import SKIPPING_LOGIN, Tally, catch_up_kinds, kinds
+from tally import AFTER_UPGRADE, BEFORE_UPGRADE, SKIPPING_LOGIN, Tally, catch_up_kinds, kinds
 from unsynced import SPARE
 
 # The command that pravo's error has to name, and its further arguments.
@@ -68,6 +68,10 @@ class Replay:
         # Terraform in pravo's place has no records of its own, and never stops.
         self.is_self_check = pravo.program.samefile(terraform.program)
         self.ignored = list(ignored)
+        if self.is_self_check and terraform.older:
+            self.pravo = replace(pravo, older=terraform.older)
+            # The newer release adds this field to every entry.
+            self.ignored.append("untouched.*.identity_schema_version")
         if self.is_self_check:
             # Terraform writes sensitive paths in a random order.
             self.ignored.append("untouched.*.sensitive_attributes")
@@ -101,7 +105,10 @@ class Replay:
         exception = known_difference(step)
         is_for_pravo = step.is_for_pravo and not exception
         tool, other = (self.pravo, self.terraform) if is_for_pravo else (self.terraform, self.pravo)
-        self.tally.count(self.covered(step), is_for_pravo, exception)
+        covered = list(self.covered(step))
+        if self.terraform.older:
+            covered.append(BEFORE_UPGRADE if setup.is_before_upgrade else AFTER_UPGRADE)
+        self.tally.count(covered, is_for_pravo, exception)
         self.prepare(step)
 
         needs_init = not machine.is_initialised(tool)
@@ -136,6 +143,8 @@ class Replay:
 
     def prepare(self, step: Step) -> None:
         setup = step.setup
+        if self.machine.setup.is_before_upgrade and not setup.is_before_upgrade:
+            self.log.append("    # The colleague upgrades.")
         if setup.events:
             self.has_stopped = False
             where = setup.root + ("" if setup.has_variable else " without the variable")

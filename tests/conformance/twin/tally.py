@@ -47,6 +47,8 @@ MINIMUMS = {
 }
 SKIPPING_LOGIN = "plan that skips with another login"
 LOGIN_MINIMUMS = {"apply": 3, SKIPPING_LOGIN: 3}
+BEFORE_UPGRADE, AFTER_UPGRADE = "before the colleague upgrades", "after the colleague has upgraded"
+UPGRADE_MINIMUMS = {BEFORE_UPGRADE: 3, AFTER_UPGRADE: 3}
 # Shares of all commands.
 MINIMUM_FOR_EACH_TOOL = 0.25
 MAXIMUM_OF_EXCEPTIONS = 0.05
@@ -96,7 +98,7 @@ class Tally:
         self.terraform: Counter[str] = Counter()
         self.exceptions: Counter[str] = Counter()
 
-    def count(self, covered: Iterator[str], is_for_pravo: bool, exception: str | None) -> None:
+    def count(self, covered: list[str], is_for_pravo: bool, exception: str | None) -> None:
         (self.pravo if is_for_pravo else self.terraform).update(["all", *covered])
         if exception:
             self.exceptions[exception] += 1

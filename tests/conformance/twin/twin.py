@@ -8,6 +8,7 @@ import sys
 import tempfile
 from collections import defaultdict
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 
 from checkouts import CheckoutHistory
@@ -17,7 +18,7 @@ from logins import LoginHistory, running_vault
 from machine import Machine, install
 from recordings import Recordings
 from replay import LoginReplay, Replay, UnsyncedReplay
-from tally import LOGIN_MINIMUMS, MINIMUMS, Tally
+from tally import LOGIN_MINIMUMS, MINIMUMS, UPGRADE_MINIMUMS, Tally
 from unsynced import UnsyncedHistory
 
 # The seeds take these in turn.
@@ -28,6 +29,8 @@ FAMILIES: list[tuple[type[History], type[Replay]]] = [
     (UnsyncedHistory, UnsyncedReplay),
 ]
 LOGIN_FAMILIES: list[tuple[type[History], type[Replay]]] = [(LoginHistory, LoginReplay)]
+# Each seed that this divides has an upgrade. It shares no factor with the number of families.
+UPGRADES = 3
 
 
 def program(name: str) -> Path:
@@ -58,6 +61,7 @@ def parse_options() -> argparse.Namespace:
         required=not mirror,
         help="a mirror with local, null and random (default: PRAVO_TEST_ORIGINAL_PROVIDER_DIR)",
     )
+    add("--older", type=program, help="an older release, from which some histories upgrade")
     add("--logins", type=Path, metavar="MIRROR", help="play logins, with Vault's provider there")
     add("--jobs", type=int, default=os.cpu_count(), help="how many histories run at once")
     add("--cache", type=Path, help="a directory for the twin's results")
@@ -76,23 +80,24 @@ class Oracle:
         self.families = LOGIN_FAMILIES if options.logins else FAMILIES
         providers = [it.absolute() for it in [options.providers, options.logins] if it]
         self.pravo, self.terraform = install(root, options.pravo, options.terraform, providers)
-        self.recordings = Recordings(options.cache or root, options.terraform, providers)
+        programs = [it for it in [options.terraform, options.older] if it]
+        self.recordings = Recordings(options.cache or root, programs, providers)
 
     def judge(self, seed: int) -> tuple[list[str], Tally, list[Difference]]:
         """The commands of a history up to the first that fails, their tally and the differences."""
         directory = self.root / str(seed)
         new_history, new_replay = self.families[seed % len(self.families)]
+        older = self.options.older if seed % UPGRADES == 0 else None
+        terraform = replace(self.terraform, older=older)
         steps = self.recordings.load(seed)
         if steps is None:
             twin = Machine(directory / "twin")
             with running_vault(self.vault, twin):
-                steps = new_history(seed, twin, self.terraform).record()
+                steps = new_history(seed, twin, terraform).record()
             self.recordings.save(seed, steps)
             shutil.rmtree(directory)
         mixed = Machine(directory / "mixed")
-        replay = new_replay(
-            mixed, self.pravo, self.terraform, self.options.ignore, self.options.verbose
-        )
+        replay = new_replay(mixed, self.pravo, terraform, self.options.ignore, self.options.verbose)
         with running_vault(self.vault, mixed):
             differences = replay.first_differences(steps)
         if differences and self.options.keep:
@@ -133,6 +138,8 @@ def run(options: argparse.Namespace, root: Path) -> int:
     print(f"{len(options.seeds) - failures} of {len(options.seeds)} histories agree.")
     # A history that fails is cut short, so its commands would be missed.
     minimums = LOGIN_MINIMUMS if options.logins else MINIMUMS
+    if options.older:
+        minimums = minimums | UPGRADE_MINIMUMS
     gaps = list(total.gaps(minimums)) if options.check_coverage and not failures else []
     for gap in gaps:
         print(f"Too little coverage: {gap}.")
