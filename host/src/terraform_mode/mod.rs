@@ -33,6 +33,7 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
+use pravo_terraform::peer::{self, Peer};
 use pravo_workspace::{Environment, Trust};
 
 use self::translate::{Request, StateTask, Task};
@@ -42,10 +43,6 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::invocation::Invocation;
 use crate::terminal::Terminal;
 
-/// The release of Terraform whose language pravo implements.
-const TERRAFORM_VERSION: &str = "1.15.5";
-/// The release that it reports under the name `tofu`. OpenTofu numbers its own.
-const OPENTOFU_VERSION: &str = "1.11.4";
 /// Turns the mode on, whatever the program is called.
 const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
 
@@ -65,11 +62,13 @@ impl Program {
         }
     }
 
-    fn version(self) -> &'static str {
-        match self {
-            Self::Terraform => TERRAFORM_VERSION,
-            Self::OpenTofu => OPENTOFU_VERSION,
-        }
+    /// The release that it reports in a directory.
+    fn release(self, directory: &Path) -> Peer {
+        let program = match self {
+            Self::Terraform => peer::Program::Terraform,
+            Self::OpenTofu => peer::Program::OpenTofu,
+        };
+        Peer::reported(program, directory)
     }
 }
 
@@ -142,10 +141,11 @@ async fn perform(
     invocation: &Invocation,
     task: Task,
 ) -> Outcome {
+    let release = || program.release(&startup.directory);
     match task {
         Task::Help => startup.terminal.line(wording::HELP),
-        Task::Version => startup.terminal.line(&wording::version(program)),
-        Task::VersionJson => startup.terminal.json(&wording::version_json(program)),
+        Task::Version => startup.terminal.line(&wording::version(release())),
+        Task::VersionJson => startup.terminal.json(&wording::version_json(release())),
         Task::Run => return crate::run_command(invocation, startup).await,
         Task::Init(init) => return init.run(startup, invocation).await,
         Task::Get { upgrade } => init::get(startup, upgrade)?,

@@ -4,6 +4,7 @@ use std::sync::LazyLock;
 
 use pravo_model::plan::Summary;
 use pravo_registry::binary::Platform;
+use pravo_terraform::peer::Peer;
 use pravo_workspace::tfstate::TerraformAddresses;
 use serde_json::{Value as Json, json};
 
@@ -62,21 +63,16 @@ fn changes(
     )
 }
 
-pub(super) fn version(program: Program) -> String {
-    let name = match program {
-        Program::Terraform => "Terraform",
-        Program::OpenTofu => "OpenTofu",
-    };
+pub(super) fn version(Peer { program, version }: Peer) -> String {
     format!(
-        "{name} v{}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
-        program.version(),
+        "{program} v{version}\non {}\n\nThis is pravo {PRAVO_VERSION} in its place.",
         Platform::current()
     )
 }
 
-pub(super) fn version_json(program: Program) -> Json {
+pub(super) fn version_json(release: Peer) -> Json {
     json!({
-        "terraform_version": program.version(),
+        "terraform_version": release.version.to_string(),
         "platform": Platform::current().to_string(),
         "provider_selections": {},
         "terraform_outdated": false,

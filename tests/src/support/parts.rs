@@ -28,6 +28,11 @@ pub fn program(name: &str) -> Option<PathBuf> {
     found.or_else(|| skip(&format!("{name} is not on the PATH")))
 }
 
+/// Terraform 1.11, for the tests of older states.
+pub fn older_terraform() -> Option<PathBuf> {
+    directory("PRAVO_TEST_OLDER_TERRAFORM_DIR").map(|directory| directory.join("terraform"))
+}
+
 /// A mirror in Terraform's layout that has the AWS provider.
 pub fn provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_PROVIDER_DIR")

@@ -89,9 +89,11 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/specification/src/load/tree.rs", 1),
             ("crates/specification/src/root/mod.rs", 2),
             ("crates/terraform/src/files/mod.rs", 1),
+            ("crates/terraform/src/peer.rs", 1),
             ("crates/terraform/src/test_run/files.rs", 1),
             ("crates/terraform/src/tree/directory.rs", 1),
             ("crates/testing/src/tftest/mod.rs", 1),
+            ("crates/workspace/src/loader/peer.rs", 1),
         ],
     ),
     (

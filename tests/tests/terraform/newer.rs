@@ -1,6 +1,6 @@
 //! The syntax of OpenTofu and of later versions of Terraform.
 
-use super::simple::{Project, call, data};
+use super::simple::{Project, data};
 
 #[test]
 fn newer_syntax_is_refused_by_name() {
@@ -21,7 +21,6 @@ fn newer_syntax_is_refused_by_name() {
         ),
         ("action \"a\" \"b\" {}".into(), "`action`"),
         ("list \"a\" \"b\" {}".into(), "`list`"),
-        (call("m", "lifecycle { enabled = true }"), "`lifecycle`"),
         (
             "module \"m\" { source = \"./importing\" }".into(),
             "in a called module",
@@ -36,13 +35,9 @@ fn newer_syntax_is_refused_by_name() {
         ),
     ] {
         let importing = data("a", "") + "import {\nto = terraform_data.a\nid = 1\n}";
-        Project::new(&[
-            ("main.tf", &code),
-            ("m/main.tf", ""),
-            ("importing/main.tf", &importing),
-        ])
-        .pravo("validate")
-        .exits(1)
-        .says(&[&format!("{name} is not supported"), "it comes from"]);
+        Project::new(&[("main.tf", &code), ("importing/main.tf", &importing)])
+            .pravo("validate")
+            .exits(1)
+            .says(&[&format!("{name} is not supported"), "it comes from"]);
     }
 }

@@ -4,6 +4,7 @@ mod adoption;
 mod choice;
 mod colleagues;
 mod compatibility;
+mod enabled;
 mod files;
 mod missing;
 mod recovery;
@@ -11,6 +12,7 @@ mod refresh;
 mod saved;
 mod team;
 mod twin;
+mod upgrades;
 mod writes;
 
 use std::io::{BufRead as _, BufReader, Write as _};

@@ -61,6 +61,19 @@ pub struct FileView {
     pub download: Option<PathBuf>,
 }
 
+/// Something that only some releases of Terraform and OpenTofu can evaluate.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Revision {
+    /// `&&` and `||` pass over an operand that fails, and `element` counts from the end of a tuple.
+    ShortCircuits,
+    /// `contains` looks for null, and `merge` takes null objects alone.
+    NullArguments,
+    /// `cidrsubnets` adds more than 32 bits.
+    WideSubnets,
+    /// There may be functions that pravo has never heard of.
+    UnknownFunctions,
+}
+
 /// The world outside the evaluator. Paths have `/` as their separator, no `.` or `~`, and `..` only
 /// at the start. Relative paths start at the working directory. They come from foreign code, so the
 /// host decides which of them may be used. By default, a host keeps no sources, and has neither a
@@ -110,10 +123,16 @@ pub trait Host {
         false
     }
 
-    /// Is asked where Terraform 1.11 fails inside `try` or `can`, and 1.15 does not. It is false if
-    /// objects may have been made from the fallback.
-    fn follows_1_15(&self) -> bool {
-        true
+    /// The result of `base64gzip`, given pravo's `own`. Objects may hold the same text in the bytes
+    /// of another compressor.
+    fn archive(&self, _text: &str, own: String, _call: Span) -> String {
+        own
+    }
+
+    /// Is asked where only some releases fail. If `try` or `can` would catch the error, objects may
+    /// have been made from the fallback. By default, the answers are those of Terraform 1.15.
+    fn has(&self, revision: Revision, _is_caught: bool) -> bool {
+        revision == Revision::ShortCircuits
     }
 
     /// When the plan was started, if there is one.

@@ -9,7 +9,7 @@ use num_bigint::{BigInt, Sign};
 use pravo_cue_library::builtin::Failure;
 
 /// The most bits that [`Network::subnets`] adds, as in Terraform.
-const MOST_NEW_BITS: u32 = 32;
+pub(crate) const MOST_NEW_BITS: u32 = 32;
 
 /// The length of `::ffff:0:0/96`, which maps the IPv4 addresses into IPv6.
 const MAPPED: u32 = 96;
@@ -41,12 +41,16 @@ impl Network {
 
     /// Consecutive subnets, each of which starts at the next multiple of its size.
     pub fn subnets(self, sizes: &[BigInt]) -> Result<Vec<Self>, Failure> {
+        self.subnets_up_to(MOST_NEW_BITS, sizes)
+    }
+
+    pub(crate) fn subnets_up_to(self, most: u32, sizes: &[BigInt]) -> Result<Vec<Self>, Failure> {
         let mut subnets: Vec<Self> = Vec::new();
         for size in sizes {
             let new_bits = self.check_new_bits(size)?;
-            if !(1..=MOST_NEW_BITS).contains(&new_bits) {
+            if !(1..=most).contains(&new_bits) {
                 return Err(Failure::eval(format!(
-                    "each subnet must add from 1 to {MOST_NEW_BITS} bits, not {new_bits}; Subnet \
+                    "each subnet must add from 1 to {most} bits, not {new_bits}; Subnet \
                      has no such limit"
                 )));
             }

@@ -203,6 +203,9 @@ pub struct ReplaceTrigger {
     /// The attribute of the source that has to change, as a path into the provider's value. The
     /// root path means any change.
     pub attribute: Path,
+    /// Whether creating the source counts as a change too.
+    #[doc(hidden)]
+    pub includes_creation: bool,
 }
 
 impl ReplaceTrigger {
@@ -212,6 +215,7 @@ impl ReplaceTrigger {
             resource,
             source,
             attribute,
+            includes_creation: false,
         }
     }
 }

@@ -13,11 +13,12 @@
 //! | Where may a record have been before, according to `moved`? | `moves` |
 //! | Which objects are forgotten, or must not be created or destroyed? | `rules` |
 //! | Which code does the approval of a provisioner cover? | `pins` |
-//! | Is a project written for Terraform or for OpenTofu? | `dialect` |
+//! | Which program and version does a project follow, and what depends on that? | `peer` |
+//! | Could its code be meant for OpenTofu, where a mistake would destroy an object? | `dialect` |
 //! | Which files may a module read, and how do they make a saved plan stale? | `files` |
 //! | In which order are blocks evaluated, and what does a resource depend on? | `mount` |
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |
-//! | What does a state remember so that unchanged code keeps its values? | `memory` |
+//! | What does a state remember so that unchanged code keeps its values? | `memory`; `archives` for `base64gzip` |
 //! | What does `terraform_remote_state` evaluate to? | `remote_state` |
 //! | What does a run of a `.tftest.hcl` file change about the module that it tests? | `test_run` |
 //! | Which `id` does `tls_certificate` have? | `certificates` |
@@ -27,6 +28,7 @@
 
 #[doc(hidden)]
 pub mod address;
+mod archives;
 mod certificates;
 #[doc(hidden)]
 pub mod config;
@@ -45,6 +47,8 @@ pub mod mount;
 #[doc(hidden)]
 pub mod moves;
 mod paths;
+#[doc(hidden)]
+pub mod peer;
 #[doc(hidden)]
 pub mod pins;
 #[doc(hidden)]

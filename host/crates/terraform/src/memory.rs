@@ -1,17 +1,17 @@
 //! What a state remembers beyond its records, so that unchanged code keeps its values.
 
-use std::collections::{BTreeMap, BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use pravo_hcl::host::Revision;
 use pravo_hcl::types::Type;
 use pravo_model as model;
 use serde::{Deserialize, Serialize};
 
+use crate::archives::Archives;
 use crate::dynamic::model_type;
+use crate::peer::{Peer, Program, Version};
 use crate::values::hcl_type;
-
-/// How every result of `base64gzip` starts.
-const ARCHIVE: &str = "H4sIAAAAAAAA/";
 
 /// The types in `terraform_data` objects, which their records lack, by ID and attribute.
 pub type ObjectTypes = BTreeMap<String, BTreeMap<String, model::Type>>;
@@ -25,18 +25,51 @@ pub struct Remembered {
     /// The digests of that release's results that are kept, although the function is corrected.
     pub earlier_results: BTreeSet<String>,
     pub types: ObjectTypes,
-    /// Whether the state was imported from OpenTofu.
-    pub from_opentofu: bool,
+    /// This and `follows_1_15` are all that earlier releases store and read of the peer.
+    from_opentofu: bool,
     /// The module calls that the project has had, with `*` for the key of a `for_each`: `web.*.db`.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub modules: BTreeSet<String>,
-    /// Whether `try` and `can` give the results of Terraform 1.15. Otherwise an object may have
-    /// been made from a fallback for an error that only 1.11 has.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub follows_1_15: bool,
+    follows_1_15: bool,
     /// Whether `.tofu` files counted in the last apply or import. Earlier releases refused them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tofu_files: Option<bool>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    peer: Option<Peer>,
+}
+
+impl Remembered {
+    pub fn following(peer: Peer) -> Self {
+        let mut remembered = Self::default();
+        remembered.follow(peer);
+        remembered
+    }
+
+    /// The release whose rules the state's objects were made with.
+    pub fn peer(&self) -> Peer {
+        let (program, version) = if self.from_opentofu {
+            (Program::OpenTofu, Version(1, 9, 0))
+        } else {
+            (Program::Terraform, Version(1, 11, 4))
+        };
+        match self.peer {
+            Some(peer) => peer,
+            None if self.follows_1_15 => Peer::tested(program),
+            None => Peer { program, version },
+        }
+    }
+
+    /// False if an earlier release has stored this, and so has left out the version.
+    pub fn has_exact_peer(&self) -> bool {
+        self.peer.is_some()
+    }
+
+    pub fn follow(&mut self, peer: Peer) {
+        self.peer = Some(peer);
+        self.from_opentofu = peer.program == Program::OpenTofu;
+        self.follows_1_15 = peer.has(Revision::ShortCircuits);
+    }
 }
 
 /// Shared by all conversations with one root.
@@ -47,17 +80,30 @@ pub struct Memory(Mutex<Contents>);
 struct Contents {
     stored: Remembered,
     /// It stays false in an evaluation without a state.
-    follows_1_11: bool,
+    has_state: bool,
+    /// What a version file names for the state's program.
+    pinned: Option<Peer>,
     /// Whether the code has been evaluated, which the apply of a saved plan may do without.
     is_evaluated: bool,
     /// Whether an evaluation has met an error that only Terraform 1.11 has.
     depends_on_version: bool,
-    /// The digests of the results of `base64gzip` that were found in records.
-    archives: HashSet<String>,
+    archives: Archives,
+    /// Where `base64gzip` has given bytes that the peer's may differ from.
+    doubtful_archives: BTreeSet<String>,
     /// Whether an earlier result is kept, by its digest. A plan and its apply must agree.
     decisions: BTreeMap<String, bool>,
     /// The types that the conversations have used.
     types: ObjectTypes,
+}
+
+impl Contents {
+    fn peer(&self) -> Peer {
+        if self.has_state {
+            self.stored.peer()
+        } else {
+            Peer::tested(Program::Terraform)
+        }
+    }
 }
 
 fn digest(result: &str) -> String {
@@ -75,19 +121,18 @@ impl Memory {
 
     pub fn recall(&self, stored: Remembered) {
         let mut contents = self.contents();
-        contents.follows_1_11 = !stored.follows_1_15;
+        contents.has_state = true;
         contents.stored = stored;
     }
 
-    /// Looks for results of `base64gzip` in the attributes of a record.
-    pub fn search(&self, attributes: &[u8]) {
-        let text = String::from_utf8_lossy(attributes);
-        let words = text.split(|c: char| !c.is_ascii_alphanumeric() && !"+/=".contains(c));
-        self.contents().archives.extend(
-            words
-                .filter_map(|word| word.get(word.find(ARCHIVE)?..))
-                .map(digest),
-        );
+    /// Notes what a version file names for the state's program.
+    pub fn note_pinned(&self, pinned: Option<Peer>) {
+        self.contents().pinned = pinned;
+    }
+
+    /// Looks for results of `base64gzip` in the attributes of a record, or in the outputs.
+    pub fn search(&self, record: Option<&model::Address>, document: &[u8]) {
+        self.contents().archives.add(record, document);
     }
 
     /// Notes whether `.tofu` files count in this run.
@@ -107,12 +152,20 @@ impl Memory {
     }
 
     /// What to store afterwards. `is_complete` means that all code was evaluated and applied.
-    pub fn after_apply(&self, is_complete: bool) -> Remembered {
+    ///
+    /// A state leaves the rules of Terraform 1.11 once that changes nothing, unless its peer still
+    /// shares it or is pinned.
+    pub fn after_apply(&self, is_complete: bool, is_synced: bool) -> Remembered {
         let mut remembered = self.before_apply();
         if is_complete {
             remembered.from_earlier_release = false;
             let contents = self.contents();
-            remembered.follows_1_15 |= contents.is_evaluated && !contents.depends_on_version;
+            let is_old = |peer: Peer| !peer.has(Revision::ShortCircuits);
+            let is_held =
+                is_synced || contents.pinned.is_some_and(is_old) || contents.depends_on_version;
+            if is_old(remembered.peer()) && contents.is_evaluated && !is_held {
+                remembered.follow(Peer::tested(remembered.peer().program));
+            }
             remembered.types.clear();
         }
         remembered.types.extend(self.contents().types.clone());
@@ -120,19 +173,22 @@ impl Memory {
         remembered
     }
 
-    pub(crate) fn is_from_opentofu(&self) -> bool {
-        self.contents().stored.from_opentofu
+    pub fn peer(&self) -> Peer {
+        self.contents().peer()
     }
 
     pub(crate) fn note_evaluation(&self) {
         self.contents().is_evaluated = true;
     }
 
-    /// See [`pravo_hcl::host::Host::follows_1_15`].
-    pub(crate) fn follows_1_15(&self) -> bool {
+    /// See [`pravo_hcl::host::Host::has`]. No object was made from an error that nothing catches, so
+    /// there it is enough that the team may have upgraded.
+    pub(crate) fn has(&self, revision: Revision, is_caught: bool) -> bool {
         let mut contents = self.contents();
-        contents.depends_on_version = true;
-        !contents.follows_1_11
+        contents.depends_on_version |= revision == Revision::ShortCircuits;
+        let is_ahead =
+            !contents.has_state || contents.pinned.is_some_and(|pinned| pinned.has(revision));
+        contents.peer().has(revision) || !is_caught && is_ahead
     }
 
     /// A record may hold only a hash of a result, so the state's age decides if none has either.
@@ -145,11 +201,42 @@ impl Memory {
         } = &mut *self.contents();
         *decisions
             .entry(digest(earlier))
-            .or_insert_with_key(|earlier| {
+            .or_insert_with_key(|digest| {
                 archives.contains(earlier)
-                    || !archives.contains(&digest(corrected))
-                        && (stored.from_earlier_release || stored.earlier_results.contains(earlier))
+                    || !archives.contains(corrected)
+                        && (stored.from_earlier_release || stored.earlier_results.contains(digest))
             })
+    }
+
+    /// See [`pravo_hcl::host::Host::archive`].
+    pub(crate) fn archive(
+        &self,
+        text: &str,
+        own: String,
+        place: impl FnOnce() -> Option<String>,
+    ) -> String {
+        let contents = &mut *self.contents();
+        let differs = contents.peer().has_other_compressor();
+        let archives = &mut contents.archives;
+        let chosen = archives.choose(text, own, !differs);
+        if (differs || archives.is_incomplete()) && !archives.contains(&chosen) {
+            contents.doubtful_archives.extend(place());
+        }
+        chosen
+    }
+
+    /// See [`Archives::restore`].
+    pub(crate) fn restore_archives<'a>(
+        &self,
+        addresses: impl Iterator<Item = &'a model::Address>,
+        body: &mut model::Value,
+    ) {
+        self.contents().archives.restore(addresses, body);
+    }
+
+    /// The places at which `base64gzip` has given bytes that the peer's may differ from.
+    pub fn doubtful_archives(&self) -> Vec<String> {
+        Vec::from_iter(self.contents().doubtful_archives.iter().cloned())
     }
 
     pub(crate) fn stored_type(&self, id: &str, attribute: &str) -> Option<Type> {
@@ -198,8 +285,8 @@ mod tests {
             include_str!("../../../../tests/fixtures/format-1-language.evaluation-memory");
         let memory = Memory::default();
         memory.recall(serde_json::from_str(fixture).unwrap());
-        assert!(memory.follows_1_15());
-        let remembered = memory.after_apply(true);
+        assert_eq!(memory.peer(), Peer::tested(Program::Terraform));
+        let remembered = memory.after_apply(true, false);
         assert_eq!(remembered.tofu_files, Some(true));
         assert_eq!(
             serde_json::to_string(&remembered).unwrap(),
@@ -208,15 +295,31 @@ mod tests {
     }
 
     #[test]
+    fn the_peer_is_read_and_written() {
+        let fixture = include_str!("../../../../tests/fixtures/format-1-peer.evaluation-memory");
+        let peer = serde_json::from_str::<Remembered>(fixture).unwrap().peer();
+        assert_eq!(peer.to_string(), "OpenTofu 1.13.1");
+        assert_eq!(
+            serde_json::to_string(&Remembered::following(peer)).unwrap(),
+            fixture.trim_end()
+        );
+    }
+
+    #[test]
     fn an_earlier_state_follows_1_15_once_that_changes_nothing() {
-        assert!(Memory::default().follows_1_15());
+        assert!(Memory::default().has(Revision::ShortCircuits, true));
         let memory = Memory::default();
+        let moves_on =
+            |is_complete, is_synced| memory.after_apply(is_complete, is_synced).follows_1_15;
         memory.recall(Remembered::default());
-        assert!(!memory.after_apply(true).follows_1_15);
+        assert!(!moves_on(true, false));
         memory.note_evaluation();
-        assert!(!memory.after_apply(false).follows_1_15);
-        assert!(memory.after_apply(true).follows_1_15);
-        assert!(!memory.follows_1_15());
-        assert!(!memory.after_apply(true).follows_1_15);
+        assert!(!moves_on(false, false) && !moves_on(true, true));
+        memory.note_pinned(Some(memory.peer()));
+        assert!(!moves_on(true, false));
+        memory.note_pinned(None);
+        assert!(moves_on(true, false));
+        assert!(!memory.has(Revision::ShortCircuits, true));
+        assert!(!moves_on(true, false));
     }
 }

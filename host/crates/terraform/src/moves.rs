@@ -14,7 +14,7 @@ use pravo_model::{Address, Segment};
 
 use crate::address::{InstancePath, Key, ModulePath};
 use crate::config::{Endpoint, Moved, Part, Repetition};
-use crate::dialect::Dialect;
+use crate::peer::Program;
 use crate::tree::Tree;
 
 /// How many earlier addresses one address may have. Blocks that apply independently of each other
@@ -241,7 +241,7 @@ impl Moves {
         instance: &InstancePath,
         mount: Option<&Address>,
         at: Span,
-        dialect: impl FnOnce() -> Dialect,
+        dialect: impl FnOnce() -> Program,
     ) -> Result<Vec<Move>, Diagnostic> {
         let current = select(instance);
         let mut earlier = self.earlier(&current)?;
@@ -290,7 +290,9 @@ impl Moves {
         match (block.map(|block| &block.repetition), &path.key) {
             _ if self.by_resource.overlaps(&current) => {}
             (Some(Repetition::Count(_)), None) => path.key = Some(Key::Index(0)),
-            (Some(Repetition::Single), Some(Key::Index(0))) => path.key = None,
+            (Some(Repetition::Single | Repetition::Enabled(_)), Some(Key::Index(0))) => {
+                path.key = None
+            }
             _ => {}
         }
         path
@@ -302,13 +304,13 @@ impl Moves {
         &self,
         current: &Selection,
         explicit: &[(Selection, Span)],
-        dialect: impl FnOnce() -> Dialect,
+        dialect: impl FnOnce() -> Program,
     ) -> Vec<Selection> {
         let calls = current.len().saturating_sub(1);
         let of_resource =
             toggle_count(current, calls).filter(|_| !self.by_resource.overlaps(current));
         let mut implied = Vec::from_iter(of_resource.clone());
-        if calls == 0 || dialect() == Dialect::Terraform {
+        if calls == 0 || dialect() == Program::Terraform {
             return implied;
         }
         for (step, (call, key)) in current.iter().enumerate().take(calls) {

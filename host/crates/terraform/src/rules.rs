@@ -6,10 +6,11 @@ use pravo_model::Address;
 use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::{AddressPattern, PatternStep};
 
-use crate::config::{Moved, Part, Provisioner, Removed, Repetition, Resource};
-use crate::dialect::Dialect;
+use crate::config::{Moved, Part, Provisioner, Removed, Resource};
+use crate::dialect;
 use crate::mount::Setup;
 use crate::moves::{Instances, Moves, Selection, select_all, selection};
+use crate::peer::Program;
 use crate::tree::Tree;
 
 /// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own
@@ -115,7 +116,7 @@ fn of_resource(resource: &Resource) -> Vec<Effect> {
 }
 
 fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
-    if !removed.is_explicit && Dialect::of(setup) == Dialect::OpenTofu {
+    if !removed.is_explicit && dialect::of(setup) == Program::OpenTofu {
         let error = Diagnostic::error(
             "terraform.removed",
             "OpenTofu would keep the object, but Terraform would destroy it",
@@ -198,7 +199,7 @@ pub(crate) fn pattern(
         // In an address, the name of a nested module looks like a key. A call without keys gets
         // none if that could be confused.
         let is_ambiguous = called.is_some_and(|(call, tree)| {
-            matches!(call.repetition, Repetition::Single)
+            !call.repetition.has_keys()
                 && tree
                     .children
                     .values()

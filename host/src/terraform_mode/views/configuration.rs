@@ -177,7 +177,8 @@ impl Writer<'_> {
     ) -> Result<Json, Failure> {
         let mut fields = json!({"depends_on": traversals(depends_on)});
         match repetition {
-            Repetition::Single => {}
+            // OpenTofu leaves `enabled` out too.
+            Repetition::Single | Repetition::Enabled(_) => {}
             Repetition::Count(count) => fields["count_expression"] = self.expressions.of(count)?,
             Repetition::ForEach(each) => {
                 fields["for_each_expression"] = self.expressions.of(each)?

@@ -16,7 +16,6 @@ use super::state::{self, Module};
 use super::values::{constant, with_optional};
 use crate::exit::Failure;
 use crate::render::time::utc;
-use crate::terraform_mode::TERRAFORM_VERSION;
 
 const FORMAT_VERSION: &str = "1.2";
 
@@ -44,7 +43,7 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     let entries = |changes: &[Change]| Json::from_iter(changes.iter().map(Change::entry));
     let required = json!({
         "format_version": FORMAT_VERSION,
-        "terraform_version": TERRAFORM_VERSION,
+        "terraform_version": state::version(loader),
         "applyable": !plan.is_empty(),
         "complete": !plan.is_partial(),
         "errored": false,
@@ -67,7 +66,7 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
         ("output_changes", changes::of_outputs(&plan, &listing)),
         (
             "prior_state",
-            state::document(prior, &moved, &prior_outputs(&listing), &types)?.into(),
+            state::document(loader, prior, &moved, &prior_outputs(&listing), &types)?.into(),
         ),
         ("configuration", configuration),
     ];

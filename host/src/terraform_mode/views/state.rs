@@ -14,7 +14,7 @@ use super::objects::Types;
 use super::values::{with_optional, without_unset};
 use super::{addresses, outputs};
 use crate::exit::Failure;
-use crate::terraform_mode::TERRAFORM_VERSION;
+use crate::terraform_mode::Program;
 
 const FORMAT_VERSION: &str = "1.0";
 
@@ -22,6 +22,7 @@ pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
     let state = loader.project_state()?;
     let listing = state.listing()?;
     let document = document(
+        loader,
         &listing,
         &Moved::new(),
         &state.outputs()?,
@@ -30,8 +31,17 @@ pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
     Ok(document.unwrap_or_else(|| json!({"format_version": FORMAT_VERSION})))
 }
 
+/// The JSON has Terraform's format, and so its version.
+pub(super) fn version(loader: &Loader) -> String {
+    Program::Terraform
+        .release(loader.directory())
+        .version
+        .to_string()
+}
+
 /// `None` if the state is empty.
 pub(super) fn document(
+    loader: &Loader,
     listing: &Listing,
     moved: &Moved<'_>,
     outputs: &StoredOutputs,
@@ -60,7 +70,7 @@ pub(super) fn document(
     }
     Ok(Some(json!({
         "format_version": FORMAT_VERSION,
-        "terraform_version": TERRAFORM_VERSION,
+        "terraform_version": version(loader),
         "values": root.into_values(outputs),
     })))
 }

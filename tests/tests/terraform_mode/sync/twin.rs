@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use pravo_tests::support::parts::{
-    original_provider_directory, program, service_provider_directory,
+    older_terraform, original_provider_directory, program, service_provider_directory,
 };
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
@@ -12,7 +12,9 @@ const SEEDS: &str = "12,16,20,35,38,39,44,56,57,71,105,108,130,147,169,204";
 
 #[test]
 fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
-    play(&[SEEDS]);
+    if let Some(older) = older_terraform() {
+        play(&[SEEDS, "--older", older.to_str().unwrap()]);
+    }
 }
 
 #[test]

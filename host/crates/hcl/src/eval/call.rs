@@ -9,7 +9,22 @@ use crate::syntax::{Call, Expression, ExpressionKind};
 use crate::value::{Marks, Value};
 
 /// The functions of OpenTofu that pravo lacks.
-const OPENTOFU_FUNCTIONS: &[&str] = &["base64gunzip", "urldecode"];
+const OPENTOFU_FUNCTIONS: &[&str] = &[
+    "assumeequal",
+    "assumelistlength",
+    "assumelistlengthmax",
+    "assumelistlengthmin",
+    "assumemaplength",
+    "assumemaplengthmax",
+    "assumemaplengthmin",
+    "assumenotnull",
+    "assumesetlength",
+    "assumesetlengthmax",
+    "assumesetlengthmin",
+    "assumestringprefix",
+    "base64gunzip",
+    "urldecode",
+];
 
 impl Run<'_> {
     pub(super) fn call(&mut self, call: &Call, span: Span) -> Value {
@@ -66,6 +81,10 @@ impl Run<'_> {
                 }
                 None if OPENTOFU_FUNCTIONS.contains(&name) => Err(Failure::unsupported(
                     "it is not supported, because only OpenTofu has it",
+                )),
+                None if self.evaluator.may_hide_function() => Err(Failure::unsupported(
+                    "pravo has no such function, but the newer version that the project follows \
+                     may have it",
                 )),
                 None => return self.report(|| no_such_function(call)),
             },

@@ -24,7 +24,7 @@ use pravo_diag::{Diagnostic, Span};
 use crate::failure::Failure;
 use crate::functions::Caches;
 pub use crate::functions::PatternCache;
-use crate::host::Host;
+use crate::host::{Host, Revision};
 use crate::limits::{Budget, Limits, with_stack};
 use crate::syntax::{Expression, ExpressionKind, Uses};
 use crate::types::{Constraint, Type, convert, unify};
@@ -50,7 +50,7 @@ pub struct Evaluator<'h> {
     /// Whether it is in a branch of a condition that is unknown.
     pub(crate) is_tentative: Cell<bool>,
     /// Whether `try` or `can` would catch an error.
-    is_caught: Cell<bool>,
+    pub(crate) is_caught: Cell<bool>,
     /// An error of Terraform 1.11 that the present attempt has passed over, and how to avoid it.
     pub(crate) leniency: Cell<Option<&'static str>>,
 }
@@ -110,7 +110,16 @@ impl<'h> Evaluator<'h> {
     /// Whether to give the result of Terraform 1.15 where 1.11 fails. That can change a value only
     /// if the error would be caught.
     pub(crate) fn follows_1_15(&self) -> bool {
-        !self.is_caught.get() || self.host().follows_1_15()
+        !self.is_caught.get() || self.has(Revision::ShortCircuits)
+    }
+
+    pub(crate) fn has(&self, revision: Revision) -> bool {
+        self.host().has(revision, self.is_caught.get())
+    }
+
+    /// Whether an error would be hidden, although it might not be one in the program that is followed.
+    fn may_hide_function(&self) -> bool {
+        self.is_caught.get() && self.has(Revision::UnknownFunctions)
     }
 
     pub(crate) fn files(&self) -> &'h dyn Host {

@@ -7,6 +7,7 @@ use super::signature::{
     CONTAINER, Extent, Function, Kind, Parameter, RAW, STRING, STRINGS, function, generic,
 };
 use crate::failure::{Result, fail, quoted};
+use crate::host::Revision;
 use crate::types::Type;
 use crate::value::{Name, Value};
 
@@ -140,10 +141,10 @@ fn merge(a: &Arguments<'_>) -> Result<Value> {
         && a.values
             .iter()
             .all(|value| value.is_null() && value.ty() == ty)
+        && a.evaluator.is_caught.get()
+        && !a.evaluator.has(Revision::NullArguments)
     {
-        a.evaluator.leniency.set(Some(
-            "it cannot merge only null objects; add `{}` to the arguments",
-        ));
+        return fail("it cannot merge only null objects; add `{}` to the arguments");
     }
     let entries = a
         .values

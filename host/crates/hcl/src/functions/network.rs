@@ -7,7 +7,8 @@ use pravo_cue_library::builtin::Failure as Reason;
 use super::arguments::{Arguments, invalid};
 use super::signature::{Function, Kind, NUMBER, STRING, function};
 use crate::failure::{Failure, Result};
-use crate::network::Network;
+use crate::host::Revision;
+use crate::network::{MOST_NEW_BITS, Network};
 use crate::types::Type;
 use crate::value::Value;
 
@@ -117,7 +118,10 @@ fn subnets(a: &Arguments<'_>) -> Result<Value> {
             "a network that starts at the address zero cannot be divided; `cidrsubnet` can do that",
         ));
     }
-    let subnets = network.subnets(&sizes).map_err(explain)?;
+    let is_wide = sizes.iter().any(|size| *size > MOST_NEW_BITS.into())
+        && a.evaluator.has(Revision::WideSubnets);
+    let most = if is_wide { u128::BITS } else { MOST_NEW_BITS };
+    let subnets = network.subnets_up_to(most, &sizes).map_err(explain)?;
     Ok(Value::list(
         Type::String,
         subnets.into_iter().map(text).collect(),

@@ -9,6 +9,7 @@ use super::signature::{
     ANY, CONTAINER, Extent, Function, Kind, LIST, NUMBER, Parameter, function, generic,
 };
 use crate::failure::{Result, fail};
+use crate::host::Revision;
 use crate::number::Number;
 use crate::types::Type;
 use crate::value::{Refinement, Value};
@@ -24,7 +25,7 @@ pub(super) const FUNCTIONS: &[Function] = &[
     }),
     function("coalesce", &[CANDIDATE], Kind::Any, coalesce).rest(CANDIDATE),
     function("coalescelist", &[CANDIDATE], Kind::Any, coalesce_list).rest(CANDIDATE),
-    function("contains", &[ANY, ANY], Kind::Bool, contains).pays_itself(),
+    function("contains", &[ANY, ANY.nullable()], Kind::Bool, contains).pays_itself(),
     generic("element", &[CONTAINER, NUMBER], element_type, |a| {
         wrapped(a, a.ordered(0)?).cloned()
     })
@@ -93,6 +94,12 @@ fn matches<'a>(
 
 fn contains(a: &Arguments<'_>) -> Result<Value> {
     let (collection, elements, wanted) = (a.value(0)?, a.elements(0)?, a.value(1)?);
+    if wanted.is_null() && !a.evaluator.has(Revision::NullArguments) {
+        return Err(invalid(
+            1,
+            "it must not be null before Terraform 1.16 and OpenTofu 1.13",
+        ));
+    }
     // Modules look up each name of a `fileset` in another one, and a set is sorted.
     if *collection.ty() == Type::set(Type::String)
         && collection.is_wholly_known()

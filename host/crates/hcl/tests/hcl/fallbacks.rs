@@ -1,5 +1,7 @@
 //! `try` and `can` catch Terraform's errors, and no others.
 
+use pravo_hcl::host::Revision;
+
 use crate::support::World;
 
 #[track_caller]
@@ -33,7 +35,8 @@ fn what_terraform_may_evaluate_otherwise_is_not_caught() {
         r#"textdecodebase64("gQ==", "windows-1252")"#,
         r#"true || "x""#,
         "convert({}, object({ a = optional(number, 1e1000 * 1e1000) }))",
-        "merge(true ? null : { a = 1 })",
+        "assumenotnull(1)",
+        r#"core::assumestringprefix("ab", "a")"#,
     ] {
         for text in [format!("can({inner})"), format!("try({inner}, 0)")] {
             let error = World::default().evaluate(&text).expect_err(&text);
@@ -49,7 +52,7 @@ fn what_terraform_may_evaluate_otherwise_is_not_caught() {
 #[test]
 fn the_state_decides_where_only_terraform_1_11_fails() {
     let earlier = World {
-        follows_1_11: true,
+        differences: vec![Revision::ShortCircuits],
         ..World::default()
     };
     // Earlier releases of pravo have refused these.
@@ -70,6 +73,39 @@ fn the_state_decides_where_only_terraform_1_11_fails() {
         assert_eq!(earlier.evaluate(&text).unwrap().as_bool(), Some(false));
         assert_eq!(earlier.evaluate(inner).unwrap().as_bool(), Some(true));
     }
+}
+
+/// The results are those of go-cty 1.18.1, and of the source of OpenTofu 1.13.
+#[test]
+fn the_state_decides_where_only_later_versions_succeed() {
+    let later = World {
+        differences: vec![
+            Revision::NullArguments,
+            Revision::WideSubnets,
+            Revision::UnknownFunctions,
+        ],
+        ..World::default()
+    };
+    for inner in [
+        r#"!contains(["a"], tostring(null))"#,
+        "!contains([], tostring(null))",
+        r#"contains(["a", null], tostring(null))"#,
+        r#"contains(toset(["a", null]), tonumber(null))"#,
+        "merge(true ? null : { a = 1 }) == {}",
+        r#"cidrsubnets("fd00::/16", 48, 48)[1] == "fd00:0:0:1::/64""#,
+    ] {
+        let text = format!("try({inner}, false)");
+        assert_true(&format!("!{text}"));
+        assert_eq!(
+            later.evaluate(&text).unwrap().as_bool(),
+            Some(true),
+            "{text}"
+        );
+    }
+    assert_true("try(invented(), true)");
+    let code = |text| later.evaluate(text).unwrap_err().code;
+    assert_eq!(code("try(invented(), true)"), "hcl.unsupported");
+    assert_eq!(code("invented()"), "hcl.function");
 }
 
 #[test]

@@ -8,7 +8,7 @@ use std::time::{Duration, SystemTime};
 
 use pravo_diag::{Diagnostic, FileId, SourceMap};
 use pravo_hcl::eval::{Evaluator, Scope};
-use pravo_hcl::host::{FileError, FileKind, FileView, Host, Moment};
+use pravo_hcl::host::{FileError, FileKind, FileView, Host, Moment, Revision};
 use pravo_hcl::limits::Limits;
 use pravo_hcl::syntax::{self, Reference};
 use pravo_hcl::types::Type;
@@ -23,8 +23,8 @@ pub fn data() -> PathBuf {
 pub struct World {
     pub sources: RefCell<SourceMap>,
     pub is_applying: bool,
-    /// Whether the state is from Terraform 1.11.
-    pub follows_1_11: bool,
+    /// Where the state's version differs from Terraform 1.15.
+    pub differences: Vec<Revision>,
     pub view: Option<FileView>,
 }
 
@@ -101,8 +101,8 @@ impl Host for World {
         self.sources.borrow_mut().add(path, text)
     }
 
-    fn follows_1_15(&self) -> bool {
-        !self.follows_1_11
+    fn has(&self, revision: Revision, _: bool) -> bool {
+        (revision == Revision::ShortCircuits) != self.differences.contains(&revision)
     }
 
     fn plan_time(&self) -> Option<SystemTime> {

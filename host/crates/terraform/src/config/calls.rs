@@ -6,7 +6,7 @@ use pravo_hcl::syntax::Expression;
 
 use super::blocks::{Decoded, ESCAPE, Merged, Schema, invalid};
 use super::providers::provider_name;
-use super::resources::{depends_on, repetition};
+use super::resources::{depends_on, enabled, repetition};
 use super::{Call, Constants, ProviderName};
 
 const CALL: Schema = Schema {
@@ -22,10 +22,15 @@ const CALL: Schema = Schema {
     ],
     blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)],
 };
+const LIFECYCLE: Schema = Schema {
+    what: "the `lifecycle` of a `module` block",
+    attributes: &["enabled"],
+    blocks: &[],
+};
 
 pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
     let (fields, arguments) = block.split(&CALL)?;
-    fields.refuse_reserved(&CALL, &["lifecycle", "locals"])?;
+    fields.refuse_reserved(&CALL, &["locals"])?;
     let content = arguments.content(&|_| None)?;
     if let Some(nested) = content.blocks.first() {
         let error = invalid(
@@ -40,7 +45,7 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
     Ok(Call {
         name: block.name(0)?,
         span: block.span,
-        repetition: repetition(&fields)?,
+        repetition: repetition(&fields, enabled(block, &CALL, &LIFECYCLE)?)?,
         depends_on: depends_on(&fields)?,
         arguments: content
             .attributes

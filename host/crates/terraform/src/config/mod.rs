@@ -123,6 +123,14 @@ pub enum Repetition {
     Single,
     Count(Expr),
     ForEach(Expr),
+    /// OpenTofu's `enabled`: one instance without a key, or none.
+    Enabled(Expr),
+}
+
+impl Repetition {
+    pub fn has_keys(&self) -> bool {
+        matches!(self, Self::Count(_) | Self::ForEach(_))
+    }
 }
 
 /// A `resource`, `data` or `ephemeral` block.

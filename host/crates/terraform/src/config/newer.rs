@@ -21,18 +21,11 @@ const UNSUPPORTED: &[(&str, &str, &str)] = &[
     ("a file", "language", OPENTOFU),
     ("a `lifecycle` block", "action_trigger", ACTIONS),
     ("a `lifecycle` block", "destroy", LATER),
-    ("a `lifecycle` block", "enabled", OPENTOFU),
-    ("a `module` block", "lifecycle", OPENTOFU),
     ("a `provider` block", "for_each", OPENTOFU),
     ("terraform_data", "store", LATER),
     ("a `terraform` block", "encryption", OPENTOFU),
     ("a `terraform` block", "experiments", EXPERIMENTS),
     ("a `terraform` block", "state_store", EXPERIMENTS),
-    (
-        "the `lifecycle` of a `data` or `ephemeral` block",
-        "enabled",
-        OPENTOFU,
-    ),
 ];
 
 pub(crate) fn unsupported(what: impl Display, origin: &str, span: Span) -> Diagnostic {

@@ -36,6 +36,7 @@ const LIFECYCLE: Schema = Schema {
     what: "a `lifecycle` block",
     attributes: &[
         "create_before_destroy",
+        "enabled",
         "prevent_destroy",
         "ignore_changes",
         "replace_triggered_by",
@@ -44,7 +45,7 @@ const LIFECYCLE: Schema = Schema {
 };
 const UNMANAGED_LIFECYCLE: Schema = Schema {
     what: "the `lifecycle` of a `data` or `ephemeral` block",
-    attributes: &[],
+    attributes: &["enabled"],
     blocks: CONDITIONS,
 };
 const CHECK: Schema = Schema {
@@ -81,7 +82,7 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
             .unwrap_or_else(implied),
         name,
         span: block.span,
-        repetition: repetition(&fields)?,
+        repetition: repetition(&fields, enabled(block, schema, lifecycle_schema)?)?,
         depends_on: depends_on(&fields)?,
         arguments,
         lifecycle: merged_lifecycle(block, |block| {
@@ -116,13 +117,14 @@ pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Op
         .map(|data| resource(Kind::Data, &data, constants))
         .transpose()?;
     if let Some(Resource {
-        repetition: Repetition::Count(written) | Repetition::ForEach(written),
+        repetition:
+            Repetition::Count(written) | Repetition::ForEach(written) | Repetition::Enabled(written),
         ..
     }) = &data
     {
         return Err(invalid(
             written.span,
-            "the data source of a `check` block cannot have `count` or `for_each`",
+            "the data source of a `check` block cannot have `count`, `for_each` or `enabled`",
         ));
     }
     Ok((
@@ -134,8 +136,28 @@ pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Op
     ))
 }
 
-pub(super) fn repetition(fields: &Fields) -> Decoded<Repetition> {
-    match (fields.get("count"), fields.get("for_each")) {
+/// The `enabled` in a block's `lifecycle`. As in OpenTofu, one in an override has no effect.
+pub(super) fn enabled(
+    block: &Merged,
+    schema: &Schema,
+    lifecycle: &Schema,
+) -> Decoded<Option<Expr>> {
+    let layers: Vec<Fields> = block
+        .layers()
+        .map(|layer| layer.nested(schema, "lifecycle")?.fields(lifecycle))
+        .collect::<Decoded<_>>()?;
+    Ok(layers
+        .first()
+        .and_then(|original| original.get("enabled").cloned()))
+}
+
+pub(super) fn repetition(fields: &Fields, enabled: Option<Expr>) -> Decoded<Repetition> {
+    let (count, each) = (fields.get("count"), fields.get("for_each"));
+    if let Some((enabled, other)) = enabled.as_ref().zip(count.or(each)) {
+        let summary = "a block with `enabled` cannot have `count` or `for_each`";
+        return Err(invalid(enabled.span, summary).at(other.span, ""));
+    }
+    match (count, each) {
         (Some(count), Some(each)) => Err(invalid(
             each.span,
             "a block cannot have both `count` and `for_each`",
@@ -143,7 +165,7 @@ pub(super) fn repetition(fields: &Fields) -> Decoded<Repetition> {
         .at(count.span, "")),
         (Some(count), None) => Ok(Repetition::Count(count.clone())),
         (None, Some(each)) => Ok(Repetition::ForEach(each.clone())),
-        (None, None) => Ok(Repetition::Single),
+        (None, None) => Ok(enabled.map_or(Repetition::Single, Repetition::Enabled)),
     }
 }
 

@@ -23,7 +23,7 @@ const SETTINGS: Schema = Schema {
 };
 
 /// The minor versions of Terraform 1 whose code pravo runs, each with its last known patch.
-const RELEASES: [(u64, u64); 5] = [(11, 4), (12, 2), (13, 5), (14, 9), (15, 9)];
+const RELEASES: [(u64, u64); 6] = [(11, 4), (12, 2), (13, 5), (14, 9), (15, 9), (16, 3)];
 
 /// Where the settings that a module may have only once were first seen, outside its override files.
 #[derive(Default)]

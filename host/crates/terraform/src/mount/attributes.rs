@@ -80,12 +80,14 @@ impl Mount {
         match (&resource.repetition, first.key()) {
             (Repetition::Count(_), None) => Err(needs_key("count", "0")),
             (Repetition::ForEach(_), None) => Err(needs_key("for_each", "\"KEY\"")),
-            (Repetition::Single, Some(_)) => Err(error(
+            (Repetition::Single | Repetition::Enabled(_), Some(_)) => Err(error(
                 first.span,
                 format!("{name} has neither `count` nor `for_each`, so it takes no key"),
             )
             .with_help(format!("write {name}.ATTRIBUTE"))),
-            (Repetition::Single, None) => self.check_steps(module, resource, steps),
+            (Repetition::Single | Repetition::Enabled(_), None) => {
+                self.check_steps(module, resource, steps)
+            }
             (_, Some(_)) => self.check_steps(module, resource, rest),
         }
     }

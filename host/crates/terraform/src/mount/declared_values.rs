@@ -102,7 +102,7 @@ pub(super) fn typed_instances(
         return None;
     }
     match repetition {
-        Repetition::Single => None,
+        Repetition::Single | Repetition::Enabled(_) => None,
         Repetition::Count(_) => Some(Value::list(element, instances.as_sequence()?.to_vec())),
         Repetition::ForEach(_) => Some(Value::map(element, instances.as_mapping()?.clone())),
     }

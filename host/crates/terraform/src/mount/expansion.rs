@@ -1,4 +1,4 @@
-//! The instances that `count` and `for_each` produce.
+//! The instances that `count`, `for_each` and `enabled` produce.
 
 use std::sync::Arc;
 
@@ -50,7 +50,7 @@ impl Repeat {
     /// Stands for any instance of a block.
     pub(super) fn placeholder(repetition: &Repetition) -> Self {
         match repetition {
-            Repetition::Single => Self::default(),
+            Repetition::Single | Repetition::Enabled(_) => Self::default(),
             Repetition::Count(_) => Self::new(
                 Key::Index(0),
                 "count",
@@ -77,10 +77,12 @@ pub(super) fn object<const N: usize>(attributes: [(&str, Value); N]) -> Value {
     )
 }
 
-/// The value of a whole block, given those of its instances.
+/// The value of a whole block, given those of its instances. One that is not enabled is a null of the
+/// type that `absent` gives.
 pub(super) fn combined<'a>(
     repetition: &Repetition,
     mut instances: impl Iterator<Item = (&'a Repeat, Value)>,
+    absent: impl FnOnce() -> Type,
 ) -> Value {
     let entry = |(repeat, value): (&Repeat, Value)| {
         if let Some(Key::Name(name)) = &repeat.key {
@@ -93,6 +95,9 @@ pub(super) fn combined<'a>(
         Repetition::Single => instances
             .next()
             .map_or_else(Value::untyped, |(_, value)| value),
+        Repetition::Enabled(_) => instances
+            .next()
+            .map_or_else(|| Value::null(absent()), |(_, value)| value),
         Repetition::Count(_) => Value::tuple(instances.map(|(_, value)| value).collect()),
         Repetition::ForEach(_) => Value::object(instances.filter_map(entry).collect()),
     }
@@ -135,6 +140,30 @@ impl Names<'_> {
                     .collect(),
             )),
         }
+    }
+
+    /// `None` if the value is unknown.
+    fn enabled(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
+        let value = self.value(expression)?;
+        if value.marks().restricts() {
+            return Err(invalid(
+                expression,
+                "`enabled` cannot depend on a sensitive or ephemeral value, because addresses are \
+                 shown and stored",
+            ));
+        }
+        if value.is_null() {
+            return Err(invalid(
+                expression,
+                "`enabled` must be true or false, not null",
+            ));
+        }
+        let value = self
+            .evaluator
+            .convert(&value, &Type::Bool, expression.span)?;
+        Ok(value
+            .as_bool()
+            .map(|is_enabled| Vec::from_iter(is_enabled.then(Repeat::default))))
     }
 
     /// `None` if the keys are unknown.
@@ -217,6 +246,11 @@ impl Mount {
                 "for_each",
                 each,
                 self.evaluate(id, module, turn, |names| names.for_each(each))?,
+            ),
+            Repetition::Enabled(enabled) => (
+                "enabled",
+                enabled,
+                self.evaluate(id, module, turn, |names| names.enabled(enabled))?,
             ),
         };
         match repeats {

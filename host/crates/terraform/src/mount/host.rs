@@ -6,8 +6,8 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::SystemTime;
 
-use pravo_diag::{FileId, SourceMap};
-use pravo_hcl::host::{FileCall, FileError, FileKind, FileView, Host, Moment};
+use pravo_diag::{FileId, SourceMap, Span};
+use pravo_hcl::host::{FileCall, FileError, FileKind, FileView, Host, Moment, Revision};
 use pravo_hcl::value::Value;
 use pravo_model::front_end::Purpose;
 
@@ -94,8 +94,16 @@ impl Host for ModuleHost<'_> {
         self.memory.keeps_earlier(earlier, corrected)
     }
 
-    fn follows_1_15(&self) -> bool {
-        self.memory.follows_1_15()
+    fn archive(&self, text: &str, own: String, call: Span) -> String {
+        self.memory.archive(text, own, || {
+            let sources = self.sources.borrow();
+            let (source, position) = sources.locate(call)?;
+            Some(format!("{}:{}", source.path().display(), position.line))
+        })
+    }
+
+    fn has(&self, revision: Revision, is_caught: bool) -> bool {
+        self.memory.has(revision, is_caught)
     }
 
     fn plan_time(&self) -> Option<SystemTime> {

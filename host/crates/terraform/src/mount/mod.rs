@@ -15,7 +15,7 @@
 //! | What can an expression see? | `evaluation`, `host`, `functions` |
 //! | How do values get into a module and out of it? | `modules` |
 //! | What do `const` and `deprecated` on a variable, and `type` on an output, do? | `declared_values` |
-//! | Which instances does `count` or `for_each` produce, and what if that is unknown? | `expansion` |
+//! | Which instances does `count`, `for_each` or `enabled` produce, and what if that is unknown? | `expansion` |
 //! | Which provider configuration does a resource use? | `providers` |
 //! | How does a block become a body? | `resources`, `arguments`, `triggers`, `imports` |
 //! | Which provisioners does an object have, and what do they run? | `provisioners`, `command` |
@@ -94,11 +94,11 @@ use self::usage::Usage;
 use self::validation::Validation;
 #[doc(hidden)]
 pub use self::validation::mistakes;
-use crate::dialect::Dialect;
 use crate::files::Files;
 use crate::inventory::SharedInventory;
 use crate::memory::Memory;
 use crate::moves::Moves;
+use crate::peer::Program;
 pub use crate::rules::foreign_targets;
 use crate::rules::rules;
 use crate::tree::Tree;
@@ -242,7 +242,7 @@ pub struct Mount {
     imports: Imports,
     moves: Moves,
     /// Found out when it is first needed.
-    dialect: Option<Dialect>,
+    dialect: Option<Program>,
     create_first: CreateFirst,
     /// The values of the top module's variables, and where they are written.
     inputs: HashMap<Name, (Traced, Option<Span>)>,

@@ -550,7 +550,11 @@ impl Mount {
             })))
         };
         let repetition = &declared(&tree.module.calls, name)?.repetition;
-        let value = combined(repetition, repeats.iter().zip(called.iter().map(object)));
+        let value = combined(
+            repetition,
+            repeats.iter().zip(called.iter().map(object)),
+            || Type::Dynamic,
+        );
         let child = &declared(&tree.children, name)?.module;
         let value = typed_instances(child, &outputs, repetition, &value).unwrap_or(value);
         let reads = self.call_reads((call, repetition), called, &outputs);

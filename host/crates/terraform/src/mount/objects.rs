@@ -197,8 +197,12 @@ impl Mount {
             &values,
             turn,
         );
+        let absent = || {
+            self.schema_of(&declarations, resource)
+                .map_or(Type::Dynamic, |schema| hcl_type(&schema.block.value_type()))
+        };
         Ok(Traced {
-            value: combined(&resource.repetition, repeats.iter().zip(values)),
+            value: combined(&resource.repetition, repeats.iter().zip(values), absent),
             trace,
         })
     }
@@ -326,19 +330,31 @@ pub(super) fn object(
     let object = from_model(&value, &refined(ty, &value, &instance.types), &marked);
     if *name.type_name == *remote_state::TYPE_NAME {
         remote_state::object(&object, &value, secrets)
-    } else if *name.type_name == *DATA && value.attribute("id").is_unknown() {
-        with_some_id(object)
+    } else if *name.type_name == *DATA {
+        data_object(object, value.attribute("id").is_unknown(), memory)
     } else {
         object
     }
 }
 
-/// Terraform knows that the ID of a `terraform_data` will not be null, and a `count` may rely on that.
-fn with_some_id(object: Value) -> Value {
-    let Some(mut attributes) = object.as_mapping().cloned() else {
+/// A `terraform_data` as the program that the project follows has it.
+fn data_object(object: Value, is_new: bool, memory: &Memory) -> Value {
+    let has_store = memory.peer().has_data_store();
+    let Some(mut attributes) = object.as_mapping().filter(|_| is_new || has_store).cloned() else {
         return object;
     };
-    attributes.insert("id".into(), Value::unknown_not_null(Type::String));
+    // Terraform knows that the ID will not be null, and a `count` may rely on that.
+    if is_new {
+        attributes.insert("id".into(), Value::unknown_not_null(Type::String));
+    }
+    // The block is not supported, but a trigger or an output may hold the whole object.
+    if has_store {
+        let values = ["input", "output", "sensitive_output", "version"]
+            .map(|name| (name.into(), Type::Dynamic));
+        let flags = ["replace", "sensitive"].map(|name| (name.into(), Type::Bool));
+        let ty = Type::object(values.into_iter().chain(flags));
+        attributes.insert("store".into(), Value::null(ty));
+    }
     Value::object(attributes).marked(object.marks())
 }
 

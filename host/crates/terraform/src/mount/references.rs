@@ -72,14 +72,9 @@ pub(super) fn item(
         },
         "module" => match module.calls.get(name(0)?) {
             Some(call) => {
-                let output =
-                    reference
-                        .steps
-                        .get(if matches!(call.repetition, Repetition::Single) {
-                            1
-                        } else {
-                            2
-                        });
+                let output = reference
+                    .steps
+                    .get(if call.repetition.has_keys() { 2 } else { 1 });
                 Ok((
                     Item::CallOutputs(call.name.clone(), output.and_then(label).map(Name::from)),
                     1,
@@ -194,9 +189,9 @@ impl<'m> Edges<'m> {
     pub(super) fn repetition(self, repetition: &Repetition) -> Self {
         match repetition {
             Repetition::Single => self,
-            Repetition::Count(expression) | Repetition::ForEach(expression) => {
-                self.expression(expression)
-            }
+            Repetition::Count(expression)
+            | Repetition::ForEach(expression)
+            | Repetition::Enabled(expression) => self.expression(expression),
         }
     }
 

@@ -1,5 +1,6 @@
 //! Turns a `resource`, `data` or `ephemeral` block into a body for each of its instances.
 
+use std::iter::successors;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
@@ -20,7 +21,7 @@ use super::references::{self, Edges};
 use super::{Mount, Slot, Trace, Turn, declared};
 use crate::address::{InstancePath, Key, ResourceName};
 use crate::config::{BUILTIN_PROVIDER, Repetition, Resource, suggestion};
-use crate::dialect::Dialect;
+use crate::dialect;
 use crate::dynamic::with_copies;
 
 use crate::inventory::Listed;
@@ -227,10 +228,13 @@ impl Mount {
 
     /// Whether a block is only being validated, and may turn out to have no instances.
     fn is_placeholder(&self, module: ModuleId, resource: &Resource) -> bool {
-        let mut calls = self.modules.get(module).path.0.iter();
+        let caller = |module| self.modules.get(module).caller.as_ref();
+        let calls = successors(caller(module), |inner| caller(inner.module));
         self.setup.is_validation
-            && (!matches!(resource.repetition, Repetition::Single)
-                || calls.any(|(_, key)| key.is_some()))
+            && calls
+                .map(|caller| &caller.call.repetition)
+                .chain([&resource.repetition])
+                .any(|repetition| !matches!(repetition, Repetition::Single))
     }
 
     /// The address of a block, as a set.
@@ -323,7 +327,7 @@ impl Mount {
             Evaluated {
                 path,
                 address,
-                configured,
+                mut configured,
                 triggers,
             },
         ) = (shared, instance);
@@ -331,7 +335,7 @@ impl Mount {
         self.claim(&address, Origin::Resource(resource.clone()))?;
         let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
         let mut previous = if kind == Kind::Resource {
-            let dialect = || *self.dialect.get_or_insert_with(|| Dialect::of(&self.setup));
+            let dialect = || *self.dialect.get_or_insert_with(|| dialect::of(&self.setup));
             self.moves.previous(&path, mount, resource.span, dialect)?
         } else {
             Vec::new()
@@ -356,6 +360,10 @@ impl Mount {
             .filter(|_| kind != Kind::Ephemeral);
         let from = mount_moves.next();
         previous.extend(mount_moves);
+        let earlier = from.iter().chain(&previous).map(|moved| &moved.from);
+        self.setup
+            .memory
+            .restore_archives([&address].into_iter().chain(earlier), &mut configured.value);
         let mut meta = Meta {
             create_before_destroy: kind == Kind::Resource
                 && self.create_first.contains(&path.module, &resource.name),

@@ -10,7 +10,6 @@ use super::evaluation::Names;
 use super::graph::Item;
 use super::references;
 use crate::address::Key;
-use crate::config::Repetition;
 use crate::values::hcl_type;
 
 fn invalid(at: pravo_diag::Span, summary: impl Into<String>) -> Diagnostic {
@@ -59,11 +58,12 @@ impl Names<'_> {
         let mut triggers = Vec::new();
         for entry in list.and_then(Expression::as_list).into_iter().flatten() {
             let (sources, attribute) = self.trigger(entry, warnings)?;
-            triggers.extend(
-                sources
-                    .into_iter()
-                    .map(|source| ReplaceTrigger::new(resource.clone(), source, attribute.clone())),
-            );
+            let includes_creation = self.mount.setup.memory.peer().triggers_on_creation();
+            triggers.extend(sources.into_iter().map(|source| {
+                let mut trigger = ReplaceTrigger::new(resource.clone(), source, attribute.clone());
+                trigger.includes_creation = includes_creation;
+                trigger
+            }));
         }
         Ok(triggers)
     }
@@ -89,7 +89,7 @@ impl Names<'_> {
         let is_single = module
             .resources
             .get(&name)
-            .is_some_and(|source| matches!(source.repetition, Repetition::Single));
+            .is_some_and(|source| !source.repetition.has_keys());
         let mut steps = reference.steps.iter().skip(taken).chain(rest);
 
         let Some(block) = self.find(Item::Resource(name.clone())) else {

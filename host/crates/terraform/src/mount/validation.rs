@@ -242,6 +242,7 @@ impl Mount {
             element.has_dynamic() && outputs.values().any(|output| output.constraint.is_some());
         let value = match declared(&tree.module.calls, name)?.repetition {
             Repetition::Single => instance,
+            Repetition::Enabled(_) => Value::unknown(element),
             _ if is_partly_typed => Value::untyped(),
             Repetition::Count(_) => Value::unknown(Type::List(element.into())),
             Repetition::ForEach(_) => Value::unknown(Type::Map(element.into())),

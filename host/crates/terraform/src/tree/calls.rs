@@ -152,6 +152,7 @@ fn check_own_providers(call: &Call, child: &Tree) -> Result<(), Diagnostic> {
     let argument = match call.repetition {
         Repetition::Count(_) => "count",
         Repetition::ForEach(_) => "for_each",
+        Repetition::Enabled(_) => "enabled",
         Repetition::Single if call.depends_on.is_some() => "depends_on",
         Repetition::Single => return Ok(()),
     };

@@ -50,7 +50,7 @@ fn warning(tree: &Tree, reference: &Reference<'_>) -> Option<Diagnostic> {
     let call = tree.module.calls.get(label(first)?)?;
     let mut steps = steps.iter().chain(reference.rest);
     let step = match (&call.repetition, steps.next()?) {
-        (Repetition::Single, step) => step,
+        (Repetition::Single | Repetition::Enabled(_), step) => step,
         (
             _,
             Step {

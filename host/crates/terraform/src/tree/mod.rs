@@ -41,7 +41,7 @@ pub use self::directory::is_source_name;
 pub use self::options::{Options, VariableSources};
 pub(crate) use self::references::check_all as check_all_references;
 use self::walk::Walk;
-use crate::config::{Module, Part, ProviderName, RequiredProvider};
+use crate::config::{Module, Part, ProviderName, Repetition, RequiredProvider};
 
 #[derive(Debug)]
 pub struct Tree {
@@ -166,6 +166,17 @@ impl Tree {
         self.modules()
             .flat_map(|module| &module.files)
             .any(|file| file.may_call(&[function, "templatefile", "templatestring"]))
+    }
+
+    /// Whether any block has OpenTofu's `enabled`.
+    pub(crate) fn uses_enabled(&self) -> bool {
+        self.modules().any(|module| {
+            let resources = module.resources.values().map(|one| &one.repetition);
+            let calls = module.calls.values().map(|one| &one.repetition);
+            resources
+                .chain(calls)
+                .any(|one| matches!(one, Repetition::Enabled(_)))
+        })
     }
 
     /// Whether the directory of any module has `.tofu` files.

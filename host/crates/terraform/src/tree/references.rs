@@ -130,6 +130,7 @@ impl<'a> Names<'a> {
     fn repeated(&self, repetition: &Repetition) -> Result<Self, Diagnostic> {
         match repetition {
             Repetition::Single => Ok(self.with(None)),
+            Repetition::Enabled(enabled) => self.all([enabled]).map(|()| self.with(None)),
             Repetition::Count(count) => self.all([count]).map(|()| self.with(Some("count"))),
             Repetition::ForEach(each) => self.all([each]).map(|()| self.with(Some("each"))),
         }

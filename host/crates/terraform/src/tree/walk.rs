@@ -422,7 +422,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             warnings.push(
                 Diagnostic::warning(
                     VERSION,
-                    "`required_version` excludes Terraform 1.11 to 1.15, whose language pravo reads",
+                    "`required_version` excludes Terraform 1.11 to 1.16, whose rules pravo knows",
                 )
                 .at(span, ""),
             );

@@ -5,6 +5,7 @@ pub(crate) mod gitignore;
 pub(crate) mod modules;
 pub(crate) mod operator;
 mod parse;
+mod peer;
 pub(crate) mod project;
 pub(crate) mod purpose;
 #[doc(hidden)]

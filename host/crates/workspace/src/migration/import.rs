@@ -161,7 +161,7 @@ impl Workspace {
         }
         if !changes.is_empty() || !annotations.is_empty() {
             annotations.extend(locations);
-            annotations.extend(self.memory_annotation(|memory| tfstate.remembered(memory))?);
+            annotations.extend(self.memory_of_import(tfstate)?);
             let entry = TransactionRecord {
                 imported: result.imported.len() as u64,
                 ..entry(COMMAND)

@@ -8,6 +8,7 @@ use pravo_files::Environment;
 use pravo_model::state::{AnnotationKey, StateView};
 use pravo_specification::Root;
 use pravo_terraform::memory::Remembered;
+use pravo_terraform::peer::Program;
 
 use crate::Error;
 
@@ -40,8 +41,10 @@ pub(crate) fn check(
         return Ok(());
     }
     let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(state)?;
-    let counted =
-        memory.and_then(|memory| memory.tofu_files.or(memory.from_opentofu.then_some(true)));
+    let counted = memory.and_then(|memory| {
+        let is_from_opentofu = memory.peer().program == Program::OpenTofu;
+        memory.tofu_files.or(is_from_opentofu.then_some(true))
+    });
     let counts = root.reads_tofu_files();
     if counted.is_none_or(|counted| counted == counts) {
         return Ok(());

@@ -12,16 +12,16 @@ use pravo_engine::migrate::{ForeignRecord, Mirror};
 use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, AnnotationKey, Change, IntentAction, Record, StateView};
-use pravo_terraform::memory::{Memory, Remembered};
+use pravo_terraform::memory::Remembered;
 use pravo_terraform::tree::Tree;
 
 use super::base::{self, Agreed, Base, Digest, Records, are_equivalent, digests};
 use super::effects::{self, Effects};
 use super::snapshot::Snapshot;
-use crate::Error;
 use crate::tfstate::format::document::{Document, Instance};
 use crate::tfstate::format::origin::Origin;
 use crate::tfstate::format::{Tfstate, address, outputs};
+use crate::{Error, Loader};
 
 pub(super) const CONFLICT: &str = "tfstate.conflict";
 
@@ -65,6 +65,7 @@ pub(super) fn pull(
     snapshot: &mut Snapshot,
     view: &dyn StateView,
     tree: Option<&Tree>,
+    loader: &Loader,
 ) -> Result<Pulled, Error> {
     let (mut pulled, records) = (Pulled::default(), base::records(view)?);
     let taken = merge(snapshot, &records, view)?;
@@ -73,6 +74,11 @@ pub(super) fn pull(
     // Even if all entries are the same, Terraform may have replaced an object.
     let has_run = !snapshot.is_unrecorded_write(view)?
         && (!taken.is_empty() || snapshot.origin != Origin::read(view)?);
+    if taken.is_empty() && snapshot.is_new_from_terraform(view)? {
+        pulled
+            .annotations
+            .extend(memory(snapshot, None, view, tree, loader)?);
+    }
     if taken.is_empty() && !has_run {
         return Ok(pulled);
     }
@@ -171,7 +177,9 @@ pub(super) fn pull(
         pulled.annotations.extend(list);
     }
     if !taken.is_empty() {
-        pulled.annotations.extend(memory(&tfstate, view)?);
+        pulled
+            .annotations
+            .extend(memory(snapshot, Some(&tfstate), view, tree, loader)?);
     }
     Ok(pulled)
 }
@@ -313,13 +321,26 @@ fn pull_outputs(
     stored.annotation().map(Some).map_err(Error::of)
 }
 
-/// What the evaluation of the code has to know about the new objects.
-fn memory(tfstate: &Tfstate, view: &dyn StateView) -> Result<Option<Annotation>, Error> {
+/// What the evaluation of the code has to know about the writer, and about the new objects if there
+/// are any.
+fn memory(
+    snapshot: &Snapshot,
+    objects: Option<&Tfstate>,
+    view: &dyn StateView,
+    tree: Option<&Tree>,
+    loader: &Loader,
+) -> Result<Option<Annotation>, Error> {
     const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
-    let memory = Memory::default();
-    memory.recall(KEY.read_json(view)?.unwrap_or(Remembered {
-        follows_1_15: true,
-        ..Remembered::default()
-    }));
-    Ok(KEY.update(view, serde_json::to_vec(&tfstate.remembered(&memory)).ok())?)
+    let stored: Option<Remembered> = KEY.read_json(view)?;
+    let (document, earlier) = (&snapshot.document, stored.as_ref().map(Remembered::peer));
+    let providers = document.entries.values().map(Instance::provider);
+    let writer = loader.writer(document.version(), providers, tree, earlier);
+    let mut remembered =
+        stored.unwrap_or_else(|| Remembered::following(loader.peer_of_new_state()));
+    match (objects, writer) {
+        (Some(tfstate), _) => remembered = tfstate.remembered(remembered, writer),
+        (None, Some(peer)) if writer != earlier => remembered.follow(peer),
+        (None, _) => return Ok(None),
+    }
+    Ok(KEY.update(view, serde_json::to_vec(&remembered).ok())?)
 }

@@ -14,6 +14,7 @@ use pravo_terraform::dialect;
 use pravo_terraform::dynamic::DATA;
 use pravo_terraform::inventory::Inventory;
 use pravo_terraform::memory::Remembered;
+use pravo_terraform::peer::{Peer, Program};
 use pravo_terraform::tree::Tree;
 use serde_json::json;
 
@@ -91,19 +92,21 @@ pub(super) fn push(
 }
 
 /// The version that a write states. Some pipelines install that release, so the state keeps its own.
-pub(super) fn version<'d>(
+pub(super) fn version(
     syncer: &Syncer,
-    document: &'d Document,
+    document: &Document,
     view: &dyn StateView,
-) -> Result<&'d str, Error> {
+) -> Result<String, Error> {
+    let own = marker::unmarked(document.version());
+    if !matches!(own, "" | TERRAFORM_VERSION) {
+        return Ok(own.to_owned());
+    }
     let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(view)?;
-    let is_current =
-        !is_opentofu(syncer, document) && memory.is_none_or(|memory| memory.follows_1_15);
-    Ok(match marker::unmarked(document.version()) {
-        "" | TERRAFORM_VERSION if is_current => "1.15.5",
-        "" | TERRAFORM_VERSION => "1.11.4",
-        own => own,
-    })
+    let mut peer = memory.map_or_else(|| syncer.loader.peer_of_new_state(), |memory| memory.peer());
+    if peer.program != Program::OpenTofu && is_opentofu(syncer, document) {
+        peer = Peer::tested(Program::OpenTofu);
+    }
+    Ok(peer.version.to_string())
 }
 
 /// Remembers the types in the `terraform_data` entries that were written. If the state is lost, it may be
@@ -176,7 +179,7 @@ impl Push<'_> {
             Earlier::new(self.old, changed),
             Sources::new(self.syncer, old),
         );
-        let stores_schema_marks = minor_version(version(self.syncer, old, self.view)?) >= 9;
+        let stores_schema_marks = minor_version(&version(self.syncer, old, self.view)?) >= 9;
         let mut blocks = HashMap::new();
         for new in &entries {
             let record = &new.exported.record;

@@ -255,7 +255,7 @@ impl Session {
             let version = push::version(&self.syncer, &self.snapshot.document, view)?;
             next.document.set_header(
                 &origin,
-                &marker::marked(version, &view.last_transaction()?.unwrap_or_default()),
+                &marker::marked(&version, &view.last_transaction()?.unwrap_or_default()),
             );
             let text = next.document.to_text();
             self.target.replace(next.text.replace(text.clone()), text)?;

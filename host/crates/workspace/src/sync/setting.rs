@@ -20,7 +20,7 @@ pub(crate) struct SyncSetting {
     pub(super) file: Option<Digest>,
     /// Its `terraform_version`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub(super) version: Option<String>,
+    pub(crate) version: Option<String>,
 }
 
 impl SyncSetting {

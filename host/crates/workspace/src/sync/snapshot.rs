@@ -168,6 +168,16 @@ impl Snapshot {
             .is_some_and(|author| author > self.written))
     }
 
+    /// Whether Terraform has written this version since pravo last looked. Even an apply without
+    /// changes may store another `terraform_version`.
+    pub(super) fn is_new_from_terraform(&self, view: &dyn StateView) -> Result<bool, StateError> {
+        let version = self.document.version();
+        let seen = SyncSetting::read(view)?.and_then(|setting| setting.file);
+        Ok(!version.is_empty()
+            && marker::unmarked(version) == version
+            && seen != Some(self.digest()))
+    }
+
     pub(super) fn digest(&self) -> Digest {
         Digest::of_text(self.text.as_deref().unwrap_or_default())
     }

@@ -250,6 +250,7 @@ impl Syncer {
             snapshot,
             view,
             self.root().and_then(Root::project).map(|tree| &**tree),
+            &self.loader,
         )
     }
 

@@ -2,7 +2,11 @@
 
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 use pravo_terraform::memory::{Memory, Remembered};
+use pravo_terraform::peer::Peer;
+use serde_json::Value as Json;
 
+use crate::sync::SyncSetting;
+use crate::tfstate::Tfstate;
 use crate::tfstate::format::spelling::module_patterns;
 use crate::{Error, Workspace};
 
@@ -18,32 +22,63 @@ impl Workspace {
         if self.recalled_at.get() == Some(&position) {
             return Ok(());
         }
-        memory.recall(match KEY.read_json(state)? {
-            Some(stored) => stored,
-            None => Remembered {
-                from_earlier_release: has_applied_objects(state)?,
-                follows_1_15: state.heads()?.is_empty(),
-                ..Remembered::default()
-            },
-        });
+        memory.recall(self.remembered(state)?);
+        memory.note_pinned(self.loader.pinned(memory.peer().program));
         if let Some((addresses, tree)) = self.loader.terraform_addresses.zip(self.root().project())
         {
             addresses.add_state(tree, state)?;
         }
         if self.root().may_call("base64gzip") {
-            for object in state
-                .records()?
-                .into_iter()
-                .filter_map(|record| record.object)
-            {
-                memory.search(&object.attributes);
+            for record in state.records()? {
+                if let Some(object) = &record.object {
+                    memory.search(Some(&record.address), &object.attributes);
+                }
             }
+            let outputs: Option<Json> = AnnotationKey::ProjectOutputs.read_json(state)?;
+            memory.search(None, outputs.unwrap_or_default().to_string().as_bytes());
         }
         // Terraform may change its state again before a provisional transaction is stored.
         if !state.is_provisional() {
             self.recalled_at.get_or_init(|| position);
         }
         Ok(())
+    }
+
+    fn remembered(&self, state: &dyn StateView) -> Result<Remembered, StateError> {
+        let mut remembered = match KEY.read_json(state)? {
+            Some(stored) => stored,
+            None if state.heads()?.is_empty() => {
+                Remembered::following(self.loader.peer_of_new_state())
+            }
+            None => {
+                let mut assumed = Remembered::default();
+                assumed.from_earlier_release = has_applied_objects(state)?;
+                assumed
+            }
+        };
+        // An earlier release may have synced with a version whose rules it did not know.
+        if !remembered.has_exact_peer()
+            && let Some(version) = SyncSetting::read(state)?.and_then(|setting| setting.version)
+            && let Some(writer) =
+                self.loader
+                    .writer(&version, std::iter::empty(), None, Some(remembered.peer()))
+            && writer.version.series() > Peer::tested(writer.program).version.series()
+        {
+            remembered.follow(writer);
+        }
+        Ok(remembered)
+    }
+
+    /// The annotation that adds a file to the memory.
+    pub(crate) fn memory_of_import(&self, tfstate: &Tfstate) -> Result<Option<Annotation>, Error> {
+        let stored: Option<Remembered> = KEY.read_json(&*self.view()?)?;
+        let writer = self.loader.writer(
+            &tfstate.version,
+            tfstate.providers.values().map(String::as_str),
+            self.root().project().map(|tree| &**tree),
+            stored.map(|stored| stored.peer()),
+        );
+        self.memory_annotation(|memory| tfstate.remembered(memory.before_apply(), writer))
     }
 
     /// The annotation that stores a version of the memory, unless the state has that already.

@@ -74,7 +74,9 @@ fn fires(graph: &Graph, trigger: &ReplaceTrigger) -> bool {
     else {
         return false;
     };
-    let changes = source.action == Action::Update || source.action.is_replace();
+    let changes = source.action == Action::Update
+        || source.action.is_replace()
+        || source.action == Action::Create && trigger.includes_creation;
     changes
         && (trigger.attribute.steps().is_empty()
             || source.before.get(&trigger.attribute) != source.after.get(&trigger.attribute))

@@ -33,10 +33,12 @@ fn compress(a: &Arguments<'_>) -> Result<Value> {
     a.budget().spend(1000 + text.len())?;
     let earlier =
         deflate_as_earlier(text).map_err(|error| Failure::unsupported(error.to_string()))?;
-    Ok(Value::string(a.corrected(
-        framed(text, &earlier),
-        framed(text, &deflate(text)),
-    )))
+    let own = a.corrected(framed(text, &earlier), framed(text, &deflate(text)));
+    // No state holds an ephemeral value.
+    if a.is_ephemeral {
+        return Ok(Value::string(own));
+    }
+    Ok(Value::string(a.host().archive(a.text(0)?, own, a.span)))
 }
 
 /// The result ends with a flush, and lacks a last block.

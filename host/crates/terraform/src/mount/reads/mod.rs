@@ -167,7 +167,7 @@ impl Mount {
     ) {
         let reads = self.trace((id, module), turn, |tracer| match repetition {
             Repetition::Single => Reads::default(),
-            Repetition::Count(count) => tracer.reads(count).whole(),
+            Repetition::Count(whole) | Repetition::Enabled(whole) => tracer.reads(whole).whole(),
             Repetition::ForEach(collection) => tracer.reads(collection),
         });
         let Some(reads) = reads.filter(|reads| !reads.all().is_empty()) else {
@@ -288,7 +288,12 @@ impl Mount {
             presence: repeat.reads.presence.clone(),
             value,
         };
+        let keys = self.reads.keys.get(&block).cloned().unwrap_or_default();
         let members = match repetition {
+            Repetition::Enabled(_) => {
+                let only = instances.next().map(|(_, one)| one);
+                return only.unwrap_or_default().with(&keys);
+            }
             Repetition::Single => {
                 return instances.next().map(|(_, one)| one).unwrap_or_default();
             }
@@ -304,7 +309,6 @@ impl Mount {
                 Members::Entries(entries.collect())
             }
         };
-        let keys = self.reads.keys.get(&block).cloned().unwrap_or_default();
         Reads::of_members(keys, members)
     }
 }

@@ -10,6 +10,7 @@ use pravo_model::state::{
 };
 
 use crate::root::published;
+use crate::sync::Syncer;
 use crate::{Error, Workspace};
 
 /// A writer that keeps its transaction open after the engine has finished, so that values are
@@ -76,8 +77,9 @@ impl Publisher {
         workspace: &Workspace,
         is_complete: bool,
     ) -> Result<(), Error> {
+        let is_synced = Syncer::active(&workspace.store).is_some();
         if let Some(annotation) =
-            workspace.memory_annotation(|memory| memory.after_apply(is_complete))?
+            workspace.memory_annotation(|memory| memory.after_apply(is_complete, is_synced))?
         {
             self.writer
                 .commit_annotated(Vec::new(), vec![annotation])

@@ -2,6 +2,7 @@
 
 pub(crate) mod advice;
 mod omissions;
+mod peer;
 pub(crate) mod provenance;
 mod roots;
 mod scripts;
@@ -241,6 +242,10 @@ impl Workspace {
         }
         let omissions = omissions::warnings(self, &plan.document);
         plan.document.warnings.extend(omissions);
+        if let Some(memory) = self.root().memory() {
+            let of_peer = peer::warnings(memory, &plan);
+            plan.document.warnings.extend(of_peer);
+        }
         advice::explain_denials(
             plan.document.warnings.iter_mut().chain(&mut plan.blocked),
             self.root(),

@@ -31,7 +31,8 @@ use pravo_engine::migrate::{ForeignProviders, ForeignRecord, Objects};
 use pravo_model::specification::Kind;
 use pravo_terraform::address::{InstancePath, ResourceName};
 use pravo_terraform::dynamic::DATA;
-use pravo_terraform::memory::{Memory, Remembered};
+use pravo_terraform::memory::Remembered;
+use pravo_terraform::peer::{Peer, Program};
 use pravo_terraform::tree::Tree;
 use pravo_terraform::{dialect, remote_state};
 use serde::Deserialize;
@@ -58,8 +59,8 @@ pub struct Tfstate {
     /// The names of the records that have `skip_destroy`.
     pub(crate) kept: HashSet<String>,
     pub(crate) origin: Option<Origin>,
-    /// The minor version of the program that wrote it, unless that is pravo or is not known.
-    pub(crate) minor_version: Option<u64>,
+    /// The version of the program that wrote it. It may be empty.
+    pub(crate) version: String,
     /// They are decoded only for a project.
     pub(crate) outputs: BTreeMap<String, Box<RawValue>>,
 }
@@ -191,9 +192,7 @@ impl Tfstate {
             origin: lineage
                 .zip(serial)
                 .map(|(lineage, serial)| Origin { lineage, serial }),
-            minor_version: terraform_version
-                .filter(|version| !version.starts_with(TERRAFORM_VERSION))
-                .map(|version| minor_version(&version)),
+            version: terraform_version.unwrap_or_default(),
             outputs: outputs
                 .into_iter()
                 .flatten()
@@ -208,20 +207,24 @@ impl Tfstate {
         self.origin.as_ref().map(|origin| origin.serial)
     }
 
-    /// A state's memory with what this file adds to it.
-    pub(crate) fn remembered(&self, memory: &Memory) -> Remembered {
-        let mut remembered = memory.before_apply();
+    /// A state's memory with what this file and its writer add to it.
+    pub(crate) fn remembered(
+        &self,
+        mut remembered: Remembered,
+        writer: Option<Peer>,
+    ) -> Remembered {
         let is_from_opentofu = self
             .providers
             .values()
             .filter_map(|provider| address::provider_source(provider))
             .any(dialect::is_from_opentofu);
         if is_from_opentofu {
-            (remembered.from_opentofu, remembered.tofu_files) = (true, Some(true));
+            remembered.tofu_files = Some(true);
         }
-        // These are the first versions in which `&&` and `||` short-circuit.
-        if let Some(minor) = self.minor_version {
-            remembered.follows_1_15 = minor >= if is_from_opentofu { 10 } else { 12 };
+        // pravo's export has no version, but keeps the registries.
+        let has_switched = is_from_opentofu && remembered.peer().program != Program::OpenTofu;
+        if let Some(peer) = writer.or(has_switched.then_some(Peer::tested(Program::OpenTofu))) {
+            remembered.follow(peer);
         }
         let data = self
             .records

@@ -105,7 +105,7 @@ impl Spelling {
         while let Some(segment) = segments.next() {
             let call = tree.module.calls.get(address::field(segment)?)?;
             let key = match call.repetition {
-                Repetition::Single => None,
+                Repetition::Single | Repetition::Enabled(_) => None,
                 Repetition::Count(_) | Repetition::ForEach(_) => address::key(segments.next()?),
             };
             module.0.push((call.name.clone(), key));

@@ -1,0 +1,107 @@
+//! Finds out which program and version a project follows. See [`pravo_terraform::peer`].
+
+use pravo_terraform::dialect;
+use pravo_terraform::hcl::limits::SOURCE_BYTES;
+use pravo_terraform::peer::{Peer, Program, Version};
+use pravo_terraform::tree::Tree;
+
+use super::Loader;
+use crate::tfstate::format::{TERRAFORM_VERSION, address};
+
+impl Loader {
+    pub(crate) fn pinned(&self, program: Program) -> Option<Peer> {
+        Peer::pinned(program, self.directory(), &self.scope())
+    }
+
+    /// What a state follows that neither program has written.
+    pub(crate) fn peer_of_new_state(&self) -> Peer {
+        let program = self.program();
+        self.pinned(program).unwrap_or(Peer::tested(program))
+    }
+
+    /// The program that the link's name and the checkout point to.
+    fn program(&self) -> Program {
+        let scope = self.scope();
+        let is_requested = |program: Program| program.requested(self.directory(), &scope).is_some();
+        let has_lock_file = || {
+            let path = self.directory().join(dialect::LOCK_FILE);
+            path.is_file()
+                && scope
+                    .read_text(&path, SOURCE_BYTES as u64)
+                    .is_ok_and(|lock| dialect::is_opentofus_lock(&lock) == Some(true))
+        };
+        if self.is_opentofu
+            || has_lock_file()
+            || is_requested(Program::OpenTofu) && !is_requested(Program::Terraform)
+        {
+            Program::OpenTofu
+        } else {
+            Program::Terraform
+        }
+    }
+
+    /// Who has written a state with this `terraform_version` and these provider configurations.
+    /// `None` for pravo's export. `earlier` is what the state has followed so far.
+    pub(crate) fn writer<'p>(
+        &self,
+        version: &str,
+        providers: impl Iterator<Item = &'p str>,
+        tree: Option<&Tree>,
+        earlier: Option<Peer>,
+    ) -> Option<Peer> {
+        let version =
+            Version::parse(version).filter(|_| !version.starts_with(TERRAFORM_VERSION))?;
+        let program = by_registry(providers, tree)
+            .or_else(|| self.by_version_file(version))
+            .unwrap_or_else(|| self.by_circumstances(version, earlier));
+        Some(Peer { program, version })
+    }
+
+    fn by_version_file(&self, version: Version) -> Option<Program> {
+        let fits = |program| {
+            self.pinned(program)
+                .is_some_and(|pinned| pinned.version.series() == version.series())
+        };
+        match (fits(Program::Terraform), fits(Program::OpenTofu)) {
+            (true, false) => Some(Program::Terraform),
+            (false, true) => Some(Program::OpenTofu),
+            _ => None,
+        }
+    }
+
+    fn by_circumstances(&self, version: Version, earlier: Option<Peer>) -> Program {
+        let program = Program::OpenTofu;
+        let signs = [Some(self.program()), earlier.map(|peer| peer.program)];
+        // Terraform's numbers are ahead, so one that OpenTofu is not known to have needs both signs.
+        let needed = if (Peer { program, version }).is_known() {
+            1
+        } else {
+            2
+        };
+        if signs.iter().filter(|sign| **sign == Some(program)).count() >= needed {
+            program
+        } else {
+            Program::Terraform
+        }
+    }
+}
+
+/// Each program stores its own registry for a provider. OpenTofu stores Terraform's only if the code
+/// names it.
+fn by_registry<'p>(
+    providers: impl Iterator<Item = &'p str>,
+    tree: Option<&Tree>,
+) -> Option<Program> {
+    let mut required = tree.into_iter().flat_map(Tree::required_providers);
+    let is_named = required.any(|one| one.host.as_deref() == Some(address::DEFAULT_REGISTRY));
+    let mut found = None;
+    for source in providers.filter_map(address::provider_source) {
+        if dialect::is_from_opentofu(source) {
+            return Some(Program::OpenTofu);
+        }
+        if !is_named && source.split('/').next() == Some(address::DEFAULT_REGISTRY) {
+            found = Some(Program::Terraform);
+        }
+    }
+    found
+}
