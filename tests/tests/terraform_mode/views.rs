@@ -3,7 +3,7 @@
 use std::process::Command;
 
 use pravo_tests::support::parts;
-use pravo_tests::support::sandbox::{Ran, Sandbox};
+use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
 use regex::RegexSet;
 use serde_json::{Value, json};
 
@@ -58,7 +58,7 @@ impl Project {
             .args(line.split(' '))
             .current_dir(self.0.path())
             .env("CHECKPOINT_DISABLE", "1")
-            .env("TF_CLI_CONFIG_FILE", "/dev/null")
+            .env("TF_CLI_CONFIG_FILE", repository().join("tests/terraformrc"))
             .env("TF_CLI_ARGS", "-no-color")
             .output();
         Ran::from(output.unwrap()).exits(0).stdout

@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-use pravo_tests::support::sandbox::{Ran, Sandbox};
+use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Program {
@@ -26,7 +26,7 @@ impl Program {
             .args(line.split_whitespace())
             .current_dir(directory)
             .env("CHECKPOINT_DISABLE", "1")
-            .env("TF_CLI_CONFIG_FILE", "/dev/null")
+            .env("TF_CLI_CONFIG_FILE", repository().join("tests/terraformrc"))
             .env("TF_CLI_ARGS", "-no-color")
             // These only save processor time.
             .envs([

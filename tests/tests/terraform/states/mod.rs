@@ -14,7 +14,7 @@ mod upgrades;
 use std::process::Command;
 
 use pravo_tests::support::parts::program;
-use pravo_tests::support::sandbox::{Ran, Sandbox};
+use pravo_tests::support::sandbox::{Ran, Sandbox, repository};
 
 /// A directory in which both programs run.
 struct Project {
@@ -25,10 +25,11 @@ struct Project {
 impl Project {
     fn new(files: &[(&str, &str)]) -> Option<Self> {
         program("terraform")?;
+        let settings = repository().join("tests/terraformrc");
         let variables = [
             ("CHECKPOINT_DISABLE", "1"),
             ("AWS_EC2_METADATA_DISABLED", "true"),
-            ("TF_CLI_CONFIG_FILE", "/dev/null"),
+            ("TF_CLI_CONFIG_FILE", settings.to_str().unwrap()),
             ("TF_INPUT", "0"),
         ];
         let project = Self {

@@ -3,7 +3,8 @@
 use std::process::Command;
 
 use pravo_tests::support::parts::{
-    older_terraform, original_provider_directory, program, service_provider_directory,
+    newer_terraform, older_terraform, original_provider_directory, program,
+    service_provider_directory,
 };
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
@@ -27,7 +28,7 @@ fn other_logins_change_neither_the_state_nor_what_plans_read() {
 fn play(arguments: &[&str]) {
     let (Some(python), Some(terraform), Some(providers)) = (
         program("python3"),
-        program("terraform"),
+        newer_terraform(),
         original_provider_directory(),
     ) else {
         return;

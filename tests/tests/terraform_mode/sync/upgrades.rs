@@ -1,7 +1,7 @@
 //! A colleague upgrades, and the code stays. Releases that cannot be installed are stood in for by
 //! states that are edited as their sources say.
 
-use pravo_tests::support::parts::{older_terraform, program};
+use pravo_tests::support::parts::{newer_terraform, older_terraform, program};
 use serde_json::{Value, json};
 
 use super::team::{STATE, Team, object};
@@ -46,10 +46,12 @@ fn replace_text(state: &mut Value, old: &str, new: &str) {
 #[test]
 fn results_change_only_once_the_new_version_has_written_the_state() {
     let main = object("a") + r#"output "on" { value = try({}.missing || true, false) }"#;
-    let (Some(older), Some(team)) = (older_terraform(), Team::with(&main)) else {
+    let releases = older_terraform().zip(newer_terraform());
+    let (Some((older, newer)), Some(team)) = (releases, Team::with(&main)) else {
         return;
     };
-    let older = format!("TF_CLI_CONFIG_FILE=cli.tfrc {}", older.display());
+    let [older, newer] =
+        [older, newer].map(|path| format!("TF_CLI_CONFIG_FILE=cli.tfrc {}", path.display()));
     team.write("main.tf", &object("a"));
     team.checkout.shell(&format!("{older} {APPLY}")).exits(0);
     team.ours("init").exits(0);
@@ -64,7 +66,7 @@ fn results_change_only_once_the_new_version_has_written_the_state() {
         .shell(&format!("{older} {IS_CURRENT}"))
         .exits(0);
 
-    team.colleague(APPLY).exits(0);
+    team.checkout.shell(&format!("{newer} {APPLY}")).exits(0);
     assert_eq!(team.state()["outputs"]["on"]["value"], true);
     team.ours(IS_CURRENT).exits(0);
 }
