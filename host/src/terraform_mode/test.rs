@@ -4,6 +4,7 @@ use std::path::PathBuf;
 use std::time::SystemTime;
 
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_terraform::peer::Peer;
 use pravo_testing::{Options, Outcome as Verdict, Suite, TestReport};
 use serde_json::{Value as Json, json};
 
@@ -82,7 +83,8 @@ impl Test {
             is_json: self.is_json,
             file: None,
         };
-        printer.start(program, &suite.terraform_files()?);
+        let release = program.release(&startup.directory);
+        printer.start(release, &suite.terraform_files()?);
         let mut reports = Vec::new();
         tokio::task::block_in_place(|| {
             suite.run(|report| {
@@ -131,11 +133,11 @@ impl Printer<'_> {
         self.terminal.json(&message);
     }
 
-    fn start(&self, program: Program, files: &[(&str, Vec<&str>)]) {
+    fn start(&self, release: Peer, files: &[(&str, Vec<&str>)]) {
         if !self.is_json {
             return;
         }
-        let version = program.version();
+        let version = release.version.to_string();
         self.print(
             &format!("Terraform {version}"),
             "version",
