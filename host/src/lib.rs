@@ -243,6 +243,7 @@ async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gra
             Some(_) = async { hangups.as_mut()?.recv().await } => {}
         }
         if count >= 3 || !stops_gracefully {
+            terminal.show_input();
             terminal.live("");
             terminal.report(&terminal.refusals.take(), &Default::default());
             std::process::exit(exit::INTERRUPTED);

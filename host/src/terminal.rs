@@ -11,6 +11,7 @@ use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
 
 use pravo_diag::{Diagnostic, SourceMap, Style, render_all};
 use pravo_workspace::{Interrupt, Reporter};
+use rustix::termios::{LocalModes, OptionalActions, Termios, tcgetattr, tcsetattr};
 
 use crate::render::document::own_first;
 use crate::render::paint::Paint;
@@ -43,6 +44,8 @@ pub struct Terminal {
     live: bool,
     /// Whether prompts are declined without being shown.
     forbids_input: bool,
+    /// The mode to return to, while a secret is being typed.
+    mode: Mutex<Option<Termios>>,
     drawn: Mutex<String>,
     /// The warnings of providers that have been shown.
     remarks: Mutex<HashSet<Remark>>,
@@ -78,6 +81,7 @@ impl Terminal {
             wording: Wording::default(),
             refusals: Default::default(),
             print_read: Self::note,
+            mode: Mutex::default(),
             drawn: Mutex::default(),
             remarks: Mutex::default(),
             postponed: Mutex::default(),
@@ -266,6 +270,35 @@ impl Terminal {
             () = interrupt.reached(1) => None,
         };
         answer.filter(|line| !line.is_empty())
+    }
+
+    /// Whether somebody is at the keyboard, and may be asked.
+    pub(crate) fn can_ask(&self) -> bool {
+        !self.forbids_input && std::io::stdin().is_terminal()
+    }
+
+    /// Like [`Terminal::ask`], but the answer is not shown. If it would be, nothing is asked.
+    pub(crate) async fn ask_for_secret(
+        &self,
+        prompt: &str,
+        interrupt: &Interrupt,
+    ) -> Option<String> {
+        let mut mode = tcgetattr(std::io::stdin()).ok()?;
+        *locked(&self.mode) = Some(mode.clone());
+        mode.local_modes.remove(LocalModes::ECHO);
+        mode.local_modes.insert(LocalModes::ECHONL);
+        tcsetattr(std::io::stdin(), OptionalActions::Now, &mode).ok()?;
+        let answer = self.ask(prompt, interrupt).await;
+        self.show_input();
+        answer
+    }
+
+    /// Shows what is typed again, if a secret was asked for.
+    pub(crate) fn show_input(&self) {
+        if let Some(mode) = locked(&self.mode).take() {
+            // This fails only if the terminal is gone.
+            let _ = tcsetattr(std::io::stdin(), OptionalActions::Now, &mode);
+        }
     }
 }
 

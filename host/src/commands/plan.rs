@@ -35,7 +35,7 @@ pub struct Plan {
     /// Save the plan to this file
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     pub out: Option<PathBuf>,
-    /// Write the attributes of the objects that `$import` names to this new CUE file, then plan
+    /// Write the code for imported objects to this new `.cue` or `.tf` file, then plan
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath, conflicts_with = "destroy")]
     generate_config_out: Option<PathBuf>,
     /// Exit with 0 if there is nothing to do, 2 if there is, and 1 on an error
@@ -54,7 +54,15 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
         .out
         .as_deref()
         .map_or(Ok(()), |file| check_plan_destination(&context.base, file))?;
-    let workspace = match open(context, arguments).await {
+    if let Some(file) = &arguments.generate_config_out {
+        match generate::write(context, arguments, file).await {
+            Ok(true) => {}
+            Ok(false) if arguments.detailed_exitcode => return Ok(Done::Difference),
+            Ok(false) => return Ok(Done::Success),
+            Err(failure) => return Err(failed(context, arguments, failure, None)),
+        }
+    }
+    let workspace = match open(context, arguments) {
         Ok(workspace) => workspace,
         Err(failure) => return Err(failed(context, arguments, failure, None)),
     };
@@ -107,21 +115,22 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     })
 }
 
-async fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, Failure> {
+fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, Failure> {
     let observer: Arc<dyn Observer> = if arguments.json {
         Arc::new(QuietObserver::new(context.terminal.clone()))
     } else {
         Arc::new(LineObserver::new(context.terminal.clone()))
     };
-    if let Some(file) = &arguments.generate_config_out {
-        generate::write(context, &arguments.planning, file).await?;
-    }
     let loader = context
         .loader(&arguments.planning.evaluation)
         .with_policy_tags(&arguments.planning.policies);
-    Ok(loader
+    let workspace = loader
         .with_observer(observer)
-        .open_with(arguments.destroy)?)
+        .open_with(arguments.destroy)?;
+    if arguments.out.is_some() {
+        workspace.allow_saving()?;
+    }
+    Ok(workspace)
 }
 
 /// Prints what belongs on stdout for a plan that has failed.

@@ -13,6 +13,7 @@ pub mod document;
 mod entry;
 pub(crate) mod grants;
 pub(crate) mod groups;
+pub(crate) mod hcl;
 pub(crate) mod html;
 pub mod json;
 pub(crate) mod junit;

@@ -38,6 +38,13 @@ impl Init {
             loader.init_backend(&self.backend_config, change).await?;
         }
         let installed = crate::run_command(install, startup).await;
+        if let Err(failure) = &installed
+            && self.backend.is_some()
+            && !migrates
+            && failure.diagnostics.iter().all(is_unsupported)
+        {
+            return Ok(initialise_for_reading(startup, failure));
+        }
         let is_about_state = |error: &Diagnostic| error.code.split('.').next() == Some("state");
         if let Err(failure) = &installed
             && failure.diagnostics.iter().any(is_about_state)
@@ -66,6 +73,23 @@ impl Init {
         terminal.line("\nTerraform has been successfully initialized!");
         Ok(Done::Success)
     }
+}
+
+fn is_unsupported(error: &Diagnostic) -> bool {
+    error.code == "terraform.unsupported"
+}
+
+/// Tools run `init` before they read a project's outputs, for which the backend is enough.
+fn initialise_for_reading(startup: &Startup, failure: &Failure) -> Done {
+    let warnings = Vec::from_iter(failure.diagnostics.iter().map(|error| Diagnostic {
+        severity: Severity::Warning,
+        ..error.clone()
+    }));
+    startup.terminal.report(&warnings, &failure.sources);
+    startup.terminal.line(
+        "\nOnly the backend has been initialized. pravo can read the state, but cannot plan this code.",
+    );
+    Done::Success
 }
 
 /// A state that does not exist yet is synced without a write, and one that still has to be imported is left

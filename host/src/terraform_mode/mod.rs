@@ -10,6 +10,7 @@
 //! | What do `show`, `output` and `state` print? | `views` |
 //! | Which lines do tools search for? | `wording` |
 //! | Which commands and options do messages name? | `advice` |
+//! | When is the user asked for a variable? | `prompt` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `test`, `validate`, `workspace` |
 
@@ -17,6 +18,7 @@ mod advice;
 mod fmt;
 mod init;
 mod options;
+mod prompt;
 mod refresh;
 mod repair;
 mod terragrunt;
@@ -38,6 +40,7 @@ use pravo_workspace::{Environment, Trust};
 
 use self::translate::{Request, StateTask, Task};
 use crate::cli::Command;
+use crate::commands::console;
 use crate::context::{self, Startup};
 use crate::exit::{Done, Failure, Outcome};
 use crate::invocation::Invocation;
@@ -104,6 +107,7 @@ fn run(
         task,
         parallelism,
         is_concise,
+        needs_variables,
     } = translate::request(arguments, environment)?;
     let invocation = parse(&line)?;
     let mut terminal = invocation.cli.global.terminal();
@@ -120,17 +124,15 @@ fn run(
         return Ok(fmt.run(program, &invocation.cli, &terminal));
     }
     let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
-        perform(
-            &Startup {
-                parallelism,
-                is_opentofu: matches!(program, Program::OpenTofu),
-                ..startup
-            },
-            program,
-            &invocation,
-            task,
-        )
-        .await
+        let mut startup = Startup {
+            parallelism,
+            is_opentofu: matches!(program, Program::OpenTofu),
+            ..startup
+        };
+        if needs_variables && matches!(task, Task::WithState(_)) {
+            prompt::ask_for_variables(&mut startup).await?;
+        }
+        perform(&startup, program, &invocation, task).await
     });
     Ok(crate::conclude(&terminal, outcome))
 }
@@ -193,6 +195,7 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
             crate::run_command(invocation, startup).await
         }
         StateTask::View(view) => views::print(startup, view).await,
+        StateTask::Console => console::run_like_terraform(&context).await,
         StateTask::Refresh(refresh) => refresh.run(startup).await,
         StateTask::Taint(taint) => taint.run(&context).await,
     }

@@ -16,6 +16,7 @@ const WITH_VALUE: &[&str] = &[
     "exclude",
     "filter",
     "fs-mirror",
+    "generate-config-out",
     "junit-xml",
     "lock-timeout",
     "lockfile",

@@ -31,6 +31,8 @@ pub(super) struct Request {
     pub(super) parallelism: Option<usize>,
     /// Whether reads are not printed.
     pub(super) is_concise: bool,
+    /// Whether every required variable must have a value.
+    pub(super) needs_variables: bool,
 }
 
 pub(super) enum Task {
@@ -58,6 +60,7 @@ pub(super) enum StateTask {
     /// The same, once the user has agreed to this question.
     Confirm(String),
     View(View),
+    Console,
     Refresh(Refresh),
     Taint(Taint),
 }
@@ -85,6 +88,11 @@ pub(super) fn request(
         is_concise: false,
     };
     translator.common()?;
+    // The operand of `apply` is a saved plan, which has the variables.
+    let needs_variables = match *command {
+        ["plan" | "apply" | "destroy" | "refresh"] => translator.options.operands.is_empty(),
+        _ => command == ["import"],
+    };
     let task = translator.task(&command)?;
     if !matches!(task, Task::Help | Task::Version | Task::VersionJson) {
         let name = command.join(" ");
@@ -109,6 +117,7 @@ pub(super) fn request(
         task,
         parallelism: translator.parallelism,
         is_concise: translator.is_concise,
+        needs_variables,
     })
 }
 
@@ -219,6 +228,11 @@ impl Translator<'_> {
                 self.pass(&VARIABLES);
                 self.take_parallelism()?;
                 self.run_with_operands()
+            }
+            ["console"] => {
+                self.push(command);
+                self.pass(&VARIABLES);
+                Task::WithState(StateTask::Console)
             }
             ["output"] => self.output()?,
             ["show"] if self.options.switch("json")? => {
@@ -434,7 +448,7 @@ impl Translator<'_> {
         ]);
         self.pass_switches(&["destroy", "retry-all", "adopt", "force-conflicts", "full"])?;
         if name == "plan" {
-            self.pass(&["out"]);
+            self.pass(&["out", "generate-config-out"]);
             self.pass_switches(&["detailed-exitcode"])?;
         } else {
             self.pass_switches(&["auto-approve"])?;

@@ -3,7 +3,7 @@
 use std::path::PathBuf;
 
 use pravo_diag::{Diagnostic, Severity, SourceMap, Span};
-use pravo_terraform::mount::INCOMPATIBLE;
+use pravo_terraform::mount::{INCOMPATIBLE, ONLY_IN_A_ROOT};
 use pravo_terraform::tree::is_project;
 use pravo_workspace::{Error, Loader};
 use serde_json::{Value as Json, json};
@@ -49,7 +49,10 @@ impl Validate {
             loader.validate(false).await?
         };
         // Once it is merged, such code stops the colleagues who share the state.
-        let refused = Vec::from_iter(found.iter_mut().filter(|one| one.code == INCOMPATIBLE));
+        let mut refused = Vec::from_iter(found.iter_mut().filter(|one| one.code == INCOMPATIBLE));
+        if refused.iter().any(|one| one.detail == ONLY_IN_A_ROOT) && !loader.is_known_root()? {
+            refused.retain(|one| one.detail != ONLY_IN_A_ROOT);
+        }
         if refused.is_empty() || !loader.is_shared_with_terraform()? {
             return Ok((found, sources));
         }

@@ -17,7 +17,7 @@ const PRAVO_VERSION: &str = env!("CARGO_PKG_VERSION");
 pub(super) const HELP: &str = "\
 This is pravo in Terraform's place. These commands take Terraform's options:
 
-  init, validate, plan, apply, destroy, refresh, import, output, show,
+  init, validate, plan, apply, destroy, refresh, import, output, show, console,
   fmt, test, get, providers lock, taint, untaint, force-unlock, version,
   state list|show|mv|rm|pull|replace-provider, workspace show|list|select|new|delete
 
@@ -82,7 +82,7 @@ pub(super) fn version_json(release: Peer) -> Json {
 
 pub(super) fn instead_of_command(command: &[&str]) -> String {
     match command {
-[name @ ("console" | "graph")] => format!("run pravo {name} in this directory"),
+["graph"] => "run pravo graph in this directory".to_owned(),
 ["state", "push"] => "use Terraform itself; unless the state is synced, pravo state import-tfstate FILE imports a file".to_owned(),
 ["providers" | "login" | "logout" | "metadata" | "modules"] => "use Terraform itself, which needs nothing from pravo's state for this".to_owned(),
 _ => "-help lists the commands".to_owned(),
@@ -101,7 +101,8 @@ pub(super) fn instead_of_option(name: &str) -> &'static str {
             "the backend block says where the state is; pravo state mv --to-root moves records to another project"
         }
         "backup" => "the state keeps its history, and pravo state backup FILE copies it",
-        "generate-config-out" | "from-module" => "let Terraform itself write the files",
+        "from-module" => "let Terraform itself write the files",
+        "plan" => "leave it out to evaluate against the state",
         _ => "leave it out, or see pravo --help for the equivalent",
     }
 }

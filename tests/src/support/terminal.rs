@@ -28,8 +28,13 @@ impl Terminal {
     /// Starts a command of a sandbox. Its arguments are passed to a shell, so they may redirect a
     /// stream.
     pub fn start(command: &Command) -> Self {
+        Self::start_program("pravo --no-color", command)
+    }
+
+    /// Like [`Terminal::start`], with another program in pravo's place.
+    pub fn start_program(program: &str, command: &Command) -> Self {
         let arguments = Vec::from_iter(command.get_args().map(|word| word.to_string_lossy()));
-        let line = format!("exec pravo --no-color {}", arguments.join(" "));
+        let line = format!("exec {program} {}", arguments.join(" "));
         let variables = command
             .get_envs()
             .filter_map(|(name, value)| Some((name, value?)));

@@ -80,6 +80,8 @@ impl Planted {
             "$terraform.copy"
         };
         planted.root.write("stdin", expression);
+        let objects = "[leaky_thing.a, leaky_thing.b, ephemeral.leaky_lease.once, var.sensitive]";
+        planted.root.write("stdin.hcl", objects);
         planted.add("main");
         planted.rotate();
         planted
@@ -161,7 +163,8 @@ impl Planted {
     pub fn terraform(&self, line: &str) -> Ran {
         let mut command = self.command(line);
         command.env("PRAVO_AS_TERRAFORM", "1");
-        command.output().unwrap().into()
+        let input = File::open(self.root.path().join("stdin.hcl")).unwrap();
+        command.stdin(input).output().unwrap().into()
     }
 
     /// The editor's diagnostics and its hover for every field. It takes tags only as arguments.

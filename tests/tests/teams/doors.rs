@@ -110,6 +110,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/wasm/src/files/mod.rs", 1),
             ("crates/wasm/src/files/operations.rs", 1),
             ("crates/workspace/src/parameters/variables.rs", 1),
+            ("crates/workspace/src/loader/encryption.rs", 1),
             ("crates/workspace/src/loader/parse.rs", 1),
             ("crates/workspace/src/providers/mod.rs", 1),
             ("crates/workspace/src/providers/component.rs", 1),

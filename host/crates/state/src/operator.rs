@@ -3,7 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use pravo_model::Address;
-use pravo_model::state::{Intent, StateError};
+use pravo_model::state::{Intent, StateError, StateStore};
 
 use crate::holder::Holder;
 
@@ -19,6 +19,11 @@ pub trait Operator: Send + Sync {
     /// Called before records are written to a local file, or to a directory for a cache.
     #[doc(hidden)]
     fn before_writing(&self, _path: &Path) {}
+    /// Called before a state is locked in order to write it without encryption. An error prevents that.
+    #[doc(hidden)]
+    fn allow_plain_text(&self, _state: &dyn StateStore) -> Result<(), StateError> {
+        Ok(())
+    }
     /// Called before each commit of a transaction. The simulation returns an error to make it fail.
     #[doc(hidden)]
     fn before_commit(&self) -> Result<(), StateError> {

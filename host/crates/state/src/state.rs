@@ -340,7 +340,21 @@ impl State {
 
     /// Takes the lock even if the state is frozen.
     fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
+        self.allow_writing()?;
         self.retry_while_locked(|| self.try_lock(command))
+    }
+
+    /// Fails if the state is not encrypted, and the operator forbids that. This also decides about what
+    /// is encrypted with the same keys, such as a saved plan or a backup.
+    ///
+    /// # Errors
+    /// As the operator decides.
+    #[doc(hidden)]
+    pub fn allow_writing(&self) -> Result<(), StateError> {
+        if self.keys().is_empty() && !matches!(self.backend, Backend::Memory(_)) {
+            self.context.operator.allow_plain_text(self)?;
+        }
+        Ok(())
     }
 
     fn try_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
@@ -377,6 +391,7 @@ impl StateStore for State {
 
     fn lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         if let Some(upstream) = self.upstream() {
+            self.allow_writing()?;
             return upstream.lock(self, command);
         }
         let (lock, view) = (self.any_lock(command)?, self.usable_view()?);

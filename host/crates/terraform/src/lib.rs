@@ -21,6 +21,7 @@
 //! | What does a state remember so that unchanged code keeps its values? | `memory`; `archives` for `base64gzip` |
 //! | What does `terraform_remote_state` evaluate to? | `remote_state` |
 //! | What does a run of a `.tftest.hcl` file change about the module that it tests? | `test_run` |
+//! | How is the block of an imported object written? | `generate` |
 //! | Which `id` does `tls_certificate` have? | `certificates` |
 //! | What does importing or exporting a state need to know? | `inventory` |
 
@@ -38,6 +39,8 @@ pub mod dialect;
 pub mod dynamic;
 #[doc(hidden)]
 pub mod files;
+#[doc(hidden)]
+pub mod generate;
 #[doc(hidden)]
 pub mod inventory;
 #[doc(hidden)]

@@ -10,7 +10,7 @@ use rustyline::history::DefaultHistory;
 use rustyline::validate::{ValidationContext, ValidationResult, Validator};
 use rustyline::{Behavior, CompletionType, Config, Editor};
 
-use super::input::Nesting;
+use super::{Languages, hcl};
 
 /// How many entries are remembered.
 const HISTORY: usize = 1_000;
@@ -23,7 +23,7 @@ pub(super) struct LineEditor<'w> {
 
 impl<'w> LineEditor<'w> {
     /// Returns `None` if the terminal does not support editing.
-    pub(super) fn new(workspace: &'w Workspace, root: &Path) -> Option<Self> {
+    pub(super) fn new(workspace: &'w Workspace, languages: Languages, root: &Path) -> Option<Self> {
         let config = Config::builder()
             .behavior(Behavior::PreferTerm)
             .completion_type(CompletionType::List)
@@ -36,7 +36,7 @@ impl<'w> LineEditor<'w> {
                 .build(),
         )
         .ok()?;
-        editor.set_helper(Some(Names(workspace)));
+        editor.set_helper(Some(Names(workspace, languages)));
         let history = root.join(".pravo/console-history");
         // The console also works without a history, for example in a read-only root.
         let _ = editor.load_history(&history);
@@ -56,7 +56,7 @@ impl<'w> LineEditor<'w> {
 }
 
 /// The names that an expression can use.
-struct Names<'w>(&'w Workspace);
+struct Names<'w>(&'w Workspace, Languages);
 
 /// The import paths of the packages that an expression can use without an import.
 fn package_paths() -> impl Iterator<Item = &'static str> {
@@ -112,12 +112,16 @@ impl rustyline::completion::Completer for Names<'_> {
         _: &rustyline::Context<'_>,
     ) -> rustyline::Result<(usize, Vec<String>)> {
         let reference = reference_before(line.get(..position).unwrap_or_default());
-        let (mut names, begun) = reference.rsplit_once('.').map_or_else(
-            || (self.top(), reference),
-            |(operand, begun)| (self.below(operand), begun),
-        );
+        let (operand, begun) = reference
+            .rsplit_once('.')
+            .map_or((None, reference), |(operand, begun)| (Some(operand), begun));
+        let mut names = hcl::names(self.0, operand);
+        if self.1 != Languages::Hcl {
+            names.extend(operand.map_or_else(|| self.top(), |operand| self.below(operand)));
+        }
         names.retain(|name| name.starts_with(begun));
         names.sort();
+        names.dedup();
         Ok((position - begun.len(), names))
     }
 }
@@ -136,7 +140,7 @@ fn reference_before(text: &str) -> &str {
 
 impl Validator for Names<'_> {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
-        Ok(if Nesting::is_unfinished(context.input()) {
+        Ok(if self.1.is_unfinished(context.input()) {
             ValidationResult::Incomplete
         } else {
             ValidationResult::Valid(None)

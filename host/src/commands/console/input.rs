@@ -1,5 +1,6 @@
 //! Finds the end of an expression that spans several lines.
 
+use super::Languages;
 use crate::context::CommandContext;
 
 /// An entry ends at this size, even if brackets are still open.
@@ -95,11 +96,14 @@ fn skip_character(text: &str) -> &str {
 }
 
 /// Reads the next entry from a pipe. Returns `None` at the end of the input.
-pub(super) async fn read_piped(context: &CommandContext) -> Option<String> {
+pub(super) async fn read_piped(context: &CommandContext, languages: Languages) -> Option<String> {
     let (mut entry, mut nesting) = (String::new(), Nesting::default());
     while let Some(line) = context.terminal.ask("", &context.interrupt).await {
         entry.push_str(&line);
-        if !nesting.goes_on_after(&line) || entry.len() > MAXIMUM_BYTES {
+        if !nesting.goes_on_after(&line)
+            || languages.is_whole_hcl(&entry)
+            || entry.len() > MAXIMUM_BYTES
+        {
             break;
         }
     }

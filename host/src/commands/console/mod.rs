@@ -1,13 +1,17 @@
 //! `pravo console` reads expressions one at a time, and evaluates them in the scope of the
 //! specification against the state.
+//!
+//! In a Terraform project, an entry is HCL. `pravo console` takes one that fails as such for CUE, in which it
+//! can read the root's own fields and `$terraform`.
 
 mod editor;
+mod hcl;
 mod input;
 
 use std::io::IsTerminal as _;
 
 use clap::Args;
-use pravo_workspace::Workspace;
+use pravo_workspace::{Error, Workspace};
 
 use crate::context::CommandContext;
 use crate::cue::told;
@@ -39,72 +43,151 @@ pub struct Console {
     pub show_sensitive: bool,
 }
 
-pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcome {
-    let workspace = context.open(&arguments.evaluation)?;
-    let view = View {
-        paint: context.terminal.out,
-        show_sensitive: arguments.show_sensitive,
-    };
-    let is_typed = std::io::stdin().is_terminal();
-    let mut editor = is_typed
-        .then(|| LineEditor::new(&workspace, context.directory()))
-        .flatten();
-    if is_typed {
-        context.terminal.note("Type an expression, help, or exit.");
-    }
-    let mut failed = false;
-    loop {
-        let entry = match &mut editor {
-            Some(editor) => tokio::task::block_in_place(|| editor.read()),
-            None => input::read_piped(context).await,
-        };
-        match entry.as_deref().map(str::trim) {
-            None | Some("exit" | "quit") => break,
-            Some("help") if !workspace.root().field_names().contains("help") => {
-                context.terminal.line(HELP)
-            }
-            Some(blank) if blank.lines().all(|line| line.starts_with("//")) => {}
-            Some(expression) => failed |= !show(context, &workspace, view, expression).await,
-        }
-    }
-    // An interactive user has seen the errors, but a script needs the exit code.
-    Ok(if failed && !is_typed {
-        Done::Failed
-    } else {
-        Done::Success
-    })
+/// The languages in which entries are read.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Languages {
+    Cue,
+    Hcl,
+    Both,
 }
 
-/// Prints the value of an expression, or the errors from evaluating it. Returns whether the
-/// evaluation succeeded.
-async fn show(
-    context: &CommandContext,
-    workspace: &Workspace,
-    view: View,
-    expression: &str,
-) -> bool {
-    let found = workspace.evaluate(expression).await;
-    match &found {
-        Ok(found) => context.terminal.print(&value_text(
-            &found.value,
-            &view.hidden(&found.sensitive),
-            view.paint,
-        )),
-        Err(failure) => context.terminal.report(
-            &failure
-                .diagnostics
-                .iter()
-                .cloned()
-                .map(told)
-                .collect::<Vec<_>>(),
-            &failure.sources,
-        ),
+impl Languages {
+    /// Whether the input continues on another line.
+    fn is_unfinished(self, text: &str) -> bool {
+        input::Nesting::is_unfinished(text) && !self.is_whole_hcl(text)
     }
-    if found.is_err() && workspace.root().project().is_some() {
-        context.terminal.note(
-            "\nNote: the console evaluates CUE, not HCL. Of the .tf files it sees only the \
-             outputs, as $terraform.NAME.",
-        );
+
+    /// HCL's quotes and comments are not CUE's, so they can look like an open bracket.
+    fn is_whole_hcl(self, text: &str) -> bool {
+        self != Self::Cue && hcl::is_complete(text)
     }
-    found.is_ok()
+}
+
+struct Session<'a> {
+    context: &'a CommandContext,
+    workspace: Workspace,
+    languages: Languages,
+    show_sensitive: bool,
+}
+
+pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcome {
+    let workspace = context.open(&arguments.evaluation)?;
+    let session = Session {
+        context,
+        languages: match workspace.root().project() {
+            Some(_) => Languages::Both,
+            None => Languages::Cue,
+        },
+        workspace,
+        show_sensitive: arguments.show_sensitive,
+    };
+    session.show_all().await
+}
+
+/// Terraform's `console`. From a pipe, each line is an expression, the first error ends the command, and
+/// only the last result is printed.
+pub(crate) async fn run_like_terraform(context: &CommandContext) -> Outcome {
+    let session = Session {
+        context,
+        workspace: context.open(&Evaluation::default())?,
+        languages: Languages::Hcl,
+        show_sensitive: false,
+    };
+    if std::io::stdin().is_terminal() {
+        return session.show_all().await;
+    }
+    let mut last = String::new();
+    while let Some(line) = context.terminal.ask("", &context.interrupt).await {
+        last = match line.trim() {
+            "exit" => return Ok(Done::Success),
+            "" => "\n".to_owned(),
+            entry => session.answer(entry).await?,
+        };
+    }
+    context.terminal.print(&last);
+    Ok(Done::Success)
+}
+
+impl Session<'_> {
+    /// Prints the result or the errors of each entry.
+    async fn show_all(&self) -> Outcome {
+        let (context, is_typed) = (self.context, std::io::stdin().is_terminal());
+        let mut editor = is_typed
+            .then(|| LineEditor::new(&self.workspace, self.languages, context.directory()))
+            .flatten();
+        if is_typed {
+            context.terminal.note("Type an expression, help, or exit.");
+        }
+        let mut failed = false;
+        loop {
+            let entry = match &mut editor {
+                Some(editor) => tokio::task::block_in_place(|| editor.read()),
+                None => input::read_piped(context, self.languages).await,
+            };
+            match entry.as_deref().map(str::trim) {
+                None | Some("exit" | "quit") => break,
+                Some(blank) if blank.lines().all(|line| line.starts_with("//")) => {}
+                Some(entry) => match self.answer(entry).await {
+                    Ok(text) => context.terminal.print(&text),
+                    Err(error) => {
+                        failed = true;
+                        context.terminal.report(&error.diagnostics, &error.sources);
+                    }
+                },
+            }
+        }
+        // An interactive user has seen the errors, but a script needs the exit code.
+        Ok(if failed && !is_typed {
+            Done::Failed
+        } else {
+            Done::Success
+        })
+    }
+
+    /// What to print for an entry.
+    async fn answer(&self, entry: &str) -> Result<String, Error> {
+        let fields = self.workspace.root().field_names();
+        match self.languages {
+            Languages::Cue if entry == "help" && !fields.contains(entry) => {
+                return Ok(format!("{HELP}\n"));
+            }
+            Languages::Cue => return self.in_cue(entry).await,
+            _ if entry == "help" && !fields.contains(entry) => {
+                return Ok(format!("{}\n", hcl::HELP));
+            }
+            _ => {}
+        }
+        match hcl::result(&self.workspace, entry, self.show_sensitive).await {
+            Ok(text) => Ok(text + "\n"),
+            Err(error) if self.languages == Languages::Hcl => Err(error),
+            Err(error) => self.in_cue(entry).await.map_err(|of_cue| {
+                let mut references =
+                    entry.split(|c: char| !c.is_alphanumeric() && !"_$#.".contains(c));
+                let is_field = |name: &str| name.split('.').take(1).any(|one| fields.contains(one));
+                if references.any(is_field) {
+                    of_cue
+                } else {
+                    error
+                }
+            }),
+        }
+    }
+
+    async fn in_cue(&self, expression: &str) -> Result<String, Error> {
+        let view = View {
+            paint: self.context.terminal.out,
+            show_sensitive: self.show_sensitive,
+        };
+        match self.workspace.evaluate(expression).await {
+            Ok(found) => Ok(value_text(
+                &found.value,
+                &view.hidden(&found.sensitive),
+                view.paint,
+            )),
+            Err(mut error) => {
+                error.diagnostics = error.diagnostics.into_iter().map(told).collect();
+                Err(error)
+            }
+        }
+    }
 }

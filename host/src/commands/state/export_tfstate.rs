@@ -34,6 +34,9 @@ pub(super) async fn run(
         exclude,
     }: &Arguments,
 ) -> Outcome {
+    if file.as_os_str() != "-" {
+        loader.allow_plain_text(None).map_err(Error::from)?;
+    }
     let export = loader.export_tfstate(exclude).await?;
     let Export {
         text,

@@ -1,27 +1,26 @@
 //! `output`, in its three formats.
 
-use std::collections::HashSet;
-
 use pravo_diag::Diagnostic;
 use pravo_engine::{StoredOutput, StoredOutputs};
 use pravo_model::json::encode_type;
 use pravo_model::{Type, Value};
+use pravo_terraform::values::{from_model, hcl_type};
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
 use super::OutputFormat;
-use super::values::{element_type, member_type, normalized};
+use super::values::normalized;
 use crate::commands::output::raw;
 use crate::exit::Failure;
-use crate::render::text::{plain_json, plain_line, quote};
+use crate::render::hcl;
+use crate::render::text::plain_json;
 
 pub(super) fn all(outputs: &StoredOutputs, format: OutputFormat) -> Result<String, Failure> {
     let line = |(name, output): (_, &StoredOutput)| {
         if output.sensitive {
             format!("{name} = <sensitive>\n")
         } else {
-            let value = normalized(&output.value, &output.ty);
-            format!("{name} = {}\n", expression(&value, &output.ty, ""))
+            format!("{name} = {}\n", text(&output.value, &output.ty))
         }
     };
     match format {
@@ -51,7 +50,7 @@ pub(super) fn one(
     };
     let value = &normalized(value, ty);
     match format {
-        OutputFormat::Text => Ok(expression(value, ty, "") + "\n"),
+        OutputFormat::Text => Ok(text(value, ty) + "\n"),
         OutputFormat::Json => Ok(plain_json(&to_json(value).to_string()) + "\n"),
         OutputFormat::Raw => raw(value, name),
     }
@@ -79,80 +78,6 @@ pub(super) fn entries(outputs: &StoredOutputs) -> Json {
     )
 }
 
-/// A value as an expression that also gives its type.
-fn expression(value: &Value, ty: &Type, indent: &str) -> String {
-    let inner = format!("{indent}  ");
-    let text = match value {
-        Value::Null | Value::Unknown => return null(ty),
-        Value::String(text) if text.contains('\n') => heredoc(text, indent),
-        Value::String(text) => quote(text),
-        Value::List(elements) if !elements.is_empty() => {
-            let lines = elements.iter().enumerate().map(|(index, element)| {
-                let text = expression(element, element_type(ty, index), &inner);
-                format!("{inner}{text},\n")
-            });
-            format!("[\n{}{indent}]", String::from_iter(lines))
-        }
-        Value::Map(entries) if !entries.is_empty() => {
-            let lines = entries.iter().map(|(name, entry)| {
-                let text = expression(entry, member_type(ty, name), &inner);
-                format!("{inner}{} = {text}\n", quote(name))
-            });
-            format!("{{\n{}{indent}}}", String::from_iter(lines))
-        }
-        _ => to_json(value).to_string(),
-    };
-    match ty {
-        Type::List(_) | Type::Set(_) | Type::Map(_) => format!("to{}({text})", keyword(ty)),
-        _ => text,
-    }
-}
-
-fn null(ty: &Type) -> String {
-    let name = keyword(ty);
-    match ty {
-        Type::Dynamic => "null".to_owned(),
-        Type::Bool | Type::Number | Type::String => format!("to{name}(null)"),
-        Type::List(_) | Type::Set(_) | Type::Map(_) => {
-            format!("to{name}(null) /*{} */", contents(ty))
-        }
-        Type::Tuple(_) | Type::Object(_) => format!("null /* {name} */"),
-    }
-}
-
-/// What a collection holds, as in ` of list of string`.
-fn contents(ty: &Type) -> String {
-    match ty {
-        Type::List(inner) | Type::Set(inner) | Type::Map(inner) => {
-            format!(" of {}{}", keyword(inner), contents(inner))
-        }
-        _ => String::new(),
-    }
-}
-
-fn keyword(ty: &Type) -> &'static str {
-    match ty {
-        Type::Bool => "bool",
-        Type::Number => "number",
-        Type::String => "string",
-        Type::Dynamic => "dynamic",
-        Type::List(_) => "list",
-        Type::Set(_) => "set",
-        Type::Map(_) => "map",
-        Type::Tuple(_) => "tuple",
-        Type::Object(_) => "object",
-    }
-}
-
-fn heredoc(text: &str, indent: &str) -> String {
-    let taken: HashSet<&str> = text.split('\n').map(str::trim).collect();
-    let mut end = "EOT".to_owned();
-    while taken.contains(end.as_str()) {
-        end.push('_');
-    }
-    let start = if indent.is_empty() { "<<" } else { "<<-" };
-    let lines = text
-        .split('\n')
-        .map(|line| format!("{indent}{}\n", plain_line(line)));
-    format!("{start}{end}\n{}{indent}{end}", String::from_iter(lines))
+fn text(value: &Value, ty: &Type) -> String {
+    hcl::expression(&from_model(value, &hcl_type(ty), &[]))
 }

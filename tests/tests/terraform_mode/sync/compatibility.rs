@@ -68,6 +68,7 @@ fn validate_refuses_what_stops_their_init_or_every_plan() {
         "main.tf",
         "resource \"random_password\" \"p\" { length = 8 }\noutput \"o\" { value = random_password.p.result }",
     );
+    team.use_backend("local", "");
     team.colleague("init").exits(0);
     team.colleague("plan").exits(1);
     team.ours("init").exits(0);

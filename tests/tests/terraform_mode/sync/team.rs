@@ -4,6 +4,7 @@ use std::path::Path;
 
 use pravo_tests::support::parts::{Server, original_provider_directory, program};
 use pravo_tests::support::sandbox::Ran;
+use pravo_tests::support::terminal::Terminal;
 use serde_json::Value;
 
 use crate::terraform_mode::{APPLY, Checkout, bucket};
@@ -93,6 +94,24 @@ impl Team {
 
     pub(super) fn ours_without_the_variable(&self, line: &str) -> Ran {
         self.run("bin/", line)
+    }
+
+    /// Starts the colleague's program or ours on a terminal, with input turned on.
+    pub(super) fn on_terminal(&self, is_ours: bool, line: &str) -> Terminal {
+        let start = if is_ours {
+            "PRAVO_SYNC_TFSTATE=true bin/"
+        } else {
+            "TF_DATA_DIR=.colleague "
+        };
+        let variables = "TF_CLI_CONFIG_FILE=\"$PWD/cli.tfrc\" CHECKPOINT_DISABLE=1";
+        let program = format!("env {variables} {start}{}", self.program);
+        Terminal::start_program(&program, &self.checkout.0.command(line))
+    }
+
+    /// The files in the checkout that hold a text.
+    pub(super) fn files_with(&self, text: &str) -> Vec<String> {
+        let found = self.checkout.shell(&format!("grep -rl '{text}' ."));
+        found.stdout.lines().map(str::to_owned).collect()
     }
 
     /// The colleague applies the project, and then we do.

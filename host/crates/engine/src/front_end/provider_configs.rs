@@ -27,6 +27,8 @@ pub(crate) struct Configuring<'a> {
     pub(crate) purpose: Purpose,
     /// `false` if data sources must be answered from their records, as with `-refresh=false`.
     pub(crate) reads_data: bool,
+    /// The resources whose data sources are read too.
+    pub(crate) readers: &'a [Address],
 }
 
 /// The result of such a survey.
@@ -53,6 +55,7 @@ impl<'a> Configuring<'a> {
             services,
             purpose: inspection(),
             reads_data: true,
+            readers: &[],
         }
     }
 
@@ -71,6 +74,11 @@ impl<'a> Configuring<'a> {
         let (mut found, mut needs) = (T::default(), Needs::default());
         let note = |item| {
             needs.note(&item, self.reads_data);
+            if let Found::Body(body) = &item
+                && self.readers.contains(&body.address)
+            {
+                needs.of_readers.push(body.references.clone());
+            }
             collect(&mut found, item);
         };
         let Findings { rules, .. } = survey().run(specification.as_mut(), note).await?;
@@ -112,6 +120,8 @@ impl<'a> Configuring<'a> {
 #[derive(Default)]
 pub(crate) struct Needs {
     instances: HashMap<InstanceId, Dependencies>,
+    /// See [`Configuring::readers`].
+    of_readers: Vec<Dependencies>,
     fetchable: HashMap<Address, Fetchable>,
 }
 
@@ -148,6 +158,7 @@ impl Needs {
         self.with_inputs(
             self.instances
                 .values()
+                .chain(&self.of_readers)
                 .flat_map(Dependencies::iter)
                 .collect(),
         )

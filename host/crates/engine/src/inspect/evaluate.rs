@@ -103,6 +103,19 @@ impl<'a> Evaluation<'a> {
         (instances, failure)
     }
 
+    /// Runs the conversation to its end, for a front end that keeps the result itself.
+    ///
+    /// # Errors
+    /// If the specification is invalid.
+    #[doc(hidden)]
+    pub async fn complete(self) -> Result<(), Failure> {
+        let mut specification = self.start()?;
+        let findings = self
+            .run(specification.as_mut(), &self.new_pool(), drop)
+            .await;
+        findings.map(drop)
+    }
+
     pub(crate) fn purpose(&self) -> Purpose {
         let purpose = inspection();
         match &self.wanted {

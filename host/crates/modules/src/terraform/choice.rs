@@ -175,7 +175,7 @@ impl<'c> Choice<'c> {
     }
 
     fn find(&self, pin: &LockedTree, copies: &[&Mirrored]) -> Option<Files> {
-        let stored = Listing::load(&self.directory.location.root, pin.hash);
+        let stored = Listing::load(&self.directory.location, pin.hash);
         let listing = stored.or_else(|| {
             copies
                 .iter()

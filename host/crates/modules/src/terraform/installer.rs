@@ -149,16 +149,15 @@ impl Installer {
             .collect()
     }
 
-    /// Writes `modules.json`, and the lists of files to the root's cache.
+    /// Writes `modules.json`, and the lists of files.
     pub fn store(&self) -> Result<(), Diagnostic> {
         let mut state = lock(&self.state);
         state.latest.clear();
         state.directory.as_mut().map_or(Ok(()), Directory::save)?;
-        let stored = state
+        state
             .packages
             .iter()
-            .try_for_each(|files| files.listing.store(&self.location.root));
-        stored.map_err(|error| Diagnostic::error("file", error.to_string()))
+            .try_for_each(|files| files.listing.store(&self.location))
     }
 
     fn install(&self, call: &Call<'_>, state: &mut State) -> Result<Files, Diagnostic> {

@@ -16,12 +16,14 @@ use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::time::SystemTime;
 
-use pravo_diag::reason;
+use pravo_diag::{Diagnostic, reason};
 use pravo_registry::terraform_modules::Stamps;
 use pravo_registry::{Cache, ContentHash};
 use pravo_specification::load::matches_name;
 
+use super::directory::Location;
 use super::{MAX_BYTES, MAX_ENTRIES, printable};
+use crate::file_error;
 
 /// The size limit of a stored list.
 const MAX_TEXT: u64 = 64 << 20;
@@ -156,9 +158,14 @@ impl Listing {
         self.clone().with_pinned_hash(hash).is_ok()
     }
 
-    /// The list with a hash, if the root's cache has an intact copy.
-    pub fn load(root: &Path, hash: ContentHash) -> Option<Self> {
-        let bytes = pravo_files::read_bytes(&cache_path(root, hash), MAX_TEXT)
+    /// The list with a hash, if there is an intact copy next to the modules or in the root's cache.
+    pub fn load(location: &Location, hash: ContentHash) -> Option<Self> {
+        Self::load_file(&portable_path(location, hash), hash)
+            .or_else(|| Self::load_file(&cache_path(&location.root, hash), hash))
+    }
+
+    fn load_file(path: &Path, hash: ContentHash) -> Option<Self> {
+        let bytes = pravo_files::read_bytes(path, MAX_TEXT)
             .ok()
             .filter(|bytes| ContentHash::of(bytes) == hash)?;
         let entry = |line: &str| {
@@ -184,14 +191,21 @@ impl Listing {
         ))
     }
 
-    pub fn store(&self, root: &Path) -> Result<(), pravo_registry::Error> {
-        if Self::load(root, self.hash).is_some() {
-            return Ok(());
+    /// A later job may get only Terraform's data directory, and a checkout may keep only its cache.
+    pub fn store(&self, location: &Location) -> Result<(), Diagnostic> {
+        let cached = cache_path(&location.root, self.hash);
+        if Self::load_file(&cached, self.hash).is_none() {
+            Cache::new(&location.root)
+                .store(&cached, &[text(&self.entries).as_bytes()])
+                .map_err(|error| Diagnostic::error("file", error.to_string()))?;
         }
-        Cache::new(root).store(
-            &cache_path(root, self.hash),
-            &[text(&self.entries).as_bytes()],
-        )
+        let portable = portable_path(location, self.hash);
+        if Self::load_file(&portable, self.hash).is_none() {
+            fs::create_dir_all(location.path())
+                .and_then(|()| pravo_files::replace(&portable, text(&self.entries).as_bytes()))
+                .map_err(|error| file_error("write", &portable, &error))?;
+        }
+        Ok(())
     }
 
     /// Checks that a directory has these files. The error describes the first difference.
@@ -366,6 +380,11 @@ fn cache_path(root: &Path, hash: ContentHash) -> PathBuf {
         .join(format!("{}.files", hash.hex()))
 }
 
+/// The name of a call cannot start with a dot, so no module is installed there.
+fn portable_path(location: &Location, hash: ContentHash) -> PathBuf {
+    location.path().join(format!(".{}.files", hash.hex()))
+}
+
 fn children(top: &Path, directory: &str) -> io::Result<Vec<fs::DirEntry>> {
     top.join(directory).read_dir()?.collect()
 }
@@ -462,17 +481,17 @@ mod tests {
         );
         let (listing, root) = (read(&tree()).unwrap(), tempfile::tempdir().unwrap());
         assert_eq!(listing.hash, ContentHash::of(expected.as_bytes()));
-        listing.store(root.path()).unwrap();
-        assert_eq!(
-            Listing::load(root.path(), listing.hash).unwrap().entries,
-            listing.entries
-        );
-        fs::write(
+        let location = Location::new(root.path(), &pravo_files::Environment::default());
+        listing.store(&location).unwrap();
+        for copy in [
+            portable_path(&location, listing.hash),
             cache_path(root.path(), listing.hash),
-            format!("{empty}  main.tf\n"),
-        )
-        .unwrap();
-        assert!(Listing::load(root.path(), listing.hash).is_none());
+        ] {
+            let loaded = Listing::load(&location, listing.hash).unwrap();
+            assert_eq!(loaded.entries, listing.entries);
+            fs::write(copy, format!("{empty}  main.tf\n")).unwrap();
+        }
+        assert!(Listing::load(&location, listing.hash).is_none());
     }
 
     #[test]

@@ -109,7 +109,7 @@ impl Verifier {
             .find(|directory| directory.own(call).is_some_and(|own| own.is_for(pin)));
         let listing = lock(&self.listings)
             .entry(pin.hash)
-            .or_insert_with(|| Listing::load(&self.location.root, pin.hash).map(Arc::new))
+            .or_insert_with(|| Listing::load(&self.location, pin.hash).map(Arc::new))
             .clone();
         let (Directory { location, .. }, listing) = directory
             .zip(listing)

@@ -23,6 +23,7 @@ use pravo_model::settings::{RootSettings, StateSettings};
 use pravo_model::specification::Output;
 use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_terraform::inventory::SharedInventory;
+use pravo_terraform::mount::console::Entry;
 
 use self::published::Published;
 use crate::Rejected;
@@ -280,10 +281,13 @@ impl Root {
     }
 
     /// Treats required attributes like computed ones, so that a resource with nothing but `$import`
-    /// can be evaluated.
+    /// or an `import` block can be evaluated.
     #[doc(hidden)]
     pub fn allow_missing_attributes(&mut self) {
         self.allows_missing_attributes = true;
+        if let Some(terraform) = self.terraform.as_mut() {
+            terraform.generates_blocks = true;
+        }
         self.started = Mutex::default();
     }
 
@@ -441,6 +445,21 @@ impl Root {
     ) -> Result<Box<dyn Conversation>, Rejected> {
         let terraform = self.terraform.clone().map(|terraform| Terraform {
             is_validation: true,
+            ..terraform
+        });
+        with_purpose(self.conversation_of(terraform, schemas, None)?.0, purpose)
+    }
+
+    /// Like [`Root::converse`]. Of the project, only an entry of the console is evaluated.
+    #[doc(hidden)]
+    pub fn converse_for_console(
+        &self,
+        schemas: Schemas<'_>,
+        purpose: &Purpose,
+        entry: &Arc<Entry>,
+    ) -> Result<Box<dyn Conversation>, Rejected> {
+        let terraform = self.terraform.clone().map(|terraform| Terraform {
+            console: Some(entry.clone()),
             ..terraform
         });
         with_purpose(self.conversation_of(terraform, schemas, None)?.0, purpose)

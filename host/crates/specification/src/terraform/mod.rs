@@ -17,6 +17,7 @@ use pravo_terraform::hcl;
 use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::inventory::SharedInventory;
 use pravo_terraform::memory::Memory;
+use pravo_terraform::mount::console::Entry;
 use pravo_terraform::tree::Tree;
 
 pub(crate) use self::calls::{Called, MODULES, definition_holder};
@@ -45,6 +46,10 @@ pub(crate) struct Terraform {
     pub(crate) inventory: Option<SharedInventory>,
     /// Set for the conversation of `pravo validate`.
     pub(crate) is_validation: bool,
+    /// Set for the conversation of one entry of the console.
+    pub(crate) console: Option<Arc<Entry>>,
+    /// Whether the resources that only an `import` block names are evaluated.
+    pub(crate) generates_blocks: bool,
 }
 
 impl Terraform {
@@ -76,6 +81,8 @@ impl Terraform {
             limits: scaled(limits),
             inventory: None,
             is_validation: false,
+            console: None,
+            generates_blocks: false,
         }))
     }
 

@@ -28,6 +28,7 @@ impl Exclusive<'_> {
 
 impl State {
     pub(super) fn exclusive(&self, command: &str) -> Result<Exclusive<'_>, StateError> {
+        self.allow_writing()?;
         self.retry_while_locked(|| match self.storage() {
             Storage::File(path) => Ok(Exclusive::File(
                 path,

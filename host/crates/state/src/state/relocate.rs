@@ -197,6 +197,9 @@ impl State {
                 help,
             ));
         }
+        if !encrypt {
+            self.context.operator.allow_plain_text(self)?;
+        }
         self.retry_while_locked(|| match self.storage() {
             Storage::Remote(log, _) => {
                 let log = log.accepting_plain()?;

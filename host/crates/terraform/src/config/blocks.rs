@@ -63,6 +63,15 @@ impl Schema {
         self.check(body.content(|name| self.labels(name))?)
     }
 
+    /// Like [`Schema::content`], without the newer syntax that pravo knows by name.
+    pub(super) fn supported_content(&self, body: &Body) -> Decoded<Arc<Content>> {
+        let mut content = Arc::unwrap_or_clone(body.content(|name| self.labels(name))?);
+        let is_supported = |name: &Label| newer::refusal(self.what, name).is_none();
+        content.attributes.retain(|one| is_supported(&one.name));
+        content.blocks.retain(|one| is_supported(&one.kind));
+        self.check(content.into())
+    }
+
     /// Refuses the names that the schema lacks.
     pub(super) fn check(&self, content: Arc<Content>) -> Decoded<Arc<Content>> {
         newer::check_names(self.what, &content)?;

@@ -39,28 +39,32 @@ pub(crate) struct File {
 }
 
 /// Decodes the files of a directory, which are in the order of their names. Each block gives at
-/// most one error.
+/// most one error. See [`Options::skips_unreadable`](crate::tree::Options::skips_unreadable).
 pub(crate) fn decode(
     mut files: Vec<File>,
     constants: &Constants,
+    skips_unreadable: bool,
 ) -> Result<Module, Vec<Diagnostic>> {
     let mut decoder = Decoder {
         constants,
         module: Module::default(),
-        settings: Settings::default(),
+        settings: Settings::new(skips_unreadable),
         blocks: Vec::new(),
         named: HashMap::new(),
     };
     let mut errors = Vec::new();
     files.sort_by_key(|file| file.is_override);
     for File { body, is_override } in files {
-        match FILE.content(&body) {
-            Ok(content) => errors.extend(
-                content
-                    .blocks
-                    .iter()
-                    .filter_map(|block| decoder.collect(block, is_override).err()),
-            ),
+        let content = if skips_unreadable {
+            FILE.supported_content(&body)
+        } else {
+            FILE.content(&body)
+        };
+        match content {
+            Ok(content) => errors.extend(content.blocks.iter().filter_map(|block| {
+                let error = decoder.collect(block, is_override).err();
+                error.filter(|_| !skips_unreadable || &*block.kind.text == "terraform")
+            })),
             Err(error) => errors.push(error),
         }
         decoder.module.files.push(body);
@@ -70,7 +74,8 @@ pub(crate) fn decode(
     errors.extend(
         blocks
             .iter()
-            .filter_map(|(kind, block)| decoder.add(kind, block).err()),
+            .filter_map(|(kind, block)| decoder.add(kind, block).err())
+            .filter(|_| !skips_unreadable),
     );
     if errors.is_empty() {
         Ok(decoder.module)
@@ -195,9 +200,15 @@ impl Decoder<'_> {
             "removed" => module
                 .removals
                 .push(refactoring::removed(block, constants)?),
-            "import" => module
-                .imports
-                .push(refactoring::import(block, module)?.into()),
+            "import" => {
+                let import = refactoring::import(block, module)?;
+                if let Some(target) = refactoring::undeclared(block, &import, module, constants)? {
+                    let name = target.name.clone();
+                    module.undeclared_imports.insert(name, import.to.span);
+                    module.add_resource(target)?;
+                }
+                module.imports.push(import.into());
+            }
             _ => return Err(invalid(block.span, format!("a file has no block `{kind}`"))),
         }
         Ok(())

@@ -61,6 +61,10 @@ pub struct Module {
     pub required_providers: BTreeMap<Name, RequiredProvider>,
     pub checks: BTreeMap<Name, Arc<Check>>,
     pub imports: Vec<Arc<Import>>,
+    /// The resources that only an `import` block names, with the position of its `to`. They stand in
+    /// `resources` without arguments, so that their provider is installed and their code can be written.
+    /// They cannot be planned.
+    pub undeclared_imports: BTreeMap<ResourceName, Span>,
     /// The `backend` or `cloud` block.
     pub backend: Option<Backend>,
     pub(crate) moves: Vec<Moved>,

@@ -1,13 +1,14 @@
 //! `moved`, `removed` and `import` blocks.
 
-use pravo_hcl::syntax::Expression;
+use pravo_hcl::syntax::{Expression, Label};
 use pravo_model::specification::Kind;
 
 use super::blocks::{Decoded, Merged, Schema, invalid};
 use super::providers::provider_name;
 use super::provisioners::provisioners;
+use super::resources::resource;
 use super::traversal::Traversal;
-use super::{Constants, Endpoint, Import, ImportKey, Module, Moved, Part, Removed};
+use super::{Constants, Endpoint, Import, ImportKey, Module, Moved, Part, Removed, Resource};
 
 const MOVED: Schema = Schema {
     what: "a `moved` block",
@@ -172,4 +173,37 @@ pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
         for_each: fields.get("for_each").cloned(),
         key,
     })
+}
+
+/// An empty block for the target of an import, if it has none and one can be generated. As in Terraform, that
+/// is only possible for a single resource in the module itself.
+pub(super) fn undeclared(
+    block: &Merged,
+    import: &Import,
+    module: &Module,
+    constants: &Constants,
+) -> Decoded<Option<Resource>> {
+    let (address, name) = (
+        whole_address(Traversal::constant(&import.to)),
+        &import.target.1,
+    );
+    let is_single = matches!(address.as_deref(), Some([(_, None)])) && import.for_each.is_none();
+    if !is_single || module.resources.contains_key(name) {
+        return Ok(None);
+    }
+    let span = import.to.span;
+    let labels = [&name.type_name, &name.name].map(|text| Label {
+        text: text.clone(),
+        span,
+    });
+    let empty = Merged {
+        span,
+        labels: labels.into(),
+        bodies: Vec::new(),
+    };
+    let mut target = resource(Kind::Resource, &empty, constants)?;
+    if let Some(written) = block.fields(&IMPORT)?.get("provider") {
+        target.provider = provider_name(written)?;
+    }
+    Ok(Some(target))
 }

@@ -26,13 +26,22 @@ const SETTINGS: Schema = Schema {
 const RELEASES: [(u64, u64); 6] = [(11, 4), (12, 2), (13, 5), (14, 9), (15, 9), (16, 3)];
 
 /// Where the settings that a module may have only once were first seen, outside its override files.
-#[derive(Default)]
 pub(super) struct Settings {
     requirements: Option<Span>,
     backend: Option<Span>,
+    /// Whether a required provider that cannot be read is left out.
+    skips_unreadable: bool,
 }
 
 impl Settings {
+    pub(super) fn new(skips_unreadable: bool) -> Self {
+        Self {
+            requirements: None,
+            backend: None,
+            skips_unreadable,
+        }
+    }
+
     /// Adds a block. Overrides come last, and replace each setting and each required provider by
     /// itself.
     pub(super) fn add(
@@ -73,9 +82,11 @@ impl Settings {
                         header(nested),
                     )?;
                     for entry in nested.body.attributes()? {
-                        module
-                            .required_providers
-                            .insert(entry.name.text.clone(), requirement(&entry, constants)?);
+                        let required = match requirement(&entry, constants) {
+                            Err(_) if self.skips_unreadable => continue,
+                            required => required?,
+                        };
+                        module.required_providers.insert(entry.name.text, required);
                     }
                 }
                 "backend" | "cloud" => {

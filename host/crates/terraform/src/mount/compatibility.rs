@@ -16,6 +16,10 @@ use crate::remote_state;
 /// The code of these warnings.
 pub const INCOMPATIBLE: &str = "terraform.incompatible";
 
+/// The detail of a warning about code that is valid in a module that others call.
+pub const ONLY_IN_A_ROOT: &str =
+    "Their plans refuse it in a root module. It is valid in a module that is only called.";
+
 const BACKENDS: [&str; 14] = [
     "azurerm",
     "cloud",
@@ -114,7 +118,14 @@ impl Mount {
             return None;
         };
         let what = format!("the output {}, which {problem}", output.name);
-        Some(refused(&what, output.span, help))
+        let warning = refused(&what, output.span, help);
+        // Terraform's own validation finds only the marks.
+        let is_only_named = !marks.any() && !output.ephemeral;
+        Some(if is_only_named {
+            warning.with_detail(ONLY_IN_A_ROOT)
+        } else {
+            warning
+        })
     }
 
     /// Whether an expression of the project is a sensitive attribute of a resource, or a template with one.

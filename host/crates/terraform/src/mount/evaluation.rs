@@ -227,7 +227,7 @@ impl Mount {
             files: &self.setup.files,
             current: OnceCell::new(),
             memory: &self.setup.memory,
-            purpose: &self.setup.purpose,
+            purpose: (self.console.as_ref()).map_or(&self.setup.purpose, |one| &one.purpose),
             download: self.modules.get(module).tree.download.as_deref(),
             generation: self.arrivals,
             sources: RefCell::new(sources),

@@ -160,6 +160,7 @@ impl Mount {
                 "import".to_owned(),
                 declared.imports.get(*index).map(|one| one.span),
             ),
+            Item::Entry => ("the expression".to_owned(), None),
             Item::Assertion(_) => ("an assertion".to_owned(), None),
             Item::Check(name) => (
                 format!("check.{name}"),

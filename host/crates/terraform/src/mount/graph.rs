@@ -42,6 +42,8 @@ pub(super) enum Item {
     Check(Name),
     /// An `assert` block of the test that is running.
     Assertion(usize),
+    /// The expression of the console.
+    Entry,
 }
 
 /// Why a node has no result.

@@ -24,6 +24,8 @@ pub(super) struct Imports {
     blocks: HashMap<(Vec<Name>, ResourceName), Vec<usize>>,
     /// The ids and identities that no body has taken yet.
     unused: BTreeMap<InstancePath, (model::Value, Span)>,
+    /// Whether the code of the targets without a block is being generated.
+    generates: bool,
 }
 
 fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
@@ -43,6 +45,7 @@ impl Imports {
         Self {
             blocks,
             unused: BTreeMap::new(),
+            generates: false,
         }
     }
 
@@ -69,13 +72,32 @@ impl Imports {
 }
 
 impl Mount {
-    /// Waits for the `import` blocks that may be for instances of a resource.
+    /// Has the resources that only an `import` block names emitted with empty bodies.
+    pub fn evaluate_undeclared_imports(&mut self) {
+        self.imports.generates = true;
+    }
+
+    /// Whether a resource that only an `import` block names gets a body. It never does in a plan, which
+    /// would then change the object.
+    pub(super) fn generates_block(&self, to: Span) -> Result<bool, Diagnostic> {
+        if self.provisions() || self.setup.is_validation {
+            return Err(
+                invalid(to, "the resource to import to is not declared").with_help(
+                    "write a `resource` block for it, correct `to`, or have pravo plan \
+                 -generate-config-out=FILE write the block",
+                ),
+            );
+        }
+        Ok(self.imports.generates)
+    }
+
+    /// Waits for the `import` blocks that may be for instances of a resource, and returns what they read.
     pub(super) fn need_imports(
         &mut self,
         id: NodeId,
         module: ModuleId,
         name: &ResourceName,
-    ) -> Step<()> {
+    ) -> Step<Trace> {
         if !self.imports.blocks.is_empty() {
             let calls = self
                 .modules
@@ -91,20 +113,28 @@ impl Mount {
                 .get(&(calls, name.clone()))
                 .into_iter()
                 .flatten();
-            self.graph.need(
+            return self.graph.need_trace(
                 id,
                 blocks.map(|index| (ModuleId::TOP, Item::Import(*index))),
-            )?;
+            );
         }
-        Ok(())
+        Ok(Trace::default())
     }
 
     pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
         let declarations = self.declarations(ModuleId::TOP);
+        let is_generated = |Import {
+                                target: (calls, name),
+                                ..
+                            }: &Import| {
+            self.imports.generates
+                && calls.is_empty()
+                && declarations.undeclared_imports.contains_key(name)
+        };
         let Some(import) = declarations
             .imports
             .get(index)
-            .filter(|_| self.provisions() || self.setup.is_validation)
+            .filter(|import| self.provisions() || self.setup.is_validation || is_generated(import))
         else {
             return Ok(Trace::default().into());
         };
@@ -123,7 +153,12 @@ impl Mount {
         if self.setup.is_validation {
             return self.check_import(id, import, turn);
         }
-        if trace.has_failed {
+        // The engine reads the data sources that such a key needs, and then starts over.
+        let is_pending = self.imports.generates
+            && !self
+                .evaluate(id, ModuleId::TOP, turn, |names| names.value(key))?
+                .is_wholly_known();
+        if trace.has_failed || is_pending {
             return Ok(trace.into());
         }
         for (target, key) in

@@ -26,6 +26,7 @@
 //! | When does a condition fail? | `conditions` |
 //! | How is code checked for any values? | `validation`, `attributes` |
 //! | What is different while a test runs? | `testing` |
+//! | What does the console evaluate? | `console` |
 //! | When is a mount too large? | `usage` |
 //! | Where is an address written, and why is nothing left to do? | `explain` |
 //! | What is noted for importing or exporting a state? | `inventory` |
@@ -35,6 +36,7 @@ mod attributes;
 mod command;
 mod compatibility;
 mod conditions;
+pub mod console;
 mod create_first;
 mod declared_values;
 mod evaluation;
@@ -75,7 +77,7 @@ use pravo_model::{Address, Dependencies, Path, RefreshAge};
 
 pub use self::arguments::block_labels;
 #[doc(hidden)]
-pub use self::compatibility::INCOMPATIBLE;
+pub use self::compatibility::{INCOMPATIBLE, ONLY_IN_A_ROOT};
 use self::create_first::CreateFirst;
 use self::expansion::Repeats;
 use self::explain::Origin;
@@ -265,11 +267,18 @@ pub struct Mount {
     validation: Validation,
     has_started: bool,
     inventory: Option<SharedInventory>,
+    console: Option<console::Console>,
 }
 
 impl Mount {
     pub fn new(setup: Setup) -> Self {
-        let mut mount = Self {
+        let mut mount = Self::unstarted(setup);
+        mount.start_module(ModuleId::TOP);
+        mount
+    }
+
+    fn unstarted(setup: Setup) -> Self {
+        Self {
             graph: Graph::default(),
             modules: Modules::new(&setup),
             objects: Objects::default(),
@@ -293,10 +302,9 @@ impl Mount {
             validation: Validation::default(),
             has_started: false,
             inventory: None,
+            console: None,
             setup: Arc::new(setup),
-        };
-        mount.start_module(ModuleId::TOP);
-        mount
+        }
     }
 
     /// Sets a variable that is among [`Setup::inputs`].
@@ -416,6 +424,11 @@ impl Mount {
             Item::CallContents(name) => self.call_contents(id, module, &name),
             Item::Contents => self.contents(id, module),
             Item::Provider(slot) => self.provider(id, module, &slot, turn),
+            Item::Resource(_) if self.console.is_some() => Ok(Trace::default().into()),
+            Item::Objects(name) if self.console.is_some() => {
+                self.recorded_objects(id, module, &name, turn)
+            }
+            Item::Entry => self.entry(id, turn),
             Item::Resource(name) => self.resource(id, module, &name, turn),
             Item::Objects(name) => self.objects(id, module, &name, turn),
             Item::Import(index) => self.import(id, index, turn),

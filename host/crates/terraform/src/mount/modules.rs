@@ -109,7 +109,7 @@ impl Mount {
 
     /// Creates the nodes of a new instance that have an effect even if nothing refers to them.
     pub(super) fn start_module(&mut self, id: ModuleId) {
-        if self.overridden_outputs(id).is_some() {
+        if self.overridden_outputs(id).is_some() || self.console.is_some() {
             return;
         }
         let (module, is_top) = (self.declarations(id), id == ModuleId::TOP);

@@ -78,6 +78,10 @@ impl Objects {
         }
     }
 
+    pub(super) fn take_answers(&mut self, asker: NodeId) -> Vec<(Answer, Vec<Path>)> {
+        self.answers.remove(&asker).unwrap_or_default()
+    }
+
     /// The values of the instances of a block, from the answers that a node has received.
     fn values(
         &self,
@@ -259,7 +263,7 @@ impl Mount {
     }
 
     /// Asks for objects, and waits, unless that has happened already.
-    fn ask_for_objects(
+    pub(super) fn ask_for_objects(
         &mut self,
         id: NodeId,
         owners: Vec<Address>,

@@ -191,7 +191,7 @@ impl<'t> Places<'t> {
                 ]
                 .concat()
             }
-            Item::Import(_) | Item::Check(_) | Item::Assertion(_) => Vec::new(),
+            Item::Import(_) | Item::Check(_) | Item::Assertion(_) | Item::Entry => Vec::new(),
         };
         items.extend(caller.map(|(outer, call)| (outer, Item::Call(call.name.clone()))));
         Some(items)

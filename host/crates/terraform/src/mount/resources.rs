@@ -72,7 +72,7 @@ impl Mount {
             .order(resource.depends_on.as_ref())
             .order(lifecycle.replace_triggered_by.as_ref())
             .items;
-        let (read_trace, ordered_trace) = (
+        let (mut read_trace, ordered_trace) = (
             self.graph.need_trace(id, read.clone())?,
             self.graph.need_trace(id, ordered.clone())?,
         );
@@ -96,7 +96,7 @@ impl Mount {
             return Ok(trace.into());
         };
 
-        self.need_imports(id, module, name)?;
+        let imports = self.need_imports(id, module, name)?;
         let slot = Slot::of(&declarations, &resource.provider)
             .ok_or_else(|| unknown_type(resource, None))?;
         let provider_schema = self.schema(&slot.package, resource.span)?;
@@ -115,6 +115,12 @@ impl Mount {
             self.require_passed(module, &slot)?;
         }
         let (provider, configuration) = self.need_provider(id, module, slot.clone())?;
+        if let Some(to) = declarations.undeclared_imports.get(name) {
+            if !self.generates_block(*to)? {
+                return Ok(trace.into());
+            }
+            read_trace = imports;
+        }
         let mock = self.need_mock((id, module), name, &repeats, (provider, &slot.package))?;
         self.await_writers(
             (id, module),
@@ -458,8 +464,12 @@ impl Names<'_> {
                 } else if self.mount.setup.is_validation {
                     self.check_conditions(&resource.lifecycle.preconditions)?;
                 }
-                let configured =
-                    self.configuration(&schema.block, &resource.arguments, resource.span)?;
+                let undeclared = &self.module().tree.module.undeclared_imports;
+                let configured = if undeclared.contains_key(&resource.name) {
+                    Configured::empty()
+                } else {
+                    self.configuration(&schema.block, &resource.arguments, resource.span)?
+                };
                 if resource.name.kind != Kind::Ephemeral {
                     configured.marked.ephemeral.iter().try_for_each(|path| {
                         check_write_only(&schema.block, path, resource.span)
@@ -491,7 +501,7 @@ pub(super) fn about(address: &Address, error: Diagnostic) -> Diagnostic {
     .with_path(address.to_string())
 }
 
-fn unknown_type(resource: &Resource, schema: Option<&ProviderSchema>) -> Diagnostic {
+pub(super) fn unknown_type(resource: &Resource, schema: Option<&ProviderSchema>) -> Diagnostic {
     let ResourceName {
         kind, type_name, ..
     } = &resource.name;

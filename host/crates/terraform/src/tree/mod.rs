@@ -51,7 +51,7 @@ pub struct Tree {
     pub path: String,
     /// The top directory of the download that the module is in. `None` for the user's own code.
     pub download: Option<PathBuf>,
-    /// One for each of the module's calls.
+    /// One for each of the module's calls, unless [`Options::skips_unreadable`] is set.
     pub children: BTreeMap<Name, Arc<Tree>>,
     /// Where each of those comes from.
     pub origins: BTreeMap<Name, Origin>,

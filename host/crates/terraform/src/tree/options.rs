@@ -26,6 +26,9 @@ pub struct Options {
     /// Accepts references to what is not declared, and calls that do not fit their modules. Such a
     /// tree has the project's addresses, but must not be evaluated.
     pub skips_checks: bool,
+    /// Leaves out the blocks and the modules that cannot be read, unless they may decide where the state
+    /// is or how it is stored. Such a tree has the project's settings, but must not be evaluated.
+    pub skips_unreadable: bool,
 }
 
 /// Supplies what sets a project's variables. It is asked only if one of them is constant.
@@ -50,6 +53,13 @@ impl fmt::Debug for Options {
 }
 
 impl Options {
+    /// Reads only as much as is needed to find and to read the project's state.
+    pub fn for_reading_state(&mut self) {
+        self.skips_variable_calls = true;
+        self.skips_checks = true;
+        self.skips_unreadable = true;
+    }
+
     /// Whether a directory is read as a project. Tests need no code in their own directory, but a plan
     /// must not take a directory without code for one that destroys everything.
     #[doc(hidden)]

@@ -109,7 +109,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         walk.reader
             .inputs
             .retain(|input| seen.insert((input.name.clone(), input.hash.clone())));
-        tree.filter(|_| walk.errors.is_empty()).ok_or(walk.errors)
+        tree.filter(|_| walk.errors.is_empty() || walk.reader.options.skips_unreadable)
+            .ok_or(walk.errors)
     }
 
     /// A module that is called several times would repeat its errors.
@@ -338,7 +339,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         }
         self.callers.pop();
         let is_complete = children.len() == module.calls.len();
-        let tree = is_complete.then(|| Tree {
+        let tree = (is_complete || self.reader.options.skips_unreadable).then(|| Tree {
             module,
             path,
             download: place.download.clone(),
@@ -385,7 +386,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         if files.len() < names.len() {
             return None;
         }
-        let mut module = config::decode(files, &self.constants)
+        let mut module = config::decode(files, &self.constants, options.skips_unreadable)
             .map_err(|errors| self.report(errors))
             .ok()?;
         if !options.skips_checks {

@@ -1,13 +1,15 @@
-//! Writes CUE for the objects that a root imports.
+//! Writes CUE or HCL for the objects that a root imports.
 
 use pravo_diag::Diagnostic;
+use pravo_model::specification::Kind;
 use pravo_model::{Address, Prefixes};
 use pravo_specification::package::configuration;
+use pravo_terraform::generate::{Arguments, resource_block};
 
 use crate::root::UnlinkedRoot;
-use crate::{Error, Loader, PlanOptions};
+use crate::{Error, Loader, PlanOptions, Workspace};
 
-/// A file that completes the resources which have an `$import` but no record.
+/// A file that completes the resources which are imported, but have no record.
 #[doc(hidden)]
 pub struct GeneratedCode {
     /// It is not formatted yet.
@@ -20,10 +22,7 @@ impl Loader {
     /// Reads the imported objects that the targets and exclusions of `options` select.
     #[doc(hidden)]
     pub async fn generate_code(&self, options: &PlanOptions) -> Result<GeneratedCode, Error> {
-        let mut root = self.parse()?;
-        root.allow_missing_attributes();
-        let workspace = self.open_root(UnlinkedRoot::of(self, root)?, false)?;
-        workspace.loaded.verify_providers()?;
+        let workspace = self.open_to_generate()?;
         let [targets, excludes] = [&options.targets, &options.excludes].map(Prefixes::from_iter);
         let selected = |address: &Address| {
             (options.targets.is_empty() || targets.cover(address)) && !excludes.cover(address)
@@ -69,4 +68,76 @@ impl Loader {
         }
         Ok(GeneratedCode { text, addresses })
     }
+
+    /// Writes a block for each resource that only an `import` block names. No plan is possible while one is
+    /// missing, so targets do not limit them.
+    #[doc(hidden)]
+    pub async fn generate_blocks(&self) -> Result<GeneratedCode, Error> {
+        let workspace = self.open_to_generate()?;
+        let module = workspace.root().project().map(|tree| &tree.module);
+        let (resources, addresses): (Vec<_>, Vec<_>) = module
+            .into_iter()
+            .flat_map(|module| {
+                let names = module.undeclared_imports.keys();
+                names.filter_map(|name| {
+                    let address = Address::from_segments(&Vec::from_iter(name.segments()));
+                    Some((module.resources.get(name)?, address.ok()?))
+                })
+            })
+            .unzip();
+        let mut text = String::new();
+        if addresses.is_empty() {
+            return Ok(GeneratedCode { text, addresses });
+        }
+        let front_end = workspace.loaded.front_end();
+        let generated = workspace
+            .quiet_engine(&front_end)
+            .generate_blocks(&*workspace.view()?, &addresses)
+            .await
+            .map_err(|failure| workspace.loaded.with_sources(failure))?;
+        self.reporter
+            .warn(&generated.warnings, workspace.loaded.sources());
+        for (resource, address) in resources.into_iter().zip(&addresses) {
+            let found = generated.configs.iter().find(|one| one.address == *address);
+            let block = found.and_then(|one| {
+                let provider = workspace.loaded.providers.schema(&one.package).ok()?;
+                let schema = provider.get(Kind::Resource, &one.type_name)?;
+                let arguments = Arguments {
+                    config: &one.config,
+                    missing: &one.missing,
+                    ignored: &one.ignored,
+                };
+                Some(resource_block(resource, &schema.block, &arguments))
+            });
+            let Some(block) = block else {
+                let error = no_block(&workspace, address)?.at(resource.span, "");
+                return Err(workspace.loaded.with_sources(Error::of(error)));
+            };
+            text += &format!("\n{block}");
+        }
+        Ok(GeneratedCode { text, addresses })
+    }
+
+    fn open_to_generate(&self) -> Result<Workspace, Error> {
+        let mut root = self.parse()?;
+        root.allow_missing_attributes();
+        let workspace = self.open_root(UnlinkedRoot::of(self, root)?, false)?;
+        workspace.loaded.verify_providers()?;
+        Ok(workspace)
+    }
+}
+
+fn no_block(workspace: &Workspace, address: &Address) -> Result<Diagnostic, Error> {
+    let (why, help) = match workspace.view()?.record(address)? {
+        Some(_) => (
+            "it has been imported already",
+            "restore its `resource` block, or remove its record with pravo state rm to import it again",
+        ),
+        None => (
+            "its ID is not known yet",
+            "write the ID out, or first apply what it depends on, without this `import` block",
+        ),
+    };
+    let summary = format!("cannot write the code for {address}: {why}");
+    Ok(Diagnostic::error("import.generate", summary).with_help(help))
 }

@@ -1,9 +1,11 @@
 //! The work of the commands that neither plan, apply nor migrate a root.
 
 pub mod addresses;
+mod console;
 mod generate;
 pub mod modules;
 pub mod preview;
 pub mod scratch;
 pub(crate) mod served;
 mod validate;
+mod variables;

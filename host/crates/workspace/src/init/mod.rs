@@ -115,7 +115,7 @@ impl Installation {
     /// is written if one cannot run.
     pub async fn fill_cache(&self, loader: &Loader) -> Result<(), Error> {
         self.install(loader, true).await?;
-        Ok(LockFile::remove_unapproved(loader.directory())?)
+        loader.remove_unapproved()
     }
 
     /// Whether the providers can be installed without an approval, which takes a kernel that isolates

@@ -1,6 +1,7 @@
 //! Everything that is needed to open a root, and the steps that need no providers.
 
 pub(crate) mod backend;
+mod encryption;
 pub(crate) mod gitignore;
 pub(crate) mod modules;
 pub(crate) mod operator;
@@ -11,6 +12,7 @@ pub(crate) mod purpose;
 #[doc(hidden)]
 pub(crate) mod scratch;
 mod shared_tags;
+mod unapproved;
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -386,7 +388,7 @@ impl Loader {
     /// The file that pins the providers and modules.
     pub(crate) fn lock_path(&self) -> PathBuf {
         if self.purpose.is_unapproved() {
-            LockFile::unapproved_path(&self.directory)
+            self.unapproved_path()
         } else {
             self.directory.join(pravo_registry::lock::FILE)
         }

@@ -5,7 +5,7 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
 use pravo_diag::Diagnostic;
-use pravo_model::state::{Intent, IntentAction, StateError};
+use pravo_model::state::{Intent, IntentAction, StateError, StateStore};
 use pravo_state::{Notice, Operator, Warning};
 
 use super::gitignore::Rules;
@@ -71,6 +71,10 @@ impl Operator for StateOperator {
         if let Some(gitignore) = self.loader.gitignore() {
             gitignore.add_state(path, *self.rules());
         }
+    }
+
+    fn allow_plain_text(&self, state: &dyn StateStore) -> Result<(), StateError> {
+        self.loader.allow_plain_text(Some(state))
     }
 
     fn wait(&self, refusal: &StateError) -> bool {

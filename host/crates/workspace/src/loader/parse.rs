@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_specification::Root;
 use pravo_specification::load::{Reader, Tags};
 use pravo_terraform::config::Backend;
-use pravo_terraform::tree::is_project;
+use pravo_terraform::tree::{Options, is_project};
 
 use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, TAG, error};
 use crate::{Error, Loader};
@@ -91,23 +91,29 @@ impl Loader {
     }
 
     /// The settings are needed before all variables are known, for example to open a saved plan
-    /// that has them. So this does without the modules that variables choose, if it has to.
+    /// that has them, and also if pravo cannot plan the code. So this does without the modules that
+    /// variables choose, and without the blocks that it cannot read, if it has to.
     pub(crate) fn parse_for_settings(&self) -> Result<Root, Error> {
-        self.parse().or_else(|error| {
-            if !is_project(self.source()) {
-                return Err(error);
-            }
-            self.parse_with(|reader| {
-                reader.with_tree_options(|options| {
-                    options.skips_variable_calls = true;
-                    options.skips_checks = true;
-                })
-            })
-            .or(Err(error))
-        })
+        self.parse().or_else(|error| self.parse_in_part(error))
     }
 
-    /// For reading or exporting a state, which has to work while the code is being edited.
+    /// For showing a state, which has to work with code that pravo cannot plan.
+    pub(crate) fn parse_for_reading(&self) -> Result<Root, Error> {
+        self.parse_for_addresses()
+            .or_else(|error| self.parse_in_part(error))
+    }
+
+    /// `error` is the reason why the whole root cannot be read.
+    fn parse_in_part(&self, error: Error) -> Result<Root, Error> {
+        let is_tampered = |one: &Diagnostic| one.code == "module.tampered";
+        if !is_project(self.source()) || error.diagnostics.iter().any(is_tampered) {
+            return Err(error);
+        }
+        self.parse_with(|reader| reader.with_tree_options(Options::for_reading_state))
+            .or(Err(error))
+    }
+
+    /// For syncing a state, which has to work while the code is being edited.
     pub(crate) fn parse_for_addresses(&self) -> Result<Root, Error> {
         self.parse_with(|reader| reader.with_tree_options(|options| options.skips_checks = true))
     }

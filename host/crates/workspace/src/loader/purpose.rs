@@ -3,7 +3,6 @@
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
-use pravo_registry::LockFile;
 use pravo_terraform::test_run::Selection;
 
 use super::scratch::Scratch;
@@ -105,7 +104,7 @@ impl Loader {
     /// validate. A pull request could have committed that list, so it does not count there.
     #[must_use]
     pub fn with_unapproved_providers(mut self) -> Self {
-        if self.trust.is_reviewed() && LockFile::unapproved_path(&self.directory).is_file() {
+        if self.trust.is_reviewed() && self.unapproved_path().is_file() {
             self.purpose.providers = ProviderUse::Unapproved;
         }
         self

@@ -78,7 +78,7 @@ impl Loader {
     #[doc(hidden)]
     pub async fn export_tfstate(&self, excluded: &[Address]) -> Result<Export, Error> {
         self.trust().require_review("export the state")?;
-        let project = RootWithState::open(self)?;
+        let project = RootWithState::of(self, self.parse_for_reading()?)?;
         project.root.project().ok_or_else(not_a_project)?;
         let (state, view) = (&project.state, current_view(&project.state)?);
         project.check().report(&*view)?;

@@ -4,6 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
 use pravo_model::state::StateStore as _;
 use pravo_registry::Inventory;
+use pravo_terraform::tree::Options;
 
 use super::relocation::{migrate, reopen};
 use super::workspaces::workspace_names;
@@ -49,6 +50,10 @@ impl Loader {
         change: BackendChange,
     ) -> Result<(), Error> {
         self.trust().allow_state_changes()?;
+        // A state is moved only if the rest of the command can succeed.
+        if change == BackendChange::Migrate {
+            self.in_workspace(None)?.reader()?.backend()?;
+        }
         let (block, last) = (backend_block(self)?, InitFile::read(self)?);
         let backend = match change {
             _ if !options.is_empty() => completed(block.clone(), options, self)?,
@@ -93,8 +98,16 @@ impl Loader {
     /// Makes Terraform's data directory enough for a later job, which runs no `init`.
     #[doc(hidden)]
     pub fn copy_providers_to_data_directory(&self) -> Result<(), Error> {
-        let inventory = Inventory::new(self.directory(), self.environment());
+        self.copy_unapproved()?;
+        let inventory =
+            Inventory::new(self.directory(), self.environment()).with_lock_file(self.lock_path());
         Ok(blocking(|| inventory.copy_to_data_directory())?)
+    }
+
+    /// Whether the directory has a backend or a state, and so is not just a module for others to call.
+    #[doc(hidden)]
+    pub fn is_known_root(&self) -> Result<bool, Error> {
+        Ok(backend_block(self)?.is_some() || has_local_state(self)?)
     }
 
     /// # Errors
@@ -167,13 +180,13 @@ pub(super) fn initialised_backend(loader: &Loader) -> Result<Backend, Error> {
     }
 }
 
+/// The rest of the code may be such that pravo cannot plan it.
 fn backend_block(loader: &Loader) -> Result<Option<Backend>, Error> {
-    Ok(loader
-        .in_workspace(None)?
-        .reader()?
-        .backend()?
-        .as_ref()
-        .map(of_block))
+    let reader = loader.in_workspace(None)?.reader()?;
+    let block = reader
+        .with_tree_options(Options::for_reading_state)
+        .backend()?;
+    Ok(block.as_ref().map(of_block))
 }
 
 /// Where the backend keeps the default workspace, regardless of the login.

@@ -66,7 +66,7 @@ impl Loader {
     /// Fails if the root is not a project, or its objects are still in Terraform's state.
     #[doc(hidden)]
     pub fn project_state(&self) -> Result<ProjectState, Error> {
-        let root = self.parse_for_addresses()?;
+        let root = self.parse_for_reading()?;
         let (tree, state) = (project(&root)?, self.open_state()?);
         let view = crate::sync::current_view(state.store())?;
         check_backend(self, &root, state.store(), &*view)?;

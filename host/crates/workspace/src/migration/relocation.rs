@@ -95,6 +95,7 @@ pub(super) async fn migrate(
         }
     }
     for ends in &copies {
+        loader.allow_plain_text(None)?;
         let copied = copy(ends, empties_old);
         loader.warn(&Vec::from_iter(ends.iter().filter_map(Target::unlock)));
         loader.reporter.note(&copied?);

@@ -17,7 +17,8 @@ use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
 use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, state_of};
 use crate::state_check::unimported;
-use crate::sync::{Intent, SyncSetting, Syncer, last_command};
+use crate::sync::{Intent, SyncSetting, Syncer, is_requested, last_command};
+use crate::tfstate::backend::owner::Owner;
 use crate::tfstate::backend::{Backend, BackendKind};
 use crate::{Error, Loader};
 
@@ -34,12 +35,11 @@ impl Loader {
 
     /// The default workspace, and then the others by name.
     pub fn workspaces(&self) -> Result<Vec<String>, Error> {
-        let mut found = Vec::new();
-        for name in workspace_names(
-            self,
-            &initialised_backend(self)?,
-            &workspace_state(self, DEFAULT)?,
-        )? {
+        let (backend, mut found) = (initialised_backend(self)?, Vec::new());
+        if let Some(names) = synced_workspaces(self, &backend)? {
+            return Ok(names);
+        }
+        for name in workspace_names(self, &backend, &workspace_state(self, DEFAULT)?)? {
             found.extend(self.has_workspace(&name)?.then_some(name));
         }
         Ok(found)
@@ -159,8 +159,31 @@ pub(super) fn workspace_names(
         let source = loader.open_backend(backend, "any").map_err(Error::of)?;
         names.extend(blocking(|| source.other_workspaces())?);
     }
+    Ok(with_default(names))
+}
+
+/// Terraform's own list, if the project is synced. No store is opened, because that would take the right to
+/// read each workspace, and leave its secrets in the checkout's cache.
+fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<String>>, Error> {
+    if !backend.kind.can_be_synced() {
+        return Ok(None);
+    }
+    let open = |name: &str| loader.open_backend(backend, name).map_err(Error::of);
+    let default = open(DEFAULT)?;
+    if is_requested(loader)? != Some(true) && !blocking(|| Owner::says_synced(&default)) {
+        return Ok(None);
+    }
+    let other = open("any")?;
+    let mut names = BTreeSet::from_iter(blocking(|| other.other_workspaces())?);
+    if backend.kind == BackendKind::Local {
+        names.retain(|name| open(name).is_ok_and(|source| source.has_directory()));
+    }
+    Ok(Some(with_default(names)))
+}
+
+fn with_default(mut names: BTreeSet<String>) -> Vec<String> {
     names.retain(|name| name != DEFAULT && Selection::new(name, "").is_ok());
-    Ok([DEFAULT.to_owned()].into_iter().chain(names).collect())
+    [DEFAULT.to_owned()].into_iter().chain(names).collect()
 }
 
 fn settings_of(loader: &Loader, name: &str) -> Result<StateSettings, Error> {

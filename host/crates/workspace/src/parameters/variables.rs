@@ -11,7 +11,7 @@ use std::sync::{Arc, OnceLock};
 use pravo_diag::Diagnostic;
 use pravo_files::{Environment, Scope};
 use pravo_specification::Root;
-use pravo_terraform::config::Module;
+use pravo_terraform::config::{Module, Variable};
 use pravo_terraform::hcl::limits::SOURCE_BYTES;
 use pravo_terraform::hcl::value::{Marks, Name, Value};
 use pravo_terraform::tree::VariableSources;
@@ -88,6 +88,8 @@ pub(crate) struct ProjectVariables {
     pub(crate) warnings: Vec<Diagnostic>,
     /// The required ones that have no value, except for ephemeral ones.
     pub(crate) unset: Vec<Name>,
+    /// All required ones that have no value.
+    pub(crate) missing: Vec<Arc<Variable>>,
     /// The given values and the defaults, except for ephemeral variables and those that CUE sets.
     pub(crate) values: BTreeMap<Name, Value>,
 }
@@ -133,10 +135,15 @@ pub(crate) fn set(
     let required = module
         .variables
         .values()
-        .filter(|variable| variable.default.is_none() && !variable.ephemeral);
-    let unset = required
+        .filter(|variable| variable.default.is_none());
+    let missing: Vec<_> = required
+        .filter(|one| !values.contains_key(&one.name) && !in_cue.contains(&*one.name))
+        .cloned()
+        .collect();
+    let unset = missing
+        .iter()
+        .filter(|variable| !variable.ephemeral)
         .map(|variable| variable.name.clone())
-        .filter(|name| !values.contains_key(name) && !in_cue.contains(&**name))
         .collect();
     let effective = module
         .variables
@@ -166,6 +173,7 @@ pub(crate) fn set(
         saved,
         warnings,
         unset,
+        missing,
         values: effective,
     })
 }

@@ -154,7 +154,7 @@ impl UnlinkedRoot {
     }
 }
 
-fn failure(
+pub(crate) fn failure(
     Rejected {
         diagnostics,
         sources,

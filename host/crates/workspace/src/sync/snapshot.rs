@@ -15,7 +15,7 @@ use crate::parameters::workspaces;
 use crate::tfstate::backend::Source;
 use crate::tfstate::format::document::Document;
 use crate::tfstate::format::origin::Origin;
-use crate::tfstate::format::{Tfstate, marker};
+use crate::tfstate::format::{ENCRYPTED, Tfstate, marker};
 
 #[derive(Clone, Default)]
 pub(super) struct Snapshot {
@@ -197,11 +197,19 @@ impl Snapshot {
     }
 
     pub(super) fn unusable(&self, why: &str) -> Error {
+        let (why, help) = if why == ENCRYPTED {
+            let help = "use OpenTofu itself for this project; pravo can go on once OpenTofu has \
+                        written that state without encryption";
+            ("it is encrypted", help.to_owned())
+        } else {
+            let help = format!(
+                "if pravo was killed while it wrote that state, run pravo {COMMAND}; otherwise \
+                 restore it, or work without syncing"
+            );
+            (why, help)
+        };
         let summary = format!("the Terraform state {} cannot be synced: {why}", self.place);
-        Error::of(Diagnostic::error("tfstate.malformed", summary).with_help(format!(
-            "if pravo was killed while it wrote that state, run pravo {COMMAND}; otherwise restore it, or \
-             work without syncing"
-        )))
+        Error::of(Diagnostic::error("tfstate.malformed", summary).with_help(help))
     }
 
     pub(super) fn setting(&self) -> SyncSetting {

@@ -65,9 +65,37 @@ impl Engine<'_> {
         state: &dyn StateView,
         selected: &(dyn Fn(&Address) -> bool + Sync),
     ) -> Result<Generated, Failure> {
+        let is_wanted =
+            |body: &Body| body.relations.language == Language::Cue && selected(&body.address);
+        let mut generated = self.generate(state, &is_wanted, &[]).await?;
+        generated.configs.retain(|config| !config.is_empty());
+        Ok(generated)
+    }
+
+    /// Like [`Engine::generate_configs`], for the resources that only Terraform's `import` blocks name. The
+    /// data sources that their IDs need are read. Those whose ID stays unknown are left out.
+    ///
+    /// # Errors
+    /// If the specification is invalid, or an object cannot be imported.
+    #[doc(hidden)]
+    pub async fn generate_blocks(
+        &self,
+        state: &dyn StateView,
+        addresses: &[Address],
+    ) -> Result<Generated, Failure> {
+        self.generate(state, &|body| addresses.contains(&body.address), addresses)
+            .await
+    }
+
+    async fn generate(
+        &self,
+        state: &dyn StateView,
+        is_wanted: &(dyn Fn(&Body) -> bool + Sync),
+        readers: &[Address],
+    ) -> Result<Generated, Failure> {
         self.providers.set_project(state.project_id());
         let services = Services::new(&self.providers, &(Arc::new(Silent) as _));
-        let generated = run(self, state, &services, selected).await;
+        let generated = run(self, state, &services, is_wanted, readers).await;
         let warnings = services.ephemerals.close().await;
         generated.map(|generated| Generated {
             warnings: [generated.warnings, warnings].concat(),
@@ -80,15 +108,19 @@ async fn run(
     engine: &Engine<'_>,
     state: &dyn StateView,
     services: &Services,
-    selected: &(dyn Fn(&Address) -> bool + Sync),
+    is_wanted: &(dyn Fn(&Body) -> bool + Sync),
+    readers: &[Address],
 ) -> Result<Generated, Failure> {
-    let configuring = Configuring::new(engine.front_end, state, services);
+    let configuring = Configuring {
+        readers,
+        ..Configuring::new(engine.front_end, state, services)
+    };
     let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<Instance>, Vec<Body>), found| match found {
         Found::Instance(instance) => instances.push(instance),
         Found::Body(body) => {
             let is_import = body.kind == Kind::Resource && ImportKey::of(&body.meta).is_some();
-            if is_import && body.relations.language == Language::Cue && selected(&body.address) {
+            if is_import && is_wanted(&body) {
                 bodies.push(*body);
             }
         }
@@ -128,7 +160,7 @@ async fn run(
         .collect::<Vec<_>>()
         .await
     {
-        configs.extend(config.filter(|config| !config.is_empty()));
+        configs.extend(config);
         diagnostics.extend(found);
     }
     locate(&mut diagnostics, specification.locator());

@@ -39,6 +39,7 @@ pub(super) async fn decide_all(
         services,
         purpose: request.first_purpose(Mode::Destroy),
         reads_data: options.refresh != Refresh::Off,
+        readers: &[],
     };
     let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
         secrets.add(services.pool.providers(), &found);

@@ -140,7 +140,7 @@ impl Starter<'_> {
             ..
         } = self.cx;
         let presence = Scan::of_node(&evaluator.session, node);
-        let mut mount = Mount::new(Setup {
+        let setup = Setup {
             tree,
             address,
             span,
@@ -167,7 +167,14 @@ impl Starter<'_> {
             workspace,
             moved_to_cue,
             limits: self.terraform.limits,
-        });
+        };
+        let mut mount = match self.terraform.console.clone().filter(|_| called.is_none()) {
+            Some(entry) => Mount::for_console(setup, entry),
+            None => Mount::new(setup),
+        };
+        if self.terraform.generates_blocks {
+            mount.evaluate_undeclared_imports();
+        }
         if let Some(inventory) = self
             .terraform
             .inventory

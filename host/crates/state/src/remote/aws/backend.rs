@@ -10,11 +10,12 @@ use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, Mutex};
 
 use async_trait::async_trait;
+use futures::TryStreamExt as _;
 use http::{HeaderMap, HeaderValue};
 use object_store::aws::{AmazonS3, AmazonS3Builder};
 use object_store::list::{PaginatedListOptions, PaginatedListStore as _};
 use object_store::path::Path;
-use object_store::{PutOptions, TagSet};
+use object_store::{ObjectStore as _, PutOptions, TagSet};
 use pravo_files::Environment;
 
 use pravo_net::aws::dot_segments::{DotSegments, with_placeholders};
@@ -511,6 +512,33 @@ impl S3 {
     }
 }
 
+impl S3 {
+    /// The workspaces whose state is in a listing of their folder, which other projects use too. As with
+    /// Terraform, this needs no right to read a state.
+    async fn listed_workspaces(&self) -> object_store::Result<Vec<String>> {
+        let folder = Path::parse(&self.layout.workspaces)?;
+        let (mut objects, mut found) = (self.objects.bucket.list(Some(&folder)), Vec::new());
+        while let Some(object) = objects.try_next().await? {
+            let key = object.location;
+            let name = key.prefix_match(&folder).and_then(|mut steps| steps.next());
+            let is_state =
+                |name: &String| object_path(&self.layout.key(name)).is_ok_and(|own| own == key);
+            found.extend(name.map(|name| name.as_ref().to_owned()).filter(is_state));
+        }
+        Ok(found)
+    }
+
+    /// The same with a request for each, if the folder has a key such as `a//b`, which fails a listing.
+    async fn probed_workspaces(&self) -> Result<Vec<String>, Fault> {
+        let (bucket, mut found) = (&self.objects.bucket, Vec::new());
+        for name in names_after(bucket, &self.layout.workspaces).await? {
+            let key = object_path(&self.layout.key(&name)).map_err(Fault::Refused)?;
+            found.extend(find(bucket, &key).await?.map(|_| name));
+        }
+        Ok(found)
+    }
+}
+
 #[async_trait]
 impl Reader for S3 {
     fn place(&self) -> String {
@@ -518,19 +546,16 @@ impl Reader for S3 {
     }
 
     async fn workspaces(&self) -> Result<Vec<String>, Fault> {
-        let (bucket, mut found) = (&self.objects.bucket, Vec::new());
         let is_default = self.layout.workspaces.strip_suffix('/') == Some(WORKSPACES);
-        let names = match names_after(bucket, &self.layout.workspaces).await {
-            // As in Terraform: a role that is limited to one folder has only the default workspace.
-            Err(Fault::Forbidden { .. }) if is_default => Vec::new(),
-            names => names?,
+        let names = match self.listed_workspaces().await {
+            Err(object_store::Error::InvalidPath { .. }) => self.probed_workspaces().await,
+            listed => listed.map_err(Fault::from),
         };
-        // Other projects keep their workspaces in the same folder.
-        for name in names {
-            let key = object_path(&self.layout.key(&name)).map_err(Fault::Refused)?;
-            found.extend(find(bucket, &key).await?.map(|_| name));
+        match names {
+            // As in Terraform: a role that is limited to one folder has only the default workspace.
+            Err(Fault::Forbidden { .. }) if is_default => Ok(Vec::new()),
+            names => names,
         }
-        Ok(found)
     }
 
     fn store(&self, name: &str) -> Store {

@@ -188,6 +188,7 @@ impl RootState {
     /// Makes a backup, and warns if the state has gone back in time.
     #[doc(hidden)]
     pub fn backup(&self, options: BackupOptions) -> Result<Backup, Error> {
+        self.store.allow_writing()?;
         let backup = self.store.backup_with(options)?;
         if !options.partial {
             let warning =
@@ -284,7 +285,10 @@ pub(crate) struct RootWithState {
 
 impl RootWithState {
     pub(crate) fn open(loader: &Loader) -> Result<Self, Error> {
-        let root = loader.parse_for_addresses()?;
+        Self::of(loader, loader.parse_for_addresses()?)
+    }
+
+    pub(crate) fn of(loader: &Loader, root: Root) -> Result<Self, Error> {
         let written = loader.written_settings(&root)?;
         let settings = admit_settings(loader, &root, written)?;
         check_former_workspace(loader, &root, &settings.state)?;

@@ -49,9 +49,16 @@ impl Loader {
 }
 
 impl Workspace {
+    /// Fails if a plan would be saved in plain text, and that is forbidden.
+    #[doc(hidden)]
+    pub fn allow_saving(&self) -> Result<(), Error> {
+        Ok(self.store.allow_writing()?)
+    }
+
     /// Writes a plan file atomically. It gets mode 0600, because it may hold sensitive values.
     #[doc(hidden)]
     pub fn save_plan(&self, plan: &CheckedPlan, file: &Path) -> Result<(), Error> {
+        self.allow_saving()?;
         let (keys, mut plan) = (
             self.store.keys(),
             plan.plan

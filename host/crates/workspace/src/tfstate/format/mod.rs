@@ -268,6 +268,9 @@ pub(crate) fn outputs(text: &str) -> Result<BTreeMap<String, Output<'_>>, String
         .collect()
 }
 
+/// Why [`file`] refuses a state that OpenTofu has encrypted.
+pub(crate) const ENCRYPTED: &str = "it is encrypted: tofu state pull prints it in plain text";
+
 pub(crate) fn file(text: &str) -> Result<File<'_>, String> {
     let not_the_state = |what: &str| Err(format!("{what}: terraform state pull prints the state"));
     if text.trim().is_empty() {
@@ -279,7 +282,7 @@ pub(crate) fn file(text: &str) -> Result<File<'_>, String> {
         File {
             encrypted_data: Some(_),
             ..
-        } => Err("it is encrypted: tofu state pull prints it in plain text".to_owned()),
+        } => Err(ENCRYPTED.to_owned()),
         file @ File {
             version: Some(VERSION),
             ..

@@ -170,7 +170,8 @@ pub(crate) fn pattern(module: &ModulePath) -> String {
 pub(crate) fn module_patterns(project: &Tree) -> Vec<String> {
     let (mut patterns, mut pending) = (Vec::new(), vec![(ModulePath::default(), project)]);
     while let Some((path, tree)) = pending.pop() {
-        for (call, child) in tree.module.calls.values().zip(tree.children.values()) {
+        let calls = tree.module.calls.values();
+        for (call, child) in calls.filter_map(|call| Some((call, tree.children.get(&call.name)?))) {
             let has_keys = matches!(call.repetition, Repetition::ForEach(_));
             let mut path = path.clone();
             path.0.push((

@@ -1,0 +1,63 @@
+//! `TF_ENCRYPTION`, with which a team has OpenTofu encrypt its states and saved plans.
+//!
+//! pravo cannot write OpenTofu's encryption. So where that program would obey the variable, nothing that it
+//! covers is written in plain text. Terraform ignores the variable, and so does a project that follows it.
+
+use pravo_model::state::{AnnotationKey, StateError, StateErrorKind, StateStore};
+use pravo_terraform::dialect::{LOCK_FILE, is_opentofus_lock};
+use pravo_terraform::hcl::limits::SOURCE_BYTES;
+use pravo_terraform::memory::Remembered;
+use pravo_terraform::peer::Program;
+
+use crate::Loader;
+
+const VARIABLE: &str = "TF_ENCRYPTION";
+
+impl Loader {
+    /// Fails if states and saved plans must not be written without encryption. A `state` may
+    /// show that the project follows OpenTofu.
+    #[doc(hidden)]
+    pub fn allow_plain_text(&self, state: Option<&dyn StateStore>) -> Result<(), StateError> {
+        let value = self.environment().get(VARIABLE);
+        let is_blank = value.is_none_or(|value| value.to_string_lossy().trim().is_empty());
+        if is_blank || !self.may_be_project() || !self.may_follow_opentofu(state) {
+            return Ok(());
+        }
+        Err(StateError {
+            kind: StateErrorKind::System,
+            message: format!(
+                "{VARIABLE} asks for OpenTofu's encryption, but pravo would write the state or the \
+                 plan in plain text"
+            ),
+            help: format!(
+                "use OpenTofu itself for this project, or unset {VARIABLE} if plain text is \
+                 acceptable; a state that is not synced can also be encrypted with \
+                 $settings.state.encryption"
+            ),
+        })
+    }
+
+    /// True unless there is a sign of Terraform, and none of OpenTofu.
+    fn may_follow_opentofu(&self, state: Option<&dyn StateStore>) -> bool {
+        let (directory, scope) = (self.directory(), self.scope());
+        let is_requested = |program: Program| program.requested(directory, &scope).is_some();
+        let lock = scope.read_text(&directory.join(LOCK_FILE), SOURCE_BYTES as u64);
+        let is_link = self.terraform_addresses.is_some();
+        let has_terraform = is_link || lock.is_ok() || is_requested(Program::Terraform);
+        !has_terraform
+            || self.is_opentofu
+            || lock.is_ok_and(|lock| is_opentofus_lock(&lock) != Some(false))
+            || is_requested(Program::OpenTofu)
+            || self.reads_tofu_files().unwrap_or(true)
+            || state.is_some_and(is_from_opentofu)
+    }
+}
+
+/// A state that cannot be read cannot be written either.
+fn is_from_opentofu(state: &dyn StateStore) -> bool {
+    let memory = state
+        .view()
+        .and_then(|view| AnnotationKey::EvaluationMemory.read_json::<Remembered>(&*view));
+    memory
+        .is_ok_and(|memory| memory.is_some_and(|memory| memory.peer().program == Program::OpenTofu))
+}

@@ -1,0 +1,4 @@
+import {
+  to = leaky_thing.adopted
+  id = "adopted"
+}
