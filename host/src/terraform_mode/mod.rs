@@ -10,6 +10,7 @@
 //! | What do `show`, `output` and `state` print? | `views` |
 //! | Which lines do tools search for? | `wording` |
 //! | Which commands and options do messages name? | `advice` |
+//! | When is the user asked for a variable? | `prompt` |
 //! | Which of Terragrunt's settings are refused? | `terragrunt` |
 //! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `test`, `validate`, `workspace` |
 
@@ -17,6 +18,7 @@ mod advice;
 mod fmt;
 mod init;
 mod options;
+mod prompt;
 mod refresh;
 mod repair;
 mod terragrunt;
@@ -33,19 +35,17 @@ use std::process::ExitCode;
 use std::sync::Arc;
 
 use pravo_diag::Diagnostic;
+use pravo_terraform::peer::{self, Peer};
 use pravo_workspace::{Environment, Trust};
 
 use self::translate::{Request, StateTask, Task};
 use crate::cli::Command;
+use crate::commands::console;
 use crate::context::{self, Startup};
 use crate::exit::{Done, Failure, Outcome};
 use crate::invocation::Invocation;
 use crate::terminal::Terminal;
 
-/// The release of Terraform whose language pravo implements.
-const TERRAFORM_VERSION: &str = "1.15.5";
-/// The release that it reports under the name `tofu`. OpenTofu numbers its own.
-const OPENTOFU_VERSION: &str = "1.11.4";
 /// Turns the mode on, whatever the program is called.
 const VARIABLE: &str = "PRAVO_AS_TERRAFORM";
 
@@ -65,11 +65,13 @@ impl Program {
         }
     }
 
-    fn version(self) -> &'static str {
-        match self {
-            Self::Terraform => TERRAFORM_VERSION,
-            Self::OpenTofu => OPENTOFU_VERSION,
-        }
+    /// The release that it reports in a directory.
+    fn release(self, directory: &Path) -> Peer {
+        let program = match self {
+            Self::Terraform => peer::Program::Terraform,
+            Self::OpenTofu => peer::Program::OpenTofu,
+        };
+        Peer::reported(program, directory)
     }
 }
 
@@ -105,6 +107,7 @@ fn run(
         task,
         parallelism,
         is_concise,
+        needs_variables,
     } = translate::request(arguments, environment)?;
     let invocation = parse(&line)?;
     let mut terminal = invocation.cli.global.terminal();
@@ -121,17 +124,15 @@ fn run(
         return Ok(fmt.run(program, &invocation.cli, &terminal));
     }
     let outcome = crate::run(&invocation.cli, &terminal, async |startup| {
-        perform(
-            &Startup {
-                parallelism,
-                is_opentofu: matches!(program, Program::OpenTofu),
-                ..startup
-            },
-            program,
-            &invocation,
-            task,
-        )
-        .await
+        let mut startup = Startup {
+            parallelism,
+            is_opentofu: matches!(program, Program::OpenTofu),
+            ..startup
+        };
+        if needs_variables && matches!(task, Task::WithState(_)) {
+            prompt::ask_for_variables(&mut startup).await?;
+        }
+        perform(&startup, program, &invocation, task).await
     });
     Ok(crate::conclude(&terminal, outcome))
 }
@@ -142,10 +143,11 @@ async fn perform(
     invocation: &Invocation,
     task: Task,
 ) -> Outcome {
+    let release = || program.release(&startup.directory);
     match task {
         Task::Help => startup.terminal.line(wording::HELP),
-        Task::Version => startup.terminal.line(&wording::version(program)),
-        Task::VersionJson => startup.terminal.json(&wording::version_json(program)),
+        Task::Version => startup.terminal.line(&wording::version(release())),
+        Task::VersionJson => startup.terminal.json(&wording::version_json(release())),
         Task::Run => return crate::run_command(invocation, startup).await,
         Task::Init(init) => return init.run(startup, invocation).await,
         Task::Get { upgrade } => init::get(startup, upgrade)?,
@@ -193,6 +195,7 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
             crate::run_command(invocation, startup).await
         }
         StateTask::View(view) => views::print(startup, view).await,
+        StateTask::Console => console::run_like_terraform(&context).await,
         StateTask::Refresh(refresh) => refresh.run(startup).await,
         StateTask::Taint(taint) => taint.run(&context).await,
     }

@@ -3,7 +3,8 @@
 use std::process::Command;
 
 use pravo_tests::support::parts::{
-    original_provider_directory, program, service_provider_directory,
+    newer_terraform, older_terraform, original_provider_directory, program,
+    service_provider_directory,
 };
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
@@ -12,7 +13,9 @@ const SEEDS: &str = "12,16,20,35,38,39,44,56,57,71,105,108,130,147,169,204";
 
 #[test]
 fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
-    play(&[SEEDS]);
+    if let Some(older) = older_terraform() {
+        play(&[SEEDS, "--older", older.to_str().unwrap()]);
+    }
 }
 
 #[test]
@@ -25,7 +28,7 @@ fn other_logins_change_neither_the_state_nor_what_plans_read() {
 fn play(arguments: &[&str]) {
     let (Some(python), Some(terraform), Some(providers)) = (
         program("python3"),
-        program("terraform"),
+        newer_terraform(),
         original_provider_directory(),
     ) else {
         return;

@@ -109,7 +109,7 @@ impl Mount {
 
     /// Creates the nodes of a new instance that have an effect even if nothing refers to them.
     pub(super) fn start_module(&mut self, id: ModuleId) {
-        if self.overridden_outputs(id).is_some() {
+        if self.overridden_outputs(id).is_some() || self.console.is_some() {
             return;
         }
         let (module, is_top) = (self.declarations(id), id == ModuleId::TOP);
@@ -550,7 +550,11 @@ impl Mount {
             })))
         };
         let repetition = &declared(&tree.module.calls, name)?.repetition;
-        let value = combined(repetition, repeats.iter().zip(called.iter().map(object)));
+        let value = combined(
+            repetition,
+            repeats.iter().zip(called.iter().map(object)),
+            || Type::Dynamic,
+        );
         let child = &declared(&tree.children, name)?.module;
         let value = typed_instances(child, &outputs, repetition, &value).unwrap_or(value);
         let reads = self.call_reads((call, repetition), called, &outputs);

@@ -1,5 +1,6 @@
 //! Turns a `resource`, `data` or `ephemeral` block into a body for each of its instances.
 
+use std::iter::successors;
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, Span};
@@ -20,7 +21,7 @@ use super::references::{self, Edges};
 use super::{Mount, Slot, Trace, Turn, declared};
 use crate::address::{InstancePath, Key, ResourceName};
 use crate::config::{BUILTIN_PROVIDER, Repetition, Resource, suggestion};
-use crate::dialect::Dialect;
+use crate::dialect;
 use crate::dynamic::with_copies;
 
 use crate::inventory::Listed;
@@ -71,7 +72,7 @@ impl Mount {
             .order(resource.depends_on.as_ref())
             .order(lifecycle.replace_triggered_by.as_ref())
             .items;
-        let (read_trace, ordered_trace) = (
+        let (mut read_trace, ordered_trace) = (
             self.graph.need_trace(id, read.clone())?,
             self.graph.need_trace(id, ordered.clone())?,
         );
@@ -95,7 +96,7 @@ impl Mount {
             return Ok(trace.into());
         };
 
-        self.need_imports(id, module, name)?;
+        let imports = self.need_imports(id, module, name)?;
         let slot = Slot::of(&declarations, &resource.provider)
             .ok_or_else(|| unknown_type(resource, None))?;
         let provider_schema = self.schema(&slot.package, resource.span)?;
@@ -114,6 +115,12 @@ impl Mount {
             self.require_passed(module, &slot)?;
         }
         let (provider, configuration) = self.need_provider(id, module, slot.clone())?;
+        if let Some(to) = declarations.undeclared_imports.get(name) {
+            if !self.generates_block(*to)? {
+                return Ok(trace.into());
+            }
+            read_trace = imports;
+        }
         let mock = self.need_mock((id, module), name, &repeats, (provider, &slot.package))?;
         self.await_writers(
             (id, module),
@@ -227,10 +234,13 @@ impl Mount {
 
     /// Whether a block is only being validated, and may turn out to have no instances.
     fn is_placeholder(&self, module: ModuleId, resource: &Resource) -> bool {
-        let mut calls = self.modules.get(module).path.0.iter();
+        let caller = |module| self.modules.get(module).caller.as_ref();
+        let calls = successors(caller(module), |inner| caller(inner.module));
         self.setup.is_validation
-            && (!matches!(resource.repetition, Repetition::Single)
-                || calls.any(|(_, key)| key.is_some()))
+            && calls
+                .map(|caller| &caller.call.repetition)
+                .chain([&resource.repetition])
+                .any(|repetition| !matches!(repetition, Repetition::Single))
     }
 
     /// The address of a block, as a set.
@@ -323,7 +333,7 @@ impl Mount {
             Evaluated {
                 path,
                 address,
-                configured,
+                mut configured,
                 triggers,
             },
         ) = (shared, instance);
@@ -331,7 +341,7 @@ impl Mount {
         self.claim(&address, Origin::Resource(resource.clone()))?;
         let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
         let mut previous = if kind == Kind::Resource {
-            let dialect = || *self.dialect.get_or_insert_with(|| Dialect::of(&self.setup));
+            let dialect = || *self.dialect.get_or_insert_with(|| dialect::of(&self.setup));
             self.moves.previous(&path, mount, resource.span, dialect)?
         } else {
             Vec::new()
@@ -356,6 +366,10 @@ impl Mount {
             .filter(|_| kind != Kind::Ephemeral);
         let from = mount_moves.next();
         previous.extend(mount_moves);
+        let earlier = from.iter().chain(&previous).map(|moved| &moved.from);
+        self.setup
+            .memory
+            .restore_archives([&address].into_iter().chain(earlier), &mut configured.value);
         let mut meta = Meta {
             create_before_destroy: kind == Kind::Resource
                 && self.create_first.contains(&path.module, &resource.name),
@@ -450,8 +464,12 @@ impl Names<'_> {
                 } else if self.mount.setup.is_validation {
                     self.check_conditions(&resource.lifecycle.preconditions)?;
                 }
-                let configured =
-                    self.configuration(&schema.block, &resource.arguments, resource.span)?;
+                let undeclared = &self.module().tree.module.undeclared_imports;
+                let configured = if undeclared.contains_key(&resource.name) {
+                    Configured::empty()
+                } else {
+                    self.configuration(&schema.block, &resource.arguments, resource.span)?
+                };
                 if resource.name.kind != Kind::Ephemeral {
                     configured.marked.ephemeral.iter().try_for_each(|path| {
                         check_write_only(&schema.block, path, resource.span)
@@ -483,7 +501,7 @@ pub(super) fn about(address: &Address, error: Diagnostic) -> Diagnostic {
     .with_path(address.to_string())
 }
 
-fn unknown_type(resource: &Resource, schema: Option<&ProviderSchema>) -> Diagnostic {
+pub(super) fn unknown_type(resource: &Resource, schema: Option<&ProviderSchema>) -> Diagnostic {
     let ResourceName {
         kind, type_name, ..
     } = &resource.name;
