@@ -11,6 +11,7 @@ use pravo_model::state::{
 
 use super::ApplyRun;
 use crate::plan::{Footprint, Plan};
+use crate::providers::consent::has_unknown_conflicts;
 use crate::providers::instances::stored;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -53,6 +54,7 @@ pub(super) fn annotations(
         .map(|record| (&record.address, record))
         .collect();
     let (changed, mut annotations) = (ledger.changed.get_or_insert_default(), Vec::new());
+    let is_forced = (content.remaining.as_ref()).is_some_and(|one| one.consent.force_conflicts);
     for change in &plan.document.changes {
         let address = &change.address;
         match change.action {
@@ -65,14 +67,16 @@ pub(super) fn annotations(
             | Action::Delete
             | Action::DeleteThenCreate
             | Action::CreateThenDelete => match changed.entry(address.clone()) {
-                Entry::Occupied(mut earlier) => earlier.get_mut().add(extent(change)),
+                Entry::Occupied(mut earlier) => earlier.get_mut().add(extent(change, None)),
                 Entry::Vacant(first) => {
-                    first.insert(extent(change));
-                    let stored = state
-                        .load(change.previous.as_ref().unwrap_or(address))?
-                        .filter(|_| {
-                            !ledger.created.contains(address) && !ledger.imported.contains(address)
-                        });
+                    let stored = state.load(change.previous.as_ref().unwrap_or(address))?;
+                    let subject = (stored.as_ref())
+                        .filter(|_| !is_forced)
+                        .and_then(|stored| Subject::of_record(pool, stored).ok());
+                    first.insert(extent(change, subject.as_ref()));
+                    let stored = stored.filter(|_| {
+                        !ledger.created.contains(address) && !ledger.imported.contains(address)
+                    });
                     let object = stored.and_then(|stored| {
                         prior(pool, &stored, refreshed.get(address).copied(), transaction)
                     });
@@ -125,7 +129,9 @@ fn add_code(
     Ok(())
 }
 
-fn extent(change: &ResourceChange) -> Extent {
+/// `unforced` is the subject of a change without `--force-conflicts`. If its plan could not look for
+/// conflicts, it takes nothing over.
+fn extent(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
     let Some(before) = change
         .before
         .as_map()
@@ -133,9 +139,12 @@ fn extent(change: &ResourceChange) -> Extent {
     else {
         return Extent::Whole;
     };
+    let unchecked = unforced
+        .filter(|subject| has_unknown_conflicts(subject, &change.after))
+        .and_then(|subject| subject.features().conflicts.as_ref());
     let differing = before
         .iter()
-        .filter(|(name, value)| change.after.attribute(name) != *value);
+        .filter(|(name, value)| change.after.attribute(name) != *value && Some(*name) != unchecked);
     Extent::Attributes(differing.map(|(name, _)| name.to_string()).collect())
 }
 

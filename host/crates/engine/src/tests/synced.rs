@@ -242,6 +242,22 @@ async fn a_read_that_fails_in_another_account_holds_the_records_back() {
 }
 
 #[tokio::test]
+async fn a_missing_object_shows_that_its_container_is_gone() {
+    for (is_all_gone, expected) in [(false, "x y"), (true, "a x y z")] {
+        let inside = |name| (name, named(name).with("note", "a"));
+        let mut bench = first_day(["x", "y", "z"].map(inside)).await;
+        bench.options.refresh = Refresh::All;
+        bench.applied().await;
+        bench.options.refresh = Refresh::Aged;
+        delete(&bench, |name| name == "x" || is_all_gone && name != "b");
+        bench.script.set("x", named("x").with("note", "b"));
+        bench.calls();
+        bench.plan().await.unwrap();
+        assert_eq!(bench.reads().join(" "), expected);
+    }
+}
+
+#[tokio::test]
 async fn a_record_with_an_older_schema_is_read() {
     let mut bench = first_day([]).await;
     bench.world.lock().unwrap().schema_version = 1;

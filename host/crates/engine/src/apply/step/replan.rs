@@ -180,10 +180,13 @@ impl<'a> RunningStep<'a> {
         else {
             return Ok(());
         };
-        diagnostics.push(
-            consent::refusal(subject, warning)
-                .with_help("the plan did not show this; plan again to review it"),
-        );
+        let help = if consent::has_unknown_conflicts(subject, shown) {
+            "the plan could not check this; if the error names an option that you want, give it to \
+             pravo plan, and apply that plan"
+        } else {
+            "the plan did not show this; plan again to review it"
+        };
+        diagnostics.push(consent::refusal(subject, warning).with_help(help));
         Err(Failed)
     }
 

@@ -1,8 +1,9 @@
-//! Finds the skipped objects of a synced state that a change may affect, or may have affected.
+//! Finds the skipped objects that a change may affect, or that a change outside of pravo may have
+//! affected.
 //!
 //! An entry of Terraform's does not show whether its object was updated or replaced, so it counts as both.
 
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
 use pravo_model::provider::Storage;
 use pravo_model::schema::Relation;
@@ -175,6 +176,71 @@ pub(super) fn locate_related(
     for node in candidates {
         must_restart |= related.contains(node.stored_address())
             && dispatcher.read_next_time(&node.address, Cause::Related);
+    }
+    if must_restart {
+        Err(Halt::Restart)
+    } else {
+        Ok(())
+    }
+}
+
+/// Finds out whether a missing object has gone with its container, such as a namespace. One more object in
+/// there is read, and the container with all its contents if that one is gone too.
+pub(super) fn check_containers(
+    draft: &Draft<'_>,
+    dispatcher: &mut Dispatcher<'_>,
+) -> Result<(), Halt> {
+    let nodes = || draft.graph.iter().map(|(_, node)| node);
+    let is_gone = |node: &Node| {
+        node.head.is_some()
+            && node.reading == Reading::Read
+            && node
+                .visited()
+                .is_some_and(|one| one.before.is_null() && one.subject.has_declarations())
+    };
+    let is_skipped = |node: &Node| node.reading == Reading::Skipped && node.may_read;
+    let Some(first) = nodes().find(|node| is_gone(node)) else {
+        return Ok(());
+    };
+    if !dispatcher.rules.mode.is_first_round() || !nodes().any(is_skipped) {
+        return Ok(());
+    }
+    let objects = Objects {
+        draft,
+        dispatcher,
+        instance: &first.address,
+    };
+    let index = objects.index()?;
+    let by_address: HashMap<_, _> = nodes().map(|node| (node.stored_address(), node)).collect();
+    // The contents of each container, and the container itself.
+    let mut groups = BTreeMap::<_, [Vec<&Node>; 2]>::new();
+    for object in index.all(Side::Prior) {
+        let Some(node) = by_address.get(&object.address) else {
+            continue;
+        };
+        for (part, relation) in [Relation::Inside, Relation::Identity]
+            .into_iter()
+            .enumerate()
+        {
+            for key in object.keys.get(relation) {
+                groups.entry((&node.instance, key)).or_default()[part].push(node);
+            }
+        }
+    }
+    let mut must_restart = false;
+    for [contents, container] in groups.values() {
+        let read = Vec::from_iter(contents.iter().filter(|node| node.reading == Reading::Read));
+        if read.is_empty() || !read.iter().all(|node| is_gone(node)) {
+            continue;
+        }
+        let count = if read.len() == 1 { 1 } else { usize::MAX };
+        let skipped = contents
+            .iter()
+            .chain(container)
+            .filter(|node| is_skipped(node));
+        for node in skipped.take(count) {
+            must_restart |= dispatcher.read_next_time(&node.address, Cause::Related);
+        }
     }
     if must_restart {
         Err(Halt::Restart)

@@ -1,5 +1,5 @@
 //! Refreshes the records that a pass should not have skipped: those that its changes have read from,
-//! those that Terraform may have affected, and samples. If an object differs from its record, the plan
+//! those that others may have affected, and samples. If an object differs from its record, the plan
 //! starts over with what was read.
 
 use std::collections::HashSet;
@@ -45,6 +45,7 @@ pub(super) async fn refresh(
         });
     }
     affected::locate_related(draft, dispatcher)?;
+    affected::check_containers(draft, dispatcher)?;
     affected::add_for_terraform(draft, dispatcher, &mut ids)?;
     samples::add(draft, dispatcher, compared, &mut ids)?;
     let mut unlocated = HashSet::new();
