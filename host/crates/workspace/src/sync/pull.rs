@@ -18,7 +18,7 @@ use pravo_terraform::tree::Tree;
 use super::base::{self, Agreed, Base, Digest, Records, are_equivalent, digests};
 use super::effects::{self, Effects};
 use super::snapshot::Snapshot;
-use crate::tfstate::format::document::{Document, Instance};
+use crate::tfstate::format::document::{self, Document, Instance};
 use crate::tfstate::format::origin::Origin;
 use crate::tfstate::format::{Tfstate, address, outputs};
 use crate::{Error, Loader};
@@ -66,6 +66,7 @@ pub(super) fn pull(
     view: &dyn StateView,
     tree: Option<&Tree>,
     loader: &Loader,
+    may_plan: bool,
 ) -> Result<Pulled, Error> {
     let (mut pulled, records) = (Pulled::default(), base::records(view)?);
     let taken = merge(snapshot, &records, view)?;
@@ -117,6 +118,7 @@ pub(super) fn pull(
             entry,
             foreign.get(address).copied(),
             tree,
+            may_plan,
         )
         .map_err(|why| snapshot.unusable(&format!("{}: {why}", entry.name())))?;
         if entry.is_managed() {
@@ -283,9 +285,15 @@ fn convert(
     entry: &Instance,
     foreign: Option<&ForeignRecord>,
     tree: Option<&Tree>,
+    may_plan: bool,
 ) -> Result<Record, String> {
     let foreign = foreign.ok_or("it is malformed")?;
-    let provider = address::provider(entry.provider(), tree)
+    // OpenTofu names a provider with `for_each` in each object. That can be read, but not planned.
+    let name = match (entry.provider(), entry.objects.first()) {
+        ("", Some(object)) if !may_plan => document::text(object, "provider"),
+        (shared, _) => shared,
+    };
+    let provider = address::provider(name, tree)
         .ok_or("pravo does not understand the address of its provider")?;
     Ok(mirror.record(
         address.clone(),

@@ -251,6 +251,7 @@ impl Syncer {
             view,
             self.root().and_then(Root::project).map(|tree| &**tree),
             &self.loader,
+            self.code().is_some(),
         )
     }
 
