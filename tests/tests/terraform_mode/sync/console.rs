@@ -53,7 +53,7 @@ output "secret" {
 "#;
 
 fn project() -> Option<Team> {
-    let team = Team::with(MAIN)?;
+    let team = Team::with_newer_terraform(MAIN)?;
     team.write("child/main.tf", CHILD);
     team.colleague("init").exits(0);
     team.ours("init").exits(0);
@@ -86,7 +86,9 @@ fn piped_expressions_have_terraforms_results() {
         &[
             "[var.name, var.size, local.zones, local.id, path.module, terraform.workspace]",
             "[random_pet.name, terraform_data.counted, terraform_data.zone, terraform_data.none]",
-            "[random_password.login, terraform_data.secret.input, var.password, { a = var.token }]",
+            // Terraform 1.15.5 crashes on the whole object, which has a deprecated attribute.
+            "[random_password.login.result, random_password.login.keepers, random_password.login.id]",
+            "[terraform_data.secret.input, var.password, { a = var.token }]",
             "[nonsensitive(random_password.login.result), \"a${var.password}\", module.child]",
             r#"[cidrsubnet("10.0.0.0/16", 8, 2), 1 / 4, 1e30, "a\nb\n", "\t\"é", null, tomap({})]"#,
             r#"[tostring(null), true ? null : [1], join("(", ["a", "b"]), file("child/main.tf")]"#,

@@ -85,16 +85,18 @@ fn what_terraform_cannot_generate_writes_no_file() {
             import("terraform_data.a", "terraform_data.b.id") + &object("b"),
             "not known yet",
         ),
-        (
-            import("terraform_data.a", "sensitive(\"a\")"),
-            "neither empty nor sensitive",
-        ),
     ] {
         team.write("main.tf", &code);
         team.colleague(GENERATE).exits(1);
         team.ours(GENERATE).exits(1).says(&[reason]);
         assert_eq!(team.checkout.0.read("generated.tf"), None);
     }
+    // Terraform would show this ID.
+    team.write("main.tf", &import("terraform_data.a", "sensitive(\"a\")"));
+    team.ours(GENERATE)
+        .exits(1)
+        .says(&["neither empty nor sensitive"]);
+    assert_eq!(team.checkout.0.read("generated.tf"), None);
     team.write("main.tf", &import("terraform_data.a", "\"a\""));
     team.ours("plan -generate-config-out=draft.txt")
         .exits(0)

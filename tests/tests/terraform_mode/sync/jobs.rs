@@ -49,8 +49,9 @@ fn a_later_job_finds_its_modules_and_still_verifies_them() {
 
 #[test]
 fn a_later_job_validates_without_an_approval() {
-    let file = "resource \"local_file\" \"note\" {\nfilename = \"note\"\ncontent = \"a\"\n}";
-    let Some(team) = with_module_from_git(file) else {
+    let code =
+        "resource \"random_pet\" \"a\" {\nprovisioner \"local-exec\" { command = \"true\" }\n}";
+    let Some(team) = with_module_from_git(code) else {
         return;
     };
     team.checkout

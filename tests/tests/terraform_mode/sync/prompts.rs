@@ -3,7 +3,7 @@
 use super::team::Team;
 use crate::terraform_mode::IS_CURRENT;
 
-const PROMPT: &str = "Enter a value: ";
+const PROMPT: &str = "Enter a value:";
 const CODE: &str = r#"
 variable "region" { description = "Where the shop runs." }
 variable "passwords" {

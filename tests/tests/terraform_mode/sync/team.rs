@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use pravo_tests::support::parts::{Server, original_provider_directory, program};
+use pravo_tests::support::parts::{Server, newer_terraform, original_provider_directory, program};
 use pravo_tests::support::sandbox::Ran;
 use pravo_tests::support::terminal::Terminal;
 use serde_json::Value;
@@ -15,6 +15,8 @@ pub(super) const STATE: &str = "terraform.tfstate";
 pub(super) struct Team {
     pub(super) checkout: Checkout,
     program: &'static str,
+    /// What starts the colleague's program.
+    theirs: String,
 }
 
 impl Team {
@@ -22,11 +24,17 @@ impl Team {
         Self::using("terraform", main)
     }
 
+    pub(super) fn with_newer_terraform(main: &str) -> Option<Self> {
+        let theirs = newer_terraform()?.display().to_string();
+        Self::with(main).map(|team| Self { theirs, ..team })
+    }
+
     pub(super) fn using(name: &'static str, main: &str) -> Option<Self> {
         program(name)?;
         let team = Self {
             checkout: Checkout::with(main),
             program: name,
+            theirs: name.to_owned(),
         };
         team.checkout.0.pravo("link bin/tofu").exits(0);
         team.use_mirror(&original_provider_directory()?);
@@ -78,33 +86,36 @@ impl Team {
         std::fs::remove_file(self.checkout.0.path().join(name)).unwrap();
     }
 
-    fn run(&self, prefix: &str, line: &str) -> Ran {
+    fn run(&self, start: &str, line: &str) -> Ran {
         let variables = "TF_CLI_CONFIG_FILE=\"$PWD/cli.tfrc\" TF_INPUT=0 PRAVO_INIT_APPROVE=true";
-        self.checkout
-            .shell(&format!("{variables} {prefix}{} {line}", self.program))
+        self.checkout.shell(&format!("{variables} {start} {line}"))
+    }
+
+    /// The variables and the program with which a command starts.
+    fn start(&self, is_ours: bool) -> String {
+        if is_ours {
+            format!("PRAVO_SYNC_TFSTATE=true bin/{}", self.program)
+        } else {
+            format!("TF_DATA_DIR=.colleague {}", self.theirs)
+        }
     }
 
     pub(super) fn colleague(&self, line: &str) -> Ran {
-        self.run("TF_DATA_DIR=.colleague ", line)
+        self.run(&self.start(false), line)
     }
 
     pub(super) fn ours(&self, line: &str) -> Ran {
-        self.run("PRAVO_SYNC_TFSTATE=true bin/", line)
+        self.run(&self.start(true), line)
     }
 
     pub(super) fn ours_without_the_variable(&self, line: &str) -> Ran {
-        self.run("bin/", line)
+        self.run(&format!("bin/{}", self.program), line)
     }
 
     /// Starts the colleague's program or ours on a terminal, with input turned on.
     pub(super) fn on_terminal(&self, is_ours: bool, line: &str) -> Terminal {
-        let start = if is_ours {
-            "PRAVO_SYNC_TFSTATE=true bin/"
-        } else {
-            "TF_DATA_DIR=.colleague "
-        };
         let variables = "TF_CLI_CONFIG_FILE=\"$PWD/cli.tfrc\" CHECKPOINT_DISABLE=1";
-        let program = format!("env {variables} {start}{}", self.program);
+        let program = format!("env {variables} {}", self.start(is_ours));
         Terminal::start_program(&program, &self.checkout.0.command(line))
     }
 
