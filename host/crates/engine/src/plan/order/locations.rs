@@ -222,7 +222,8 @@ pub(crate) fn note_other_accounts(
         return Ok(false);
     }
     let (mut accounts, known) = (recorded_accounts(draft)?, dispatcher.elsewhere.len());
-    for (instance, provider) in dispatcher.instances.started(&dispatcher.pool) {
+    for (instance, provider) in BTreeMap::from_iter(dispatcher.instances.started(&dispatcher.pool))
+    {
         let Ok(Some(current)) = provider.site.account() else {
             continue;
         };

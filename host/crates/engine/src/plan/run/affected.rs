@@ -213,22 +213,22 @@ pub(super) fn check_containers(
     let index = objects.index()?;
     let by_address: HashMap<_, _> = nodes().map(|node| (node.stored_address(), node)).collect();
     // The contents of each container, and the container itself.
-    let mut groups = BTreeMap::<_, [Vec<&Node>; 2]>::new();
+    let mut groups = BTreeMap::<_, (Vec<&Node>, Vec<&Node>)>::new();
     for object in index.all(Side::Prior) {
         let Some(node) = by_address.get(&object.address) else {
             continue;
         };
-        for (part, relation) in [Relation::Inside, Relation::Identity]
-            .into_iter()
-            .enumerate()
-        {
-            for key in object.keys.get(relation) {
-                groups.entry((&node.instance, key)).or_default()[part].push(node);
-            }
+        for key in object.keys.get(Relation::Inside) {
+            let (contents, _) = groups.entry((&node.instance, key)).or_default();
+            contents.push(node);
+        }
+        for key in object.keys.get(Relation::Identity) {
+            let (_, container) = groups.entry((&node.instance, key)).or_default();
+            container.push(node);
         }
     }
     let mut must_restart = false;
-    for [contents, container] in groups.values() {
+    for (contents, container) in groups.values() {
         let read = Vec::from_iter(contents.iter().filter(|node| node.reading == Reading::Read));
         if read.is_empty() || !read.iter().all(|node| is_gone(node)) {
             continue;
