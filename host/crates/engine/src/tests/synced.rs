@@ -243,7 +243,7 @@ async fn a_read_that_fails_in_another_account_holds_the_records_back() {
 
 #[tokio::test]
 async fn a_missing_object_shows_that_its_container_is_gone() {
-    for (is_all_gone, expected) in [(false, "x y"), (true, "a x y z")] {
+    for (is_all_gone, expected) in [(false, "x y"), (true, "a b x y z")] {
         let inside = |name| (name, named(name).with("note", "a"));
         let mut bench = first_day(["x", "y", "z"].map(inside)).await;
         bench.options.refresh = Refresh::All;
