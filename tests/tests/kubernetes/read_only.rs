@@ -81,6 +81,9 @@ fn plans_apply_under_the_writing_role() {
     );
     pipeline.apply(0, &["1 added, 1 changed, 1 destroyed"]);
     run(&pipeline.project, CHECK, 0, &[]);
+    // Conflicts that a plan could not check are no takeover.
+    let undo = run(&pipeline.project, "undo 2 --dry-run", 0, &["1 to change"]);
+    assert!(!undo.contains("--force-conflicts"), "{undo}");
 
     // A default that is spelled out is no change.
     let uid = || pipeline.get("job migrate -o jsonpath={.metadata.uid}");
@@ -98,7 +101,7 @@ fn plans_apply_under_the_writing_role() {
 
     cluster.kubectl(r#"patch -n read-only configmap config -p {"data":{"version":"9"}}"#);
     pipeline.plan(&release(2, default), "--refresh=all", &["1 to change"]);
-    pipeline.apply(1, &["conflict with"]);
+    pipeline.apply(1, &["conflict with", "give it to pravo plan"]);
     pipeline.plan(
         &release(2, default),
         "--refresh=all --force-conflicts",

@@ -66,6 +66,34 @@ fn each_address_of_a_mixed_transaction_is_undone_in_its_own_way_even_after_a_mov
 }
 
 #[test]
+fn an_undo_that_lacks_its_provider_can_be_repeated() {
+    let sandbox = Sandbox::initialised(HEAD);
+    let password = "password: $random.#Resource.random_password & {length: 20}";
+    apply(&sandbox, &[password, &file("kept")]);
+    let result = || {
+        sandbox
+            .pravo("output --raw password.result")
+            .exits(0)
+            .stdout
+    };
+    let before = result();
+    apply(&sandbox, &[&file("kept")]);
+    let local = HEAD.lines().filter(|line| !line.contains("random"));
+    let local = Vec::from_iter(local).join("\n");
+    sandbox.write("main.cue", format!("{local}\n{}\n", file("kept")));
+    std::fs::remove_file(sandbox.path().join("pravo.lock")).unwrap();
+    sandbox.pravo("init").exits(0);
+    sandbox
+        .pravo("undo 2 --auto-approve")
+        .says(&["run this undo again before any apply"]);
+
+    sandbox.write("main.cue", format!("{HEAD}{password}\n{}\n", file("kept")));
+    sandbox.pravo("init").exits(0);
+    sandbox.pravo("undo 2 --auto-approve").exits(0);
+    assert_eq!(result(), before);
+}
+
+#[test]
 fn a_ledger_is_pruned_with_its_transaction() {
     let sandbox = mixed();
     sandbox.pravo("state prune --before 2").exits(0);

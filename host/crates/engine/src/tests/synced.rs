@@ -243,13 +243,18 @@ async fn a_read_that_fails_in_another_account_holds_the_records_back() {
 
 #[tokio::test]
 async fn a_missing_object_shows_that_its_container_is_gone() {
-    for (is_all_gone, expected) in [(false, "x y"), (true, "a b x y z")] {
+    for (is_all_gone, expected) in [(false, "found x y"), (true, "a found x y z")] {
         let inside = |name| (name, named(name).with("note", "a"));
-        let mut bench = first_day(["x", "y", "z"].map(inside)).await;
+        // If every object that the plan reads were gone, it would read all others anyway.
+        let found = named("found").meta(|meta| meta.refresh = Some(RefreshAge::Always));
+        let others = [inside("x"), inside("y"), inside("z"), ("found", found)];
+        let mut bench = first_day(others).await;
         bench.options.refresh = Refresh::All;
         bench.applied().await;
         bench.options.refresh = Refresh::Aged;
-        delete(&bench, |name| name == "x" || is_all_gone && name != "b");
+        delete(&bench, |name| {
+            name == "x" || is_all_gone && ["a", "y", "z"].contains(&name)
+        });
         bench.script.set("x", named("x").with("note", "b"));
         bench.calls();
         bench.plan().await.unwrap();
