@@ -2,5 +2,8 @@
 
 mod cue;
 mod engine;
+mod registry;
 mod source;
+mod specification;
+mod terraform;
 mod workspace;

@@ -71,8 +71,9 @@ fn exports<'a>(parent: &'a str, layer: &str) -> Vec<&'a str> {
     names.filter_map(|path| words(path).last()).collect()
 }
 
-/// Each use of a higher layer, as `FILE uses LAYER`. `layers` are all modules in the directory, from the
-/// bottom up, and `prefix` is how the code refers to that directory.
+/// Each use of a higher layer, as `FILE uses MODULE`. `layers` are all modules in the directory, from
+/// the bottom up, and `prefix` is how the code refers to that directory. Modules that depend on each
+/// other share a layer, which names them with spaces in between.
 pub(super) fn upward_uses(directory: &Path, prefix: &str, layers: &[&str]) -> Vec<String> {
     let is_parent = |file: &PathBuf| {
         ["lib.rs", "mod.rs"]
@@ -81,8 +82,13 @@ pub(super) fn upward_uses(directory: &Path, prefix: &str, layers: &[&str]) -> Ve
     };
     let (parent, members): (Vec<_>, Vec<_>) = files(directory).into_iter().partition(is_parent);
     let (parent, mut upward) = (code(&parent[0]), BTreeSet::new());
-    let rank = |module: &str| layers.iter().position(|layer| *layer == module);
-    let exported = Vec::from_iter(layers.iter().map(|layer| exports(&parent, layer)));
+    let rank = |module: &str| {
+        layers
+            .iter()
+            .position(|layer| words(layer).any(|one| one == module))
+    };
+    let modules = layers.iter().flat_map(|layer| words(layer));
+    let exported = Vec::from_iter(modules.map(|module| (module, exports(&parent, module))));
     for file in members {
         let name = file.strip_prefix(directory).unwrap().to_str().unwrap();
         let own = words(name).next().and_then(rank);
@@ -90,10 +96,12 @@ pub(super) fn upward_uses(directory: &Path, prefix: &str, layers: &[&str]) -> Ve
         let relative = "super::".repeat(name.trim_end_matches("/mod.rs").split('/').count());
         let code = code(&file);
         for used in imports(&code, prefix).chain(imports(&code, &relative)) {
-            let origin =
-                rank(used).or_else(|| exported.iter().position(|names| names.contains(&used)));
-            if let Some(above) = origin.filter(|origin| *origin > own) {
-                upward.insert(format!("{name} uses {}", layers[above]));
+            let origin = exported
+                .iter()
+                .find(|(module, _)| *module == used)
+                .or_else(|| exported.iter().find(|(_, names)| names.contains(&used)));
+            if let Some((above, _)) = origin.filter(|(module, _)| rank(module) > Some(own)) {
+                upward.insert(format!("{name} uses {above}"));
             }
         }
     }
@@ -117,5 +125,26 @@ fn every_spelling_of_an_upward_use_is_found() {
     assert_eq!(
         upward_uses(&sandbox.path().join("src"), "crate::", &["low", "high"]),
         ["a", "b", "c", "d"].map(|name| format!("low/{name}.rs uses high"))
+    );
+}
+
+#[test]
+fn modules_of_one_layer_may_use_each_other() {
+    let sandbox = pravo_tests::support::sandbox::Sandbox::new();
+    for (file, code) in [
+        ("lib.rs", ""),
+        ("low.rs", "use crate::right::Item;"),
+        ("left.rs", "use crate::right::Item;"),
+        ("right.rs", "use crate::left::Item;"),
+    ] {
+        sandbox.write(&format!("src/{file}"), code);
+    }
+    assert_eq!(
+        upward_uses(
+            &sandbox.path().join("src"),
+            "crate::",
+            &["low", "left right"]
+        ),
+        ["low.rs uses right"]
     );
 }

@@ -175,7 +175,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     (
         "It has a fixed name in the root, which cannot be a link.",
         &[
-            ("crates/registry/src/lock.rs", 2),
+            ("crates/registry/src/lock_file.rs", 2),
             ("src/commands/console/editor.rs", 1),
         ],
     ),
@@ -264,7 +264,7 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
     ),
     (
         "It copies providers to Terraform's data directory, which a guarded run does not do.",
-        &[("crates/registry/src/binary/portable.rs", 1)],
+        &[("crates/registry/src/binaries/portable.rs", 1)],
     ),
     (
         "It writes Terraform's state when pravo's changes, which is refused.",
@@ -284,12 +284,12 @@ const DOORS: &[(&str, &[(&str, usize)])] = &[
             ("crates/legacy/src/plugin/platform.rs", 1),
             ("crates/legacy/src/plugin/process.rs", 1),
             ("crates/net/src/download/netrc.rs", 1),
-            ("crates/registry/src/binary/archive.rs", 1),
-            ("crates/registry/src/binary/config/mod.rs", 1),
-            ("crates/registry/src/binary/config/terraform_lock.rs", 1),
-            ("crates/registry/src/binary/hash.rs", 1),
+            ("crates/registry/src/binaries/archive.rs", 1),
+            ("crates/registry/src/binaries/config/mod.rs", 1),
+            ("crates/registry/src/binaries/config/terraform_lock.rs", 1),
+            ("crates/registry/src/binaries/hash.rs", 1),
             ("crates/registry/src/resolver/binary/verify.rs", 1),
-            ("crates/registry/src/binary/store.rs", 2),
+            ("crates/registry/src/binaries/store.rs", 2),
         ],
     ),
     (

@@ -4,7 +4,7 @@ use std::sync::{LazyLock, OnceLock};
 
 use pravo_bundled::{PROVIDERS, Provider};
 
-use crate::package::{ContentHash, Package};
+use crate::identifiers::{ContentHash, Package};
 use crate::{Error, Manifest};
 
 /// How messages refer to the bundle.

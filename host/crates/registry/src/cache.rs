@@ -12,7 +12,7 @@ use sha2::{Digest, Sha256};
 
 use crate::error::Error;
 use crate::files;
-use crate::package::ContentHash;
+use crate::identifiers::ContentHash;
 
 /// The name of the directory in the root.
 pub const DIRECTORY: &str = ".pravo";

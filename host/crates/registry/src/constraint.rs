@@ -10,7 +10,7 @@ use std::str::FromStr;
 
 use semver::Version;
 
-use crate::package::NameError;
+use crate::identifiers::NameError;
 use crate::version::LooseVersion;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,7 +1,7 @@
 //! Whether a lock file has all that the code needs. It may have more, so that a pin or an approval
 //! can be merged ahead of the code that uses it.
 
-use crate::binary::LockedBinary;
+use crate::binaries::LockedBinary;
 use crate::terraform_modules::LockedTree;
 use crate::{Entry, LockFile, LockedComponent};
 

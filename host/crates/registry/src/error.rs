@@ -9,10 +9,10 @@ use pravo_files::Environment;
 use pravo_model::capability::{Capabilities, CapabilityError};
 use semver::Version;
 
-use crate::binary::{BinaryError, ProviderAddress};
+use crate::binaries::{BinaryError, ProviderAddress};
+use crate::identifiers::{ContentHash, NameError, Package};
 use crate::manifest::ManifestError;
 use crate::oci::RepositoryName;
-use crate::package::{ContentHash, NameError, Package};
 use crate::source::SUPPORTED;
 use crate::{Cache, OciError, SignatureError};
 

@@ -11,10 +11,10 @@ use std::sync::{Arc, LazyLock};
 use pravo_files::Environment;
 use pravo_model::capability::GrantPath;
 
-use crate::binary::Binary;
-use crate::binary::config::configuration_files;
-use crate::binary::installed::Receipt;
-use crate::binary::store::Store;
+use crate::binaries::Binary;
+use crate::binaries::config::configuration_files;
+use crate::binaries::installed::Receipt;
+use crate::binaries::store::Store;
 use crate::manifest::MAX_COMPONENT;
 use crate::requirement::{Wanted, wanted};
 use crate::signature::Policy;
@@ -98,7 +98,7 @@ impl Inventory {
             environment: environment.clone(),
             component_limit: MAX_COMPONENT,
             reviewed: None,
-            lock_path: root.join(crate::lock::FILE),
+            lock_path: root.join(crate::lock_file::FILE),
         }
     }
 

@@ -17,9 +17,9 @@ use semver::Version;
 use zip::write::SimpleFileOptions;
 use zip::{CompressionMethod, DateTime, ZipArchive, ZipWriter};
 
-use crate::binary::address::{OPENTOFU_HOST, TERRAFORM_HOST};
-use crate::binary::config::{CliConfig, Location, TERRAFORM_LOCK};
-use crate::binary::{PackageHash, ProviderAddress};
+use crate::binaries::address::{OPENTOFU_HOST, TERRAFORM_HOST};
+use crate::binaries::config::{CliConfig, Location, TERRAFORM_LOCK};
+use crate::binaries::{PackageHash, ProviderAddress};
 use crate::{ContentHash, Error, Package, files};
 
 /// The mirror in a root that Terraform and OpenTofu search without being told to.
@@ -220,7 +220,7 @@ impl Launcher {
                     _ => None,
                 })
                 .collect(),
-            None => crate::binary::config::implied_mirrors(environment, root),
+            None => crate::binaries::config::implied_mirrors(environment, root),
         };
         mirrors.into_iter().find(has_it)
     }
@@ -336,9 +336,9 @@ impl Launcher {
                 (!is_listed).then(|| file.display().to_string())
             }
             None => {
-                let implied = crate::binary::config::implied_mirrors(environment, root);
+                let implied = crate::binaries::config::implied_mirrors(environment, root);
                 (!implied.iter().any(is_mirror))
-                    .then(|| crate::binary::config::name_for_messages(environment))
+                    .then(|| crate::binaries::config::name_for_messages(environment))
             }
         }?;
         let (name, path) = (self.source(), mirror.strip_prefix(root).unwrap_or(mirror));

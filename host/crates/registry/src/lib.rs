@@ -21,19 +21,19 @@
 //! | What must a binary's package match? | `resolver::binary` |
 //! | Where can providers come from, and how do I add a source? | `source` |
 //! | Which sources are asked, and in which order? | `source::catalog` |
-//! | Which registry does a name without a host refer to? | `binary::names` |
+//! | Which registry does a name without a host refer to? | `binaries::names` |
 //! | How is an OCI registry read and written, and with which login? | `oci` |
 //! | How is a component stored in an OCI registry? | `source::oci`, `publish` |
 //! | Which signatures are required, and how are they verified? | `signature` |
 //! | What does a plan check before it uses a provider, and what is deferred? | `inventory` |
-//! | What is in `pravo.lock`? Format 2 adds binaries, 3 what comes from OCI registries, 4 the gateway, and 5 Terraform's modules. | [`lock`], `binary::locked` |
+//! | What is in `pravo.lock`? | `lock_file`, `binaries::locked` |
 //! | Which lock files does `init --check` accept? | `coverage` |
 //! | How is a registry of Terraform's modules asked? | `terraform_modules` |
 //! | What does a Terraform project keep from `.terraform.lock.hcl` and `.terraform/providers`? | `resolver::project` |
 //! | How does Terraform find a component that pravo serves? | `launcher` |
-//! | What is cached in the root's `.pravo`? | [`cache`], `binary::installed` |
-//! | Why is a binary hashed only once, and how do runs share its cache? | `binary::store`, `binary::hash` |
-//! | Why is a large schema fast to open? | `binary::schema_file` |
+//! | What is cached in the root's `.pravo`? | [`cache`], `binaries::installed` |
+//! | Why is a binary hashed only once, and how do runs share its cache? | `binaries::store`, `binaries::hash` |
+//! | Why is a large schema fast to open? | `binaries::schema_file` |
 //! | What keeps code that was written for an earlier release compiling? | `compat` |
 //!
 //! A bundled provider is pinned by its version and its needs, not by its bytes. If a change to one
@@ -41,7 +41,7 @@
 
 #![deny(clippy::unwrap_used, clippy::expect_used, clippy::indexing_slicing)]
 
-pub mod binary;
+mod binaries;
 pub mod bundled;
 pub mod cache;
 mod compat;
@@ -50,14 +50,14 @@ pub mod constraint;
 mod coverage;
 mod error;
 mod files;
+mod identifiers;
 mod inventory;
 #[doc(hidden)]
 pub mod launcher;
-pub mod lock;
+mod lock_file;
 pub mod manifest;
 #[doc(hidden)]
 pub mod oci;
-pub mod package;
 mod publish;
 mod requirement;
 mod resolver;
@@ -69,17 +69,18 @@ mod user;
 mod version;
 
 pub use cache::Cache;
+pub use compat::paths::{binary, lock, package};
 pub use compat::resolve::{Loaded, Options, Resolved, load, resolve, store, store_components};
 pub use compat::{Lock, Locked, Pinned, Source, resolve};
 pub use component::Component;
 pub use constraint::Constraint;
 pub use error::{About, Error};
+pub use identifiers::{ContentHash, Package};
 #[doc(hidden)]
 pub use inventory::{Artifact, Inventory, Kind, LoadedProvider, PinnedComponent};
 #[doc(hidden)]
-pub use lock::{Entry, LockFile, LockedComponent, LockedModule};
+pub use lock_file::{Entry, LockFile, LockedComponent, LockedModule};
 pub use manifest::{Manifest, ManifestError};
-pub use package::{ContentHash, Package};
 pub use publish::publish;
 #[doc(hidden)]
 pub use publish::{Publication, publish_to_registry};

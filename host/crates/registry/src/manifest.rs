@@ -9,7 +9,7 @@ use semver::Version;
 use serde::Deserialize;
 use wasmparser::{Encoding, Parser, Payload};
 
-use crate::package::Package;
+use crate::identifiers::Package;
 
 /// The name of the custom section.
 pub const SECTION: &str = "pravo:manifest";

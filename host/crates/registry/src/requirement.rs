@@ -6,8 +6,8 @@ use std::fmt::Display;
 use pravo_model::capability::{Capabilities, InstanceAllow};
 use semver::Version;
 
-use crate::binary::ProviderAddress;
-use crate::binary::address::SourceAddress;
+use crate::binaries::ProviderAddress;
+use crate::binaries::address::SourceAddress;
 use crate::constraint::Constraint;
 use crate::error::{About, Error};
 use crate::{Kind, LockFile, Origin, Package};

@@ -9,7 +9,7 @@ use pravo_files::Environment;
 use serde::Deserialize;
 
 use crate::error::Error;
-use crate::lock::position;
+use crate::lock_file::position;
 use crate::{OciSettings, SignatureSettings};
 
 /// The name of the file.

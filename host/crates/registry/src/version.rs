@@ -8,7 +8,7 @@ use std::str::FromStr;
 use semver::{BuildMetadata, Prerelease, Version};
 use serde::{Deserialize, Serialize};
 
-use crate::package::NameError;
+use crate::identifiers::NameError;
 
 const MAX_LENGTH: usize = 1000;
 

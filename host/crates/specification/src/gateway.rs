@@ -2,7 +2,7 @@
 //! an `$allow` overrides it.
 //!
 //! `pravo init` has to know before it starts a provider for its schema, so both are read from the
-//! syntax. The evaluation must then agree.
+//! syntax. The evaluation must then agree (`root::gateway`).
 //!
 //! The default is written into each binding, so nothing below the front end knows the setting.
 
@@ -10,11 +10,9 @@ use pravo_cue::syntax::ast::{Expression, File, LiteralKind};
 use pravo_diag::Diagnostic;
 use pravo_model::capability::{Allow, CapabilityError, InstanceAllow};
 
-use crate::evaluator::RootEvaluator;
-use crate::tree::{Data, Tree};
-use crate::{literals, nodes};
+use crate::literals;
 
-const SETTING: [&str; 2] = ["$settings", "gateway"];
+pub(crate) const SETTING: [&str; 2] = ["$settings", "gateway"];
 
 /// How an instance reaches the network.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -42,27 +40,6 @@ impl Gateway {
             .flat_map(|file| literals::lookup(&file.declarations, &SETTING))
             .any(is_true)
             .into()
-    }
-
-    /// Checks that the evaluated settings have this default too.
-    pub(crate) fn check_setting(self, evaluator: &RootEvaluator) -> Result<(), Vec<Diagnostic>> {
-        let session = &evaluator.session;
-        let node = SETTING.iter().try_fold(session.root(), |node, name| {
-            nodes::field(session, node, name)
-        });
-        let is_on =
-            node.is_some_and(|node| matches!(Tree::answered(session, node).data, Data::Bool(true)));
-        if self == is_on.into() {
-            return Ok(());
-        }
-        Err(vec![
-            Diagnostic::error(
-                "specification.literal",
-                "$settings.gateway is set indirectly; it must be a literal",
-            )
-            .at_known(node.and_then(|node| evaluator.value_span(node)))
-            .with_help("write $settings: gateway: true at the top level, outside any condition"),
-        ])
     }
 }
 

@@ -1,11 +1,7 @@
-//! Which program a project is written for, where the two treat the same code differently.
+//! The signs of OpenTofu in a lock file and in the address of a provider.
 
 use pravo_diag::FileId;
-use pravo_hcl::limits::SOURCE_BYTES;
 use pravo_hcl::syntax::parse;
-
-use crate::mount::Setup;
-use crate::peer::Program;
 
 pub const LOCK_FILE: &str = ".terraform.lock.hcl";
 const REGISTRY: &str = "registry.opentofu.org";
@@ -17,22 +13,6 @@ pub fn is_from_opentofu(source: &str) -> bool {
     source
         .split_once('/')
         .is_some_and(|(host, _)| host.eq_ignore_ascii_case(REGISTRY))
-}
-
-/// Terraform, unless there is any sign of OpenTofu, whose rules keep more objects. The files that
-/// this reads become inputs of the plan, so it is called only where the answer matters.
-pub(crate) fn of(setup: &Setup) -> Program {
-    let lock = setup.files.read(None, LOCK_FILE, SOURCE_BYTES);
-    // A lock file that cannot be parsed may be anybody's.
-    let has_sign = setup.memory.peer().program == Program::OpenTofu
-        || lock.is_ok_and(|lock| is_opentofus_lock(&String::from_utf8_lossy(&lock)) != Some(false))
-        || setup.files.kind(None, ".opentofu-version").is_ok()
-        || setup.tree.uses_enabled();
-    if has_sign {
-        Program::OpenTofu
-    } else {
-        Program::Terraform
-    }
 }
 
 /// `None` if it cannot be parsed.

@@ -8,11 +8,11 @@ use pravo_hcl::value::Name;
 use pravo_model as model;
 use pravo_model::specification::IgnoreChanges;
 
+pub use crate::config::DATA;
 use crate::config::Resource;
 use crate::memory::Memory;
 
-pub const DATA: &str = "terraform_data";
-/// Its dynamic arguments.
+/// The dynamic arguments of [`DATA`].
 pub const DATA_ARGUMENTS: [&str; 2] = ["input", "triggers_replace"];
 
 /// By the name of the attribute.

@@ -14,7 +14,7 @@
 //! | Which objects are forgotten, or must not be created or destroyed? | `rules` |
 //! | Which code does the approval of a provisioner cover? | `pins` |
 //! | Which program and version does a project follow, and what depends on that? | `peer` |
-//! | Could its code be meant for OpenTofu, where a mistake would destroy an object? | `dialect` |
+//! | Could its code be meant for OpenTofu, where a mistake would destroy an object? | `mount::dialect`, `dialect` |
 //! | Which files may a module read, and how do they make a saved plan stale? | `files` |
 //! | In which order are blocks evaluated, and what does a resource depend on? | `mount` |
 //! | How do HCL's values become a provider's, and back? | `values`; `dynamic` for the types that would be lost |

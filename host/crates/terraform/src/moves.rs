@@ -15,7 +15,6 @@ use pravo_model::{Address, Segment};
 use crate::address::{InstancePath, Key, ModulePath};
 use crate::config::{Endpoint, Moved, Part, Repetition};
 use crate::peer::Program;
-use crate::tree::Tree;
 
 /// How many earlier addresses one address may have. Blocks that apply independently of each other
 /// multiply them.
@@ -150,18 +149,8 @@ pub struct Moves {
 }
 
 impl Moves {
-    pub fn new(tree: &Tree) -> Self {
-        let mut moves = Self::default();
-        for (calls, tree) in tree.all() {
-            tree.module
-                .moves
-                .iter()
-                .for_each(|moved| moves.add(&calls, moved));
-        }
-        moves
-    }
-
-    fn add(&mut self, calls: &[Name], moved: &Moved) {
+    /// Adds a block of the module that the calls lead to.
+    pub(crate) fn add(&mut self, calls: &[Name], moved: &Moved) {
         let (index, from, to) = (
             self.statements.len(),
             selection(moved, &moved.from),
@@ -259,7 +248,12 @@ impl Moves {
     }
 
     /// Where Terraform would move a record before it plans. pravo deletes one where it is.
-    pub fn destination(&self, instance: &InstancePath, tree: &Tree) -> InstancePath {
+    /// `repetition` looks up the block of an instance.
+    pub fn destination<'a>(
+        &self,
+        instance: &InstancePath,
+        repetition: impl FnOnce(&InstancePath) -> Option<&'a Repetition>,
+    ) -> InstancePath {
         let (mut current, mut used) = (select(instance), HashSet::new());
         loop {
             let mut found = Vec::new();
@@ -271,7 +265,7 @@ impl Moves {
                 None => break,
             }
         }
-        let (mut path, mut module) = (instance.clone(), Some(tree));
+        let mut path = instance.clone();
         path.module.0.clear();
         for (part, instances) in &current {
             let key = match instances {
@@ -279,15 +273,11 @@ impl Moves {
                 Instances::All => None,
             };
             match part {
-                Part::Call(name) => {
-                    module = module.and_then(|tree| Some(&**tree.children.get(name)?));
-                    path.module.0.push((name.clone(), key));
-                }
+                Part::Call(name) => path.module.0.push((name.clone(), key)),
                 Part::Resource(resource) => (path.resource, path.key) = (resource.clone(), key),
             }
         }
-        let block = module.and_then(|tree| tree.module.resources.get(&path.resource));
-        match (block.map(|block| &block.repetition), &path.key) {
+        match (repetition(&path), &path.key) {
             _ if self.by_resource.overlaps(&current) => {}
             (Some(Repetition::Count(_)), None) => path.key = Some(Key::Index(0)),
             (Some(Repetition::Single | Repetition::Enabled(_)), Some(Key::Index(0))) => {

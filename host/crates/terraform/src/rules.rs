@@ -7,7 +7,6 @@ use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::{AddressPattern, PatternStep};
 
 use crate::config::{Moved, Part, Provisioner, Removed, Resource};
-use crate::dialect;
 use crate::mount::Setup;
 use crate::moves::{Instances, Moves, Selection, select_all, selection};
 use crate::peer::Program;
@@ -116,7 +115,7 @@ fn of_resource(resource: &Resource) -> Vec<Effect> {
 }
 
 fn of_removed(removed: &Removed, setup: &Setup) -> Vec<Effect> {
-    if !removed.is_explicit && dialect::of(setup) == Program::OpenTofu {
+    if !removed.is_explicit && setup.dialect() == Program::OpenTofu {
         let error = Diagnostic::error(
             "terraform.removed",
             "OpenTofu would keep the object, but Terraform would destroy it",

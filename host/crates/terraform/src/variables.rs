@@ -98,7 +98,7 @@ impl Variables {
                         )
                     }
                     // It may be for another run of the test.
-                    None if module.test.is_some() => {}
+                    None if module.is_tested => {}
                     None => errors.push(undeclared(module, origin, name)),
                 },
                 Source::File {
@@ -108,9 +108,9 @@ impl Variables {
                 } => {
                     let attributes = parse_file(module, path, text, *is_json, sources)
                         .map_err(|error| vec![error])?;
-                    variables.warnings.extend(
-                        unused(module, path, &attributes).filter(|_| module.test.is_none()),
-                    );
+                    variables
+                        .warnings
+                        .extend(unused(module, path, &attributes).filter(|_| !module.is_tested));
                     for Attribute { name, value } in attributes {
                         let variable = module.variables.get(&name.text);
                         last.extend(variable.map(|variable| {

@@ -7,7 +7,6 @@ use pravo_model::plan::{Action, Reason, ResourceChange};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
 use pravo_terraform::address::InstancePath;
-use pravo_terraform::moves::Moves;
 use pravo_workspace::migration::{Listing, PlanListing};
 use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
@@ -39,13 +38,13 @@ pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> Moved
         .filter(|change| matches!(change.action, Action::Delete | Action::Forget))
         .map(|change| &change.address)
         .collect();
-    let moves = Moves::new(&prior.tree);
+    let moves = prior.tree.moves();
     prior
         .records
         .iter()
         .filter(|listed| removed.contains(&listed.record.address))
         .filter_map(|listed| {
-            let path = moves.destination(&listed.path, &prior.tree);
+            let path = moves.destination(&listed.path, |path| prior.tree.repetition(path));
             (path != listed.path).then_some((&listed.record.address, path))
         })
         .collect()

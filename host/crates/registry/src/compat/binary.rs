@@ -8,7 +8,7 @@ use pravo_model::capability::Capabilities;
 
 use super::Lock;
 use super::resolve::Options;
-use crate::binary::{Binary, Platform, TerraformSetup};
+use crate::binaries::{Binary, Platform, TerraformSetup};
 use crate::requirement::wanted;
 use crate::resolver::{BinaryInstaller, resolve_one};
 use crate::{Artifact, Error, Inventory, Kind, Package, Requirement, ResolvedProvider};

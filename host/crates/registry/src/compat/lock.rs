@@ -8,8 +8,8 @@ use pravo_model::capability::{Grants, Needs};
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::binary::LockedBinary;
-use crate::package::{NameError, text_form};
+use crate::binaries::LockedBinary;
+use crate::identifiers::{NameError, text_form};
 use crate::{ContentHash, Entry, Error, LockFile, LockedComponent, Origin, Package, Requirement};
 
 /// Where a component comes from, as the lock file and `$source` write it.

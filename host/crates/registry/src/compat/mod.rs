@@ -3,6 +3,7 @@
 
 pub(crate) mod binary;
 mod lock;
+pub(crate) mod paths;
 pub mod resolve;
 #[cfg(test)]
 mod tests;
@@ -12,7 +13,7 @@ use std::fmt;
 use pravo_files::Environment;
 
 pub use self::lock::{Lock, Locked, Source};
-use crate::binary::BinaryError;
+use crate::binaries::BinaryError;
 use crate::manifest::MAX_COMPONENT;
 use crate::{Cache, Component, ContentHash, Error, Manifest, ManifestError, PinnedComponent};
 

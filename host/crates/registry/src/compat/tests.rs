@@ -5,7 +5,7 @@ use std::fs;
 use super::binary::{Machine, load_on, partition};
 use super::resolve::{Options, load, resolve, store};
 use super::*;
-use crate::binary::LockedBinary;
+use crate::binaries::LockedBinary;
 use crate::{LockFile, Package, Requirement, bundled};
 
 const RANDOM: &str = "pravo.dev/providers/hashicorp/random";

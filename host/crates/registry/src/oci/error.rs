@@ -5,7 +5,7 @@ use pravo_net::download::{self, redacted};
 use serde::Deserialize;
 use url::Url;
 
-use crate::binary::error::printable;
+use crate::binaries::error::printable;
 use crate::error::listed;
 
 /// Why a request to a registry failed. No message contains a credential.

@@ -7,7 +7,7 @@ use std::str::FromStr;
 use semver::Version;
 use url::Url;
 
-use crate::package::NameError;
+use crate::identifiers::NameError;
 
 /// A repository in a registry, written as `HOST[:PORT]/PATH`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]

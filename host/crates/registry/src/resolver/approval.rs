@@ -10,7 +10,7 @@ use pravo_model::capability::{
 use pravo_protected::Project;
 
 use super::{Context, ResolveOptions, ResolvedProvider, VerifiedComponent, listed, pins};
-use crate::binary::{LockedBinary, LockedGateway};
+use crate::binaries::{LockedBinary, LockedGateway};
 use crate::requirement::Wanted;
 use crate::{Artifact, Entry, Error, Inventory, LockedComponent, Origin};
 

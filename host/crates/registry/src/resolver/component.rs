@@ -5,7 +5,7 @@ use semver::Version;
 
 use super::version::{self, Preference};
 use super::{Context, Installer, VerifiedComponent};
-use crate::binary::Platform;
+use crate::binaries::Platform;
 use crate::error::listed;
 use crate::requirement::Wanted;
 use crate::signature::{Policy, Verdict};

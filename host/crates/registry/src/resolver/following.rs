@@ -9,9 +9,9 @@ use std::io;
 use semver::Version;
 
 use super::{Context, ResolvedProvider};
-use crate::binary::address::OPENTOFU_HOST;
-use crate::binary::config::{TERRAFORM_LOCK, TerraformLock};
-use crate::binary::names::Names;
+use crate::binaries::address::OPENTOFU_HOST;
+use crate::binaries::config::{TERRAFORM_LOCK, TerraformLock};
+use crate::binaries::names::Names;
 use crate::requirement::{Wanted, wanted};
 use crate::{Entry, Error, Inventory, LockFile, Origin, Package, Requirement};
 

@@ -7,8 +7,8 @@ use std::io;
 use std::path::Path;
 
 use super::{Context, Resolution, ResolvedProvider};
-use crate::binary::config::{Selection, TERRAFORM_LOCK, TerraformLock};
-use crate::binary::names::Names;
+use crate::binaries::config::{Selection, TERRAFORM_LOCK, TerraformLock};
+use crate::binaries::names::Names;
 use crate::launcher::{read_terraform_lock, write_terraform_lock};
 use crate::requirement::Wanted;
 use crate::{Entry, Error, Origin, Package};

@@ -29,7 +29,7 @@ pub(crate) use self::binary::BinaryInstaller;
 pub(crate) use self::component::ComponentInstaller;
 pub use self::resolution::{Resolution, ResolvedProvider, VerifiedComponent};
 use self::version::Preference;
-use crate::binary::{Platform, TerraformSetup};
+use crate::binaries::{Platform, TerraformSetup};
 use crate::requirement::{Wanted, wanted};
 use crate::source::{Catalog, ConfiguredCatalog, Search};
 use crate::{

@@ -7,9 +7,9 @@
 use semver::Version;
 
 use super::Context;
-use crate::binary::config::{Location, TERRAFORM_LOCK};
-use crate::binary::names::Names;
-use crate::binary::{Platform, TerraformSetup, data_directory};
+use crate::binaries::config::{Location, TERRAFORM_LOCK};
+use crate::binaries::names::Names;
+use crate::binaries::{Platform, TerraformSetup, data_directory};
 use crate::requirement::Wanted;
 use crate::source::{BinaryOffer, Place, terraform};
 use crate::{Error, Manifest, Origin, Package, bundled};

@@ -6,8 +6,8 @@ use pravo_model::capability::{Capabilities, Capability};
 use pravo_model::schema::ProviderSchema;
 
 use super::leading::LaggingEntry;
-use crate::binary::Binary;
-use crate::lock::LockedCommands;
+use crate::binaries::Binary;
+use crate::lock_file::LockedCommands;
 use crate::signature::Proof;
 use crate::terraform_modules::LockedTree;
 use crate::{

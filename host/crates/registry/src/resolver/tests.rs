@@ -9,8 +9,8 @@ use pravo_model::schema::{ProviderSchema, SCHEMA_FORMAT};
 use tempfile::TempDir;
 
 use super::*;
-use crate::binary::names::Names;
-use crate::binary::{BinaryError, ProviderAddress};
+use crate::binaries::names::Names;
+use crate::binaries::{BinaryError, ProviderAddress};
 use crate::manifest::MAX_COMPONENT;
 use crate::manifest::tests::{component, custom};
 use crate::source::{BinaryOffer, ComponentOffer, Payload, Source, SourceError, Versions};

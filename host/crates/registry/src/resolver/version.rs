@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use semver::Version;
 
 use super::Installer;
-use crate::binary::config::TERRAFORM_LOCK;
+use crate::binaries::config::TERRAFORM_LOCK;
 use crate::error::listed;
 use crate::requirement::Wanted;
 use crate::source::Search;

@@ -9,7 +9,7 @@ use sigstore_verify::crypto::{SigningScheme, VerificationKey};
 use sigstore_verify::types::{DerPublicKey, SignatureBytes};
 
 use crate::ContentHash;
-use crate::binary::error::printable;
+use crate::binaries::error::printable;
 
 /// A signer, as the lock file pins it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]

@@ -20,7 +20,7 @@ use super::find::Signature;
 use super::signer::PublicKey;
 use super::{SignatureError, Signer, settings};
 use crate::ContentHash;
-use crate::binary::error::printable;
+use crate::binaries::error::printable;
 
 const IN_TOTO: &str = "application/vnd.in-toto+json";
 /// Attestations have the same envelope as signatures, and differ only in this.

@@ -5,7 +5,7 @@ use std::fmt;
 use semver::Version;
 
 use super::{ComponentOffer, Origin, Source, SourceError, Versions};
-use crate::binary::Platform;
+use crate::binaries::Platform;
 use crate::{Component, Package, bundled};
 
 pub(super) struct Bundle<'s> {

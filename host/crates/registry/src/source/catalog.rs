@@ -5,9 +5,9 @@ use std::path::PathBuf;
 
 use super::directory::ProviderDirectories;
 use super::{BinaryOffer, ComponentOffer, Origin, Place, Search};
-use crate::binary::config::{Location, implied_mirrors};
-use crate::binary::names::Names;
-use crate::binary::{ProviderAddress, TerraformSetup};
+use crate::binaries::config::{Location, implied_mirrors};
+use crate::binaries::names::Names;
+use crate::binaries::{ProviderAddress, TerraformSetup};
 use crate::oci::{Client, RepositoryName};
 use crate::{Error, Inventory, OciSettings, Package, bundled};
 

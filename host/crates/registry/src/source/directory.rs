@@ -8,7 +8,7 @@ use std::{fmt, fs};
 use semver::Version;
 
 use super::{ComponentOffer, ConfiguredCatalog, Origin, Source, SourceError, Versions};
-use crate::binary::Platform;
+use crate::binaries::Platform;
 use crate::component::MIRRORED;
 use crate::{Component, Error, Package};
 

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use semver::Version;
 
 use super::{ComponentOffer, Origin, Source, SourceError, Versions};
-use crate::binary::Platform;
+use crate::binaries::Platform;
 use crate::{Component, Error, Inventory, Package};
 
 pub(super) struct ComponentFile<'s> {

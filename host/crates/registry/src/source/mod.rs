@@ -30,8 +30,8 @@ pub use self::origin::Origin;
 pub(crate) use self::origin::SUPPORTED;
 pub(crate) use self::search::{Place, Search};
 use self::terraform::shown;
-use crate::binary::locked::Hashes;
-use crate::binary::{BinaryError, Platform, ProviderAddress};
+use crate::binaries::locked::Hashes;
+use crate::binaries::{BinaryError, Platform, ProviderAddress};
 use crate::oci::{Descriptor, FetchedManifest, RepositoryName};
 use crate::{Component, Error, Package};
 

@@ -9,14 +9,14 @@ use semver::Version;
 use serde::Deserialize;
 
 use super::{ComponentOffer, Origin, Source, SourceError, Versions};
-use crate::binary::Platform;
-use crate::binary::error::printable;
+use crate::binaries::Platform;
+use crate::binaries::error::printable;
 use crate::error::listed;
+use crate::identifiers::NameError;
 use crate::oci::{
     self, Descriptor, FetchedManifest, Repository, RepositoryName, is_registry_host, tag_of,
     version_of,
 };
-use crate::package::NameError;
 use crate::{Component, ContentHash, Error, Inventory, ManifestError, Package};
 
 /// The media type of the layer.

@@ -12,8 +12,8 @@ use super::directory::ProviderDirectories;
 use super::file::{self, ComponentFile};
 use super::oci::OciComponents;
 use super::{ComponentOffer, ConfiguredCatalog, Source};
+use crate::identifiers::{NameError, Package, text_form};
 use crate::oci::{Client, RepositoryName};
-use crate::package::{NameError, Package, text_form};
 
 /// The forms of `$source`, for messages.
 pub(crate) const SUPPORTED: &str = "bundled, file:./path/to/component.wasm, \

@@ -5,7 +5,7 @@ use std::fmt;
 use semver::Version;
 
 use super::{Source, Versions};
-use crate::binary::Platform;
+use crate::binaries::Platform;
 use crate::error::listed;
 use crate::{Error, Package};
 

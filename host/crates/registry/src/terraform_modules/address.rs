@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use crate::binary::address::{OPENTOFU_HOST, TERRAFORM_HOST, normal_host};
+use crate::binaries::address::{OPENTOFU_HOST, TERRAFORM_HOST, normal_host};
 
 /// `[HOST/]NAMESPACE/NAME/SYSTEM`. Every part is safe in a URL.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]

@@ -11,11 +11,11 @@ use url::Url;
 
 use super::{LooseVersion, ModuleAddress};
 use crate::UserSettings;
-use crate::binary::BinaryError;
-use crate::binary::address::normal_host;
-use crate::binary::config::{CliConfig, name_for_messages, with_final_slash};
-use crate::binary::error::printable;
-use crate::binary::names::public_host;
+use crate::binaries::BinaryError;
+use crate::binaries::address::normal_host;
+use crate::binaries::config::{CliConfig, name_for_messages, with_final_slash};
+use crate::binaries::error::printable;
+use crate::binaries::names::public_host;
 use crate::source::terraform::{Http, Login, Pointer, join, shown};
 
 const SERVICE: &str = "modules.v1";

@@ -8,8 +8,8 @@ use std::time::SystemTime;
 
 use pravo_files::Environment;
 
-use crate::binary::environment::cache_directory;
-use crate::binary::hash::{is_settled, stamp};
+use crate::binaries::environment::cache_directory;
+use crate::binaries::hash::{is_settled, stamp};
 use crate::{ContentHash, files};
 
 /// Empty files in the user's cache, each named after the files that it vouches for. The default

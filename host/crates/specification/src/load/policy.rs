@@ -5,16 +5,12 @@ use std::path::Path;
 use std::sync::Arc;
 
 use super::{Package, Read, Reader, TagDefaults};
-use crate::Root;
 
 impl Reader {
-    /// Takes over the tags of a root, and marks the fields of the `sensitive` ones. `defaults` are
-    /// for the tags that the root does not have.
-    #[must_use]
-    #[doc(hidden)]
-    pub fn with_tags_of(
+    /// Takes over the tags of a root's reader.
+    pub(crate) fn with_tags_of(
         mut self,
-        root: &Root,
+        root: &Self,
         mut defaults: TagDefaults,
         sensitive: BTreeSet<String>,
     ) -> Self {

@@ -1,5 +1,6 @@
 //! A root: the package of a directory with all that it imports, read and parsed but not evaluated.
 
+mod gateway;
 mod generated;
 mod preview;
 mod published;
@@ -32,7 +33,7 @@ use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::gateway::{Gateway, refuse_root_allow};
 use crate::imports::{Imports, parse_generated, without_qualifier};
 use crate::literals;
-use crate::load::{Package, Reader, TagUsage, Tags};
+use crate::load::{Package, Reader, TagDefaults, TagUsage, Tags};
 use crate::package::{
     POLICY, Selection, builtin, module_package, project_package, provider_package_with,
 };
@@ -327,6 +328,19 @@ impl Root {
         self.reader.tag_usage()
     }
 
+    /// Gives its tags to the reader of a policy, and marks the fields of the `sensitive` ones.
+    /// `defaults` are for the tags that the root does not have.
+    #[must_use]
+    #[doc(hidden)]
+    pub fn pass_tags(
+        &self,
+        reader: Reader,
+        defaults: TagDefaults,
+        sensitive: BTreeSet<String>,
+    ) -> Reader {
+        reader.with_tags_of(&self.reader, defaults, sensitive)
+    }
+
     /// The package of the directory.
     pub fn package(&self) -> &Package {
         &self.root
@@ -537,7 +551,7 @@ impl Root {
             evaluator.session.track_skipped_code();
             let settings = settings(&mut evaluator)?;
             evaluator.check()?;
-            self.requirements.gateway.check_setting(&evaluator)?;
+            self.check_gateway(&evaluator)?;
             self.check_project_field(&mut evaluator)?;
             self.published
                 .check(&mut evaluator)

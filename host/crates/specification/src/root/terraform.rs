@@ -109,7 +109,7 @@ impl Root {
 
     /// The run of a `.tftest.hcl` file that the root is loaded for.
     pub fn test_run(&self) -> Option<&Arc<TestRun>> {
-        self.project()?.module.test.as_ref()
+        self.project()?.test.as_ref()
     }
 
     /// Replaces the variables that are set with those of the test's run, if there is one.

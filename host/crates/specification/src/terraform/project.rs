@@ -126,7 +126,6 @@ impl Project {
         // The helper module of a test need not use the project's providers.
         if project
             .tree
-            .module
             .test
             .as_ref()
             .is_some_and(|test| test.block.module.is_some())

@@ -43,7 +43,6 @@ pub use self::constants::{Constants, constant};
 pub(crate) use self::files::{File, decode};
 pub(crate) use self::providers::requirement;
 use crate::address::{Key, ResourceName};
-use crate::test_run::TestRun;
 
 pub type Expr = Arc<Expression>;
 
@@ -73,8 +72,8 @@ pub struct Module {
     pub(crate) other_version: Option<Span>,
     /// Whether its directory has `.tofu` files, which need not have been read.
     pub(crate) has_tofu_files: bool,
-    /// Set for the top module in a run of a test.
-    pub test: Option<Arc<TestRun>>,
+    /// Whether it is the top module in a run of a test.
+    pub(crate) is_tested: bool,
     /// The syntax of its files.
     pub(crate) files: Vec<Body>,
 }
@@ -238,6 +237,8 @@ pub struct RequiredProvider {
 /// The package of the provider `terraform.io/builtin/terraform`, which is part of pravo and needs
 /// no installation.
 pub const BUILTIN_PROVIDER: &str = "pravo.dev/providers/builtin/terraform";
+/// The resource type of that provider.
+pub const DATA: &str = "terraform_data";
 
 #[derive(Debug)]
 pub struct Check {

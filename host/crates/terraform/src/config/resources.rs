@@ -10,9 +10,10 @@ use super::providers::provider_name;
 use super::provisioners::provisioners;
 use super::traversal::{Step, Traversal, list};
 use super::values::conditions;
-use super::{Check, Constants, Expr, Lifecycle, Part, ProviderName, Repetition, Resource, newer};
+use super::{
+    Check, Constants, DATA, Expr, Lifecycle, Part, ProviderName, Repetition, Resource, newer,
+};
 use crate::address::ResourceName;
-use crate::dynamic::DATA;
 
 const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
 const MANAGED: Schema = Schema {

@@ -157,7 +157,6 @@ impl Scope for Names<'_> {
         if let Some(test) = self
             .module()
             .tree
-            .module
             .test
             .as_ref()
             .filter(|_| reference.root == "run")

@@ -25,6 +25,7 @@
 //! | What does the engine get to store as a project's outputs? | `outputs` |
 //! | When does a condition fail? | `conditions` |
 //! | How is code checked for any values? | `validation`, `attributes` |
+//! | Could the code be meant for OpenTofu? | `dialect` |
 //! | What is different while a test runs? | `testing` |
 //! | What does the console evaluate? | `console` |
 //! | When is a mount too large? | `usage` |
@@ -39,6 +40,7 @@ mod conditions;
 pub mod console;
 mod create_first;
 mod declared_values;
+mod dialect;
 mod evaluation;
 mod expansion;
 mod explain;
@@ -285,7 +287,7 @@ impl Mount {
             reads: KnownReads::default(),
             calls: Calls::default(),
             imports: Imports::new(&setup.tree.module),
-            moves: Moves::new(&setup.tree),
+            moves: setup.tree.moves(),
             dialect: None,
             create_first: CreateFirst::new(&setup.tree),
             inputs: HashMap::new(),

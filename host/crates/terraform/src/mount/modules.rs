@@ -125,7 +125,7 @@ impl Mount {
             }
             return;
         }
-        let judged = module.test.iter().filter(|test| test.is_judged());
+        let judged = instance.tree.test.iter().filter(|test| test.is_judged());
         let mut items = Vec::from_iter(
             judged.flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion)),
         );
@@ -418,7 +418,7 @@ impl Mount {
             ephemeral: output.ephemeral,
             ..Marks::NONE
         });
-        if let Some(test) = &declarations.test {
+        if let Some(test) = &self.modules.get(module).tree.test {
             test.add_to_verdict(|verdict| _ = verdict.outputs.insert(name.clone(), value.clone()));
         }
         Ok(Traced { value, trace })

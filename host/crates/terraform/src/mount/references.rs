@@ -86,7 +86,7 @@ pub(super) fn item(
                 &mut module.calls.keys(),
             )),
         },
-        "output" if module.test.is_some() => match module.outputs.get(name(0)?) {
+        "output" if module.is_tested => match module.outputs.get(name(0)?) {
             Some(output) => Ok((Item::Output(output.name.clone()), 1)),
             None => Err(undeclared("output", name(0)?, &mut module.outputs.keys())),
         },

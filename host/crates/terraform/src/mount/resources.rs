@@ -21,7 +21,6 @@ use super::references::{self, Edges};
 use super::{Mount, Slot, Trace, Turn, declared};
 use crate::address::{InstancePath, Key, ResourceName};
 use crate::config::{BUILTIN_PROVIDER, Repetition, Resource, suggestion};
-use crate::dialect;
 use crate::dynamic::with_copies;
 
 use crate::inventory::Listed;
@@ -341,7 +340,7 @@ impl Mount {
         self.claim(&address, Origin::Resource(resource.clone()))?;
         let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
         let mut previous = if kind == Kind::Resource {
-            let dialect = || *self.dialect.get_or_insert_with(|| dialect::of(&self.setup));
+            let dialect = || *self.dialect.get_or_insert_with(|| self.setup.dialect());
             self.moves.previous(&path, mount, resource.span, dialect)?
         } else {
             Vec::new()

@@ -58,7 +58,6 @@ impl Mount {
     pub(super) fn test(&self) -> Option<&Arc<TestRun>> {
         self.setup
             .tree
-            .module
             .test
             .as_ref()
             .filter(|_| !self.setup.is_validation)

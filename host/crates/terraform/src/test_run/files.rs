@@ -145,7 +145,8 @@ impl TreeReader<'_> {
             .map_err(|error| vec![error])?;
         let mocks = mocks::replace_providers(module, &used, &file, &block);
         let needed = variables::declare(module, &file, &block).map_err(|error| vec![error])?;
-        module.test = Some(Arc::new(TestRun {
+        module.is_tested = true;
+        tree.test = Some(Arc::new(TestRun {
             block,
             file,
             selection: Arc::clone(selection),

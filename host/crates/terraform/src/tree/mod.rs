@@ -41,7 +41,10 @@ pub use self::directory::is_source_name;
 pub use self::options::{Options, VariableSources};
 pub(crate) use self::references::check_all as check_all_references;
 use self::walk::Walk;
+use crate::address::InstancePath;
 use crate::config::{Module, Part, ProviderName, Repetition, RequiredProvider};
+use crate::moves::Moves;
+use crate::test_run::TestRun;
 
 #[derive(Debug)]
 pub struct Tree {
@@ -57,6 +60,8 @@ pub struct Tree {
     pub origins: BTreeMap<Name, Origin>,
     /// The values of the variables that have chosen the modules below it.
     pub chosen_by: BTreeMap<Name, Value>,
+    /// Set for the top module in a run of a test.
+    pub test: Option<Arc<TestRun>>,
 }
 
 /// The values of `source` and `version` in a call.
@@ -242,6 +247,26 @@ impl Tree {
             all.push((calls, tree));
         }
         all
+    }
+
+    /// The `moved` blocks of all modules.
+    pub fn moves(&self) -> Moves {
+        let mut moves = Moves::default();
+        for (calls, tree) in self.all() {
+            for moved in &tree.module.moves {
+                moves.add(&calls, moved);
+            }
+        }
+        moves
+    }
+
+    /// How the block of an instance is repeated, if it is in the configuration.
+    pub fn repetition(&self, instance: &InstancePath) -> Option<&Repetition> {
+        let mut tree = self;
+        for (call, _) in &instance.module.0 {
+            tree = tree.children.get(call)?;
+        }
+        Some(&tree.module.resources.get(&instance.resource)?.repetition)
     }
 
     /// Whether the module call or the resource at the end of a path is in the configuration.

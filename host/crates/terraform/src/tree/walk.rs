@@ -346,6 +346,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             children,
             origins,
             chosen_by: known.into_used(),
+            test: None,
         })?;
         self.report(refactoring::check(&tree).take(MAXIMUM_ERRORS));
         Some(tree.into())

@@ -122,9 +122,8 @@ impl Policies {
                 .map(|guard| guard.scope_of_policy(&file))
                 .unwrap_or_default();
             match pravo_specification::policy::load_within(&file, scope, |reader| {
-                reader
-                    .with_store(Arc::new(modules_of_policy(loader, &file)))
-                    .with_tags_of(root, defaults.clone(), sensitive.clone())
+                let reader = reader.with_store(Arc::new(modules_of_policy(loader, &file)));
+                root.pass_tags(reader, defaults.clone(), sensitive.clone())
             }) {
                 Ok(policy) => {
                     let sources = below(shown, policy.sources());

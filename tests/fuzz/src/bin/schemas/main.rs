@@ -6,9 +6,9 @@ mod legacy_schema;
 #[allow(dead_code)]
 #[path = "../../../../../host/crates/registry/src/oci/manifest.rs"]
 mod oci_manifest;
-#[allow(dead_code, unused_imports)]
-#[path = "../../../../../host/crates/registry/src/package.rs"]
-mod package;
+#[allow(dead_code)]
+#[path = "../../../../../host/crates/registry/src/identifiers.rs"]
+mod identifiers;
 #[allow(dead_code)]
 #[path = "../../../../../host/crates/registry/src/manifest.rs"]
 mod registry_manifest;
@@ -28,7 +28,7 @@ use pravo_model::schema::{ProviderSchema, with_blocks};
 use pravo_model::{Entries, Value, limits, msgpack};
 use prost::Message;
 
-use package::ContentHash;
+use identifiers::ContentHash;
 use stand_ins::*;
 
 fuzz_target!(|input: &[u8]| -> Corpus { pravo_fuzz::run(input, 32, check) });

@@ -20,21 +20,3 @@ pub mod rpc {
 pub mod terraform {
     pub type Terraform = serde::de::IgnoredAny;
 }
-
-pub mod compat {
-    pub struct Source;
-}
-
-pub mod binary {
-    pub mod address {
-        pub fn is_host(text: &str) -> bool {
-            text.split('.').all(crate::package::is_label)
-        }
-    }
-
-    pub mod hash {
-        pub fn sha256(_: impl std::io::Read) -> std::io::Result<crate::ContentHash> {
-            Err(std::io::ErrorKind::Unsupported.into())
-        }
-    }
-}

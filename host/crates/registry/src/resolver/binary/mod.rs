@@ -15,11 +15,13 @@ use semver::Version;
 use self::verify::VerifiedPackage;
 use super::version::Preference;
 use super::{Context, Installer, VerifiedComponent};
-use crate::binary::config::{TERRAFORM_LOCK, TerraformLock};
-use crate::binary::installed::{Contents, Receipt};
-use crate::binary::names::Names;
-use crate::binary::store::{Release, Unpacked};
-use crate::binary::{Binary, LockedBinary, PackageHash, Platform, ProviderAddress, TerraformSetup};
+use crate::binaries::config::{TERRAFORM_LOCK, TerraformLock};
+use crate::binaries::installed::{Contents, Receipt};
+use crate::binaries::names::Names;
+use crate::binaries::store::{Release, Unpacked};
+use crate::binaries::{
+    Binary, LockedBinary, PackageHash, Platform, ProviderAddress, TerraformSetup,
+};
 use crate::requirement::Wanted;
 use crate::source::{Archive, BinaryOffer, Payload, Search};
 use crate::{Artifact, Entry, Error};

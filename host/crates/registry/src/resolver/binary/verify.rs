@@ -6,16 +6,15 @@ use std::io::Seek;
 use semver::Version;
 
 use super::BinaryInstaller;
-use crate::Error;
-use crate::binary::config::TerraformLock;
-use crate::binary::error::{BinaryError, Result};
-use crate::binary::hash::sha256;
-use crate::binary::locked::Hashes;
-use crate::binary::names::Names;
-use crate::binary::store::{Release, Store, Unpacked};
-use crate::binary::{PackageHash, Platform, archive};
+use crate::binaries::config::TerraformLock;
+use crate::binaries::error::{BinaryError, Result};
+use crate::binaries::locked::Hashes;
+use crate::binaries::names::Names;
+use crate::binaries::store::{Release, Store, Unpacked};
+use crate::binaries::{PackageHash, Platform, archive};
 use crate::error::listed;
 use crate::source::{Archive, BinaryOffer, Payload, Search};
+use crate::{ContentHash, Error};
 
 /// The package to fetch.
 pub(super) struct Request<'r> {
@@ -225,7 +224,7 @@ impl BinaryInstaller<'_> {
         };
         let packed = file
             .rewind()
-            .and_then(|()| sha256(&file))
+            .and_then(|()| ContentHash::of_stream(&file))
             .map(PackageHash::Archive)
             .map_err(BinaryError::system("read", expected.from.as_ref()))?;
         expected.check(Some(packed), None)?;

@@ -8,8 +8,8 @@ use std::{fmt, fs};
 
 use semver::Version;
 
-use crate::binary::error::{BinaryError, Result};
-use crate::binary::{Platform, ProviderAddress, archive};
+use crate::binaries::error::{BinaryError, Result};
+use crate::binaries::{Platform, ProviderAddress, archive};
 use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 
 pub(super) struct FilesystemMirror<'s> {

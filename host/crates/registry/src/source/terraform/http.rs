@@ -13,9 +13,9 @@ pub use pravo_net::download::{is_https, redacted as shown, with_login_of};
 use serde::de::DeserializeOwned;
 use url::Url;
 
-use crate::binary::archive;
-use crate::binary::config::CliConfig;
-use crate::binary::error::{BinaryError, Result, printable};
+use crate::binaries::archive;
+use crate::binaries::config::CliConfig;
+use crate::binaries::error::{BinaryError, Result, printable};
 
 /// The size limit of every response except an archive.
 const MAX_DOCUMENT: u64 = 16 << 20;

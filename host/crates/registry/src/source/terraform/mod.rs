@@ -8,8 +8,8 @@ mod registry;
 mod signature;
 
 pub(crate) use self::http::{Http, Login, Pointer, join, shown};
-use crate::binary::ProviderAddress;
-use crate::binary::config::{CliConfig, Location};
+use crate::binaries::ProviderAddress;
+use crate::binaries::config::{CliConfig, Location};
 use crate::oci::Client;
 use crate::source::{BinaryOffer, Source};
 

@@ -10,10 +10,10 @@ use serde::de::IgnoredAny;
 use url::Url;
 
 use super::http::{Document, Http, Login, join, join_verified, shown, with_login_of};
-use crate::binary::config::CliConfig;
-use crate::binary::error::Result;
-use crate::binary::locked::Hashes;
-use crate::binary::{Platform, ProviderAddress};
+use crate::binaries::config::CliConfig;
+use crate::binaries::error::Result;
+use crate::binaries::locked::Hashes;
+use crate::binaries::{Platform, ProviderAddress};
 use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 
 pub(super) struct NetworkMirror<'s> {

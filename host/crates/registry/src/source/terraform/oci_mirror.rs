@@ -5,8 +5,8 @@ use std::fmt;
 
 use semver::Version;
 
-use crate::binary::config::RepositoryTemplate;
-use crate::binary::{BinaryError, PackageHash, Platform, ProviderAddress};
+use crate::binaries::config::RepositoryTemplate;
+use crate::binaries::{BinaryError, PackageHash, Platform, ProviderAddress};
 use crate::oci::{Client, Descriptor, Repository, RepositoryName, tag_of, version_of};
 use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 

@@ -12,11 +12,11 @@ use url::Url;
 
 use super::http::{Document, Http, Login, is_https, join, join_verified, shown};
 use super::signature;
-use crate::binary::address::OPENTOFU_HOST;
-use crate::binary::config::{CliConfig, with_final_slash};
-use crate::binary::error::{BinaryError, Result, printable};
-use crate::binary::locked::Hashes;
-use crate::binary::{PackageHash, Platform, ProviderAddress, archive};
+use crate::binaries::address::OPENTOFU_HOST;
+use crate::binaries::config::{CliConfig, with_final_slash};
+use crate::binaries::error::{BinaryError, Result, printable};
+use crate::binaries::locked::Hashes;
+use crate::binaries::{PackageHash, Platform, ProviderAddress, archive};
 use crate::error::listed;
 use crate::source::{Archive, BinaryOffer, Payload, Source, SourceError, Versions};
 

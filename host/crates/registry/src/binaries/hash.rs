@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fmt;
 use std::fs::{self, File, Metadata};
-use std::io::{self, BufReader, Read};
+use std::io;
 use std::os::unix::fs::MetadataExt;
 use std::path::{Path, PathBuf};
 use std::str::FromStr;
@@ -12,10 +12,9 @@ use std::time::{Duration, SystemTime};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use serde::{Deserialize, Serialize};
-use sha2::{Digest, Sha256};
 
 use super::error::{BinaryError, Result};
-use crate::package::{ContentHash, NameError, text_form};
+use crate::identifiers::{ContentHash, NameError, text_form};
 
 /// The maximum number of files and directories in a package.
 pub(crate) const MAX_ENTRIES: usize = 50_000;
@@ -94,15 +93,6 @@ impl fmt::Display for PackageHash {
     }
 }
 
-pub(crate) fn sha256(reader: impl Read) -> io::Result<ContentHash> {
-    let mut hasher = Sha256::new();
-    io::copy(
-        &mut BufReader::with_capacity(256 << 10, reader),
-        &mut hasher,
-    )?;
-    Ok(ContentHash(hasher.finalize().into()))
-}
-
 /// The files of an unpacked package, by relative path. Symbolic links are followed.
 pub(crate) struct Listing {
     directory: PathBuf,
@@ -126,7 +116,7 @@ impl Listing {
             Ok((
                 name.clone(),
                 File::open(&path)
-                    .and_then(sha256)
+                    .and_then(ContentHash::of_stream)
                     .map_err(BinaryError::system("read", &path))?,
             ))
         };

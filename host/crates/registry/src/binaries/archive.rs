@@ -10,8 +10,9 @@ use semver::Version;
 use zip::ZipArchive;
 
 use super::error::{BinaryError, Result, printable};
-use super::hash::{MAX_ENTRIES, sha256};
+use super::hash::MAX_ENTRIES;
 use super::{PackageHash, Platform, ProviderAddress};
+use crate::ContentHash;
 
 /// The size limit of a package, packed or unpacked.
 pub(crate) const MAX_BYTES: u64 = 4 << 30;
@@ -61,7 +62,7 @@ pub(crate) fn hash_entries(archive: &File, from: &str) -> Result<PackageHash> {
                 entry.name()?.into_owned(),
                 if entry.is_dir() { 0 } else { entry.size() },
             );
-            digests.insert(name, sha256(entry.take(size))?);
+            digests.insert(name, ContentHash::of_stream(entry.take(size))?);
         }
         Ok(PackageHash::of_files(&digests))
     };

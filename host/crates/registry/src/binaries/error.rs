@@ -10,7 +10,7 @@ use semver::Version;
 use super::config::{TERRAFORM_LOCK, name_for_messages};
 use super::{PackageHash, Platform};
 use crate::error::{Error, listed};
-use crate::package::Package;
+use crate::identifiers::Package;
 
 pub(crate) type Result<T, E = BinaryError> = std::result::Result<T, E>;
 

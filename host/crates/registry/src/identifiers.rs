@@ -1,13 +1,11 @@
 //! The names of provider packages, and content hashes.
 
 use std::fmt;
+use std::io::{self, BufReader, Read};
 use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest, Sha256};
-
-use crate::binary::address::is_host;
-pub use crate::compat::Source;
 
 /// The prefix of every provider package's import path.
 const PREFIX: &str = "pravo.dev/providers/";
@@ -38,6 +36,11 @@ pub(crate) fn is_label(text: &str) -> bool {
     text.len() <= 100
         && text.starts_with(is_plain)
         && text.chars().all(|c| is_plain(c) || c == '-' || c == '_')
+}
+
+/// Whether a string is a host name in lower-case ASCII, without a port.
+pub(crate) fn is_host(text: &str) -> bool {
+    text.len() <= 253 && text.split('.').all(is_label)
 }
 
 /// A string with invalid syntax.
@@ -160,8 +163,13 @@ impl ContentHash {
 
     /// The hash of a stream.
     #[doc(hidden)]
-    pub fn of_stream(stream: impl std::io::Read) -> std::io::Result<Self> {
-        crate::binary::hash::sha256(stream)
+    pub fn of_stream(stream: impl Read) -> io::Result<Self> {
+        let mut hasher = Sha256::new();
+        io::copy(
+            &mut BufReader::with_capacity(256 << 10, stream),
+            &mut hasher,
+        )?;
+        Ok(Self(hasher.finalize().into()))
     }
 
     /// Only the digits, which are safe to use as a file name.

@@ -19,16 +19,10 @@ mod setup;
 pub(crate) mod store;
 
 pub use address::{Platform, ProviderAddress};
-#[doc(hidden)]
 pub use environment::data_directory;
 pub use error::BinaryError;
 pub use hash::PackageHash;
 pub use installed::Binary;
 pub use locked::LockedBinary;
-#[doc(hidden)]
 pub use locked::LockedGateway;
 pub(crate) use setup::TerraformSetup;
-
-pub use crate::compat::binary::{
-    Binaries, InstallOptions, Installer, Machine, ResolvedBinary, load, load_on, partition,
-};

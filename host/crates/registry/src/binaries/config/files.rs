@@ -4,7 +4,7 @@ use std::path::{Path, PathBuf};
 
 use pravo_files::Environment;
 
-use crate::binary::environment::{absolute_path, base_directory, in_home};
+use crate::binaries::environment::{absolute_path, base_directory, in_home};
 
 /// The variable that names the only file to read, and that file.
 pub(super) fn named(environment: &Environment) -> Option<(&'static str, PathBuf)> {

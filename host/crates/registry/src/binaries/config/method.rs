@@ -5,10 +5,10 @@ use std::path::PathBuf;
 use url::Url;
 
 use super::hcl::{Invalid, Item};
-use crate::binary::ProviderAddress;
-use crate::binary::address::normal_host;
+use crate::binaries::ProviderAddress;
+use crate::binaries::address::normal_host;
+use crate::identifiers::is_label;
 use crate::oci::RepositoryName;
-use crate::package::is_label;
 
 /// Where packages come from.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -23,7 +23,7 @@ use super::ProviderAddress;
 use super::address::normal_host;
 use super::environment::{in_home, resolved_path};
 use crate::error::Error;
-use crate::lock::position;
+use crate::lock_file::position;
 
 /// The size limit of a file.
 const MAX_BYTES: u64 = 4 << 20;

@@ -15,9 +15,8 @@ use pravo_model::front_end::provisioner::Pin;
 use semver::Version;
 use serde::{Deserialize, Serialize};
 
-use crate::binary::{LockedBinary, LockedGateway, ProviderAddress};
+use crate::binaries::{LockedBinary, LockedGateway, ProviderAddress};
 use crate::bundled;
-pub use crate::compat::{Lock, Locked};
 use crate::terraform_modules::LockedTree;
 use crate::{Cache, ContentHash, Error, Kind, Origin, Package, Requirement, Signer, files};
 

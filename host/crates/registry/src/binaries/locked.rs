@@ -7,7 +7,7 @@ use semver::Version;
 use serde::{Deserialize, Serialize};
 
 use super::{PackageHash, Platform, ProviderAddress};
-use crate::package::Package;
+use crate::identifiers::Package;
 
 pub(crate) type Hashes = BTreeSet<PackageHash>;
 

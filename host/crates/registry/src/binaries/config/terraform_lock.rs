@@ -9,9 +9,9 @@ use semver::Version;
 use super::MAX_BYTES;
 use super::hcl::{self, Invalid, Item};
 use crate::Constraint;
-use crate::binary::ProviderAddress;
-use crate::binary::locked::Hashes;
-use crate::lock::position;
+use crate::binaries::ProviderAddress;
+use crate::binaries::locked::Hashes;
+use crate::lock_file::position;
 
 pub const TERRAFORM_LOCK: &str = pravo_protected::names::TERRAFORM_LOCK;
 

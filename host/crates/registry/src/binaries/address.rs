@@ -6,7 +6,7 @@ use std::str::FromStr;
 
 use serde::{Deserialize, Serialize};
 
-use crate::package::{NameError, Package, is_label, text_form};
+use crate::identifiers::{NameError, Package, is_host, is_label, text_form};
 
 /// The default registry. The terms of Terraform's allow downloads only for use with Terraform.
 pub(crate) const OPENTOFU_HOST: &str = "registry.opentofu.org";
@@ -163,11 +163,6 @@ impl fmt::Display for SourceAddress {
             write!(f, "{}/{}", self.address.namespace, self.address.name)
         }
     }
-}
-
-/// Whether a string is a host name in lower-case ASCII, without a port.
-pub(crate) fn is_host(text: &str) -> bool {
-    text.len() <= 253 && text.split('.').all(is_label)
 }
 
 /// A host in the form in which hosts are compared: lower case, Punycode, without the default port.
