@@ -22,7 +22,7 @@
 //! the [`session`]. The evaluator is a stack of layers, each of which uses only those before it:
 //! `graph` holds the data; `check`, `limits`, `order`, `hosting` and `schedule` have private state;
 //! `rules` and `report` evaluate nothing; `eval` is the recursive core; `inspect` reads results;
-//! `session` is the public interface. `tests/cue/layers.rs` enforces this.
+//! `session` is the public interface. `tests/tests/layers` enforces this.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -117,7 +117,7 @@
 //! # Ok::<(), Box<dyn std::error::Error>>(())
 //! ```
 
-// The modules are layers; each uses only those before it, which tests/cue/layers.rs checks:
+// The modules are layers; each uses only those before it, which tests/tests/layers checks:
 // program, graph, check, limits, order, hosting, schedule, rules, report, eval, inspect, session,
 // packages, compile, export, compat.
 pub mod builtin;

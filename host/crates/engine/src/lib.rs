@@ -11,7 +11,7 @@
 //! # Where to look
 //!
 //! Every run starts from an `Engine`. Each directory starts with a guide to its modules. They
-//! depend on each other in one direction only, which `tests/layers.rs` lists and checks.
+//! depend on each other in one direction only, which `tests/tests/layers` lists and checks.
 //!
 //! | Question | Module |
 //! |---|---|

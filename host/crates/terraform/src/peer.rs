@@ -1,6 +1,10 @@
 //! The program and the version that a project follows, and the rules that depend on them.
 //!
 //! What is said here about releases after [`Peer::tested`] comes from their sources.
+//!
+//! Every such rule belongs here. `pravo_hcl` and the engine know no versions: the first asks its
+//! host about a `Revision`, and the second gets a flag on each trigger. The state's `memory` stores
+//! the peer.
 
 use std::fmt;
 use std::path::Path;

@@ -3,6 +3,9 @@
 //! Each method encodes its request, makes one call, and checks that the response has the right
 //! number of results and that every value has its type from the schema. Whether a plan matches its
 //! configuration, or a result its plan, is checked by the engine for all kinds of provider.
+//!
+//! New defaults, former names and doubtful identities are handled here, so they are the same for
+//! every SDK, and when the component is served to Terraform.
 
 mod apply;
 mod identity;

@@ -25,7 +25,7 @@
 //!
 //! # Where to look
 //!
-//! Each directory uses only those in the rows before it, which `tests/layers.rs` checks. A directory
+//! Each directory uses only those in the rows before it, which `tests/tests/layers` checks. A directory
 //! may add methods to [`Loader`] or [`Workspace`], but no earlier one may call them.
 //!
 //! | Directory | Questions that it answers |

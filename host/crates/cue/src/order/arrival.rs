@@ -4,6 +4,9 @@
 //! key from its causes in the [`Timeline`]: the round, wake and pass of its task, then the key of
 //! whatever made that task, and so on. Parts that were added without a wait for the host between
 //! them form a *batch*, and keep their order among themselves.
+//!
+//! Really delivering the answers in a fixed order would make resources wait for unrelated ones
+//! during an apply.
 
 use std::cell::RefCell;
 use std::rc::Rc;

@@ -1,4 +1,7 @@
 //! Checks the rules of policies that have waited for values which the plan did not know.
+//!
+//! A rule may wait with `@defer()` only where a step can still be stopped without loss. The policy
+//! is checked again in that step.
 
 use std::collections::{BTreeSet, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};

@@ -1,6 +1,6 @@
 //! Computes a plan.
 //!
-//! Each directory uses only those before it, which `tests/layers.rs` checks:
+//! Each directory uses only those before it, which `tests/tests/layers` checks:
 //!
 //! | Directory | Contents |
 //! |---|---|

@@ -2,6 +2,9 @@
 //!
 //! Only the code and the providers' schemas tell which other objects that may have affected, and an
 //! import has neither. So it lists its changes, and plans go by that list until a whole one is applied.
+//!
+//! The records of the first import are planned before they are read. If the changes are not known,
+//! or a state that is not synced has caught up, all records count as never read.
 
 use std::collections::BTreeSet;
 

@@ -3,6 +3,9 @@
 //! The history shows that a record appeared, changed or disappeared, but not why. So each apply
 //! stores, before its first change, what it is going to do at each address. It takes the changes
 //! that it has skipped out again. If it is killed, they all count as made.
+//!
+//! For saved plans, it also has a digest of the code, the instances that the changes depend on, and
+//! what the code protects.
 
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -2,6 +2,8 @@
 //!
 //! Landlock's rule stays with the old file, and a rule for the directory would open its other files
 //! too. So pravo opens these files for the process. This module decides which ones.
+//!
+//! Starting a process with new rules would not help a call that is already running.
 
 use std::collections::HashMap;
 use std::ffi::OsString;

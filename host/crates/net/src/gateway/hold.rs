@@ -2,6 +2,8 @@
 //!
 //! Providers handle a refusal badly: some crash, and take their other calls with them. A call that
 //! ends before the answer cannot have been misled by it, and the call that remains is the sender.
+//!
+//! Nothing in the request itself says which call has sent it.
 
 use std::sync::Arc;
 use std::time::Duration;

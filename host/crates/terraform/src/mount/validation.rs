@@ -6,6 +6,9 @@
 //!
 //! Terraform's validation passes over some code, such as the references in a `dynamic` block whose
 //! collection is unknown. Published modules may have mistakes there, so those are only warnings.
+//!
+//! `validate` hands the resulting bodies to the providers. Plans and tests run the same check on
+//! its own, with only the schemas.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;

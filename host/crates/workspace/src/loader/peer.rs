@@ -1,4 +1,6 @@
 //! Finds out which program and version a project follows. See [`pravo_terraform::peer`].
+//!
+//! The writer of Terraform's state decides, or the version files if the state is new.
 
 use pravo_terraform::dialect;
 use pravo_terraform::hcl::limits::SOURCE_BYTES;

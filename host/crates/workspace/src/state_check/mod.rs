@@ -13,6 +13,8 @@
 //! | What has become of Terraform's state since the import, and who owns it? | `predecessor` |
 //!
 //! Evidence that cannot result from correct use causes an error, and any other a warning.
+//!
+//! Add a new case to the table in `tests` first.
 
 mod decision;
 mod facts;

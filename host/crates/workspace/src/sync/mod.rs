@@ -19,6 +19,10 @@
 //! | Which objects have to be read after a run of Terraform? | `effects` |
 //! | What happens under the locks? | `session`, `writer` |
 //! | Which plans are refused? | `check` |
+//!
+//! A reader's pull is a *provisional* transaction. The next run that locks stores the same one,
+//! which keeps a plan from a read-only job valid. pravo's store never stands in for a missing state
+//! unless the user asks for that.
 
 mod adoption;
 mod base;

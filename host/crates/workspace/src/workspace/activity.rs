@@ -1,4 +1,8 @@
 //! The record of what providers did: where it is stored, and the grants that follow from it.
+//!
+//! It is stored in one annotation at the end of an apply. It also has the requests of changes as
+//! templates, against which `run::request_lists` checks a plan's replacements and the steps that
+//! they wait for.
 
 use std::collections::BTreeMap;
 

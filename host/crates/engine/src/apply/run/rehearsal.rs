@@ -1,5 +1,8 @@
 //! Makes up for the dry run of a replacement that was planned with a login that may not write. The
 //! create would ask the service too, but only after the old object is gone.
+//!
+//! A provider shows that it has made no dry run by leaving its `conflicts` attribute unknown. The
+//! apply plans such a step again, and a replacement before anything is destroyed.
 
 use pravo_diag::Diagnostic;
 use pravo_model::plan::Reason;

@@ -4,6 +4,8 @@
 //! replacements, and of the changes that they wait for, are compared with what the plan knew. A body
 //! that needs the result of a step may need the destruction too, so it is not awaited. A survey
 //! evaluates it with the planned objects instead.
+//!
+//! For this, a plan keeps digests of the values that it knew.
 
 use std::collections::{BTreeSet, HashMap, HashSet, VecDeque};
 

@@ -2,6 +2,9 @@
 //!
 //! Each record that a plan visits is checked on its own. This covers the rest: records that were
 //! skipped, new objects, and records that have no location yet.
+//!
+//! A record of Terraform's that has no location is taken to be in the account of its instance's
+//! other records.
 
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 

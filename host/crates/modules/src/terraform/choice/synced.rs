@@ -2,6 +2,8 @@
 //!
 //! Terraform has no lock for modules. It keeps the copy that a checkout has, and otherwise takes the newest that
 //! fits. So here a pin only proves that an exact version still has the same files.
+//!
+//! `init --check` keeps the pins, and marks the outdated ones in `modules.json`.
 
 use pravo_diag::Diagnostic;
 use pravo_registry::terraform_modules::{LockedTree, LooseVersion};

@@ -1,5 +1,7 @@
 //! Finds placeholders and masked credentials. They look like data, but must be neither sent to a
 //! server nor stored.
+//!
+//! They start with fixed marks, so any later run recognises one without a table.
 
 use std::sync::LazyLock;
 

@@ -1,5 +1,8 @@
 //! Gives a provider placeholders for its secrets, and puts the secrets back where a grant allows it.
 //!
+//! The grant fixes that place, since a provider that could choose it could have the secret stored
+//! and read it back. The policy, the log and recordings see only the request with the placeholder.
+//!
 //! | Question | Module |
 //! |---|---|
 //! | Where does a request have one, and may it be there? | `request` |

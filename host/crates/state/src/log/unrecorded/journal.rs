@@ -3,6 +3,9 @@
 //!
 //! Nothing is saved unless the result of a provider call is at stake. Otherwise the command has simply
 //! failed, and must not take effect later.
+//!
+//! Usually only the commits that have failed are saved. If the state has gone back in time, all of
+//! them are. A writer notices that because its previous commit is gone.
 
 use std::collections::{BTreeSet, HashSet};
 use std::io::{self, ErrorKind};

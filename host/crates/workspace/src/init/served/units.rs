@@ -1,4 +1,7 @@
 //! Which installation a unit of Terragrunt uses: its own, or one that it shares with a whole tree.
+//!
+//! That decides the lock file and the cache. The component's root is still the copy in which
+//! Terraform runs.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
