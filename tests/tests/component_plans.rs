@@ -246,7 +246,7 @@ fn an_empty_identity_is_never_recorded() {
         sandbox
             .pravo(command)
             .exits(1)
-            .says(&["a create was interrupted"]);
+            .says(&["a create was interrupted or failed halfway"]);
     }
 
     let sandbox = project(r#"resource "search_token" "a" {}"#);

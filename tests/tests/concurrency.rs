@@ -235,7 +235,7 @@ pet: $trace.#Resource.trace_object & {name: "pet"}
     let plan = sandbox
         .pravo("plan")
         .exits(1)
-        .says(&["next: a create was interrupted before the provider responded"]);
+        .says(&["next: a create was interrupted or failed halfway"]);
     assert!(
         plan.stdout.starts_with("Held back: next.\n"),
         "{}",

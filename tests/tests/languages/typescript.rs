@@ -280,7 +280,7 @@ fn a_failed_create_keeps_its_object(sandbox: &Sandbox, cards: &Cards) {
         sandbox
             .pravo("plan")
             .exits(1)
-            .says(&["the object may exist"]);
+            .says(&["or failed halfway, so the object may exist"]);
         sandbox.pravo("state rm f").exits(0);
     }
 }

@@ -58,7 +58,7 @@ pub enum Status {
     Ready,
     /// Its creation failed partway, so the next plan replaces it.
     Tainted,
-    /// A create was interrupted before the provider responded, so the object may exist.
+    /// A create was interrupted or failed halfway, so the object may exist.
     Uncertain,
 }
 

@@ -13,8 +13,7 @@ fn two() -> Bench {
     ])
 }
 
-const UNCERTAIN: &str =
-    "a: a create was interrupted before the provider responded, so the object may exist";
+const UNCERTAIN: &str = "a: a create was interrupted or failed halfway, so the object may exist";
 
 #[tokio::test]
 async fn a_cut_off_create_is_uncertain_until_it_is_retried() {

@@ -64,10 +64,9 @@ pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
 /// The error for an uncertain address.
 pub(crate) fn uncertain(address: &Address, language: Language) -> Diagnostic {
     let import = language.spell(Remedy::Import);
-    let text = format!(
-        "{address}: a create was interrupted before the provider responded, so the object may \
-         exist"
-    );
+    // An open intent does not say whether the provider has responded with an error.
+    let text =
+        format!("{address}: a create was interrupted or failed halfway, so the object may exist");
     Diagnostic::error("state.uncertain", text)
         .with_path(address.to_string())
         .with_help(format!(

@@ -41,7 +41,7 @@ pub(crate) fn check_adoption(
     let ending = if has_failed {
         "failed"
     } else {
-        "was interrupted"
+        "was interrupted or failed halfway"
     };
     let summary = format!("{address}: an object with its identity exists, but its create {ending}");
     let doubt = "pravo cannot tell whether it created that object, or somebody else did.";
