@@ -128,6 +128,34 @@ test("a create that fails half way keeps its object", async () => {
   await assert.rejects(slow.create("disk", { name: "n" }), /Interrupted while waiting for the disk/);
 });
 
+test("a failed create is recorded only if its identity shows that the object is new", async () => {
+  const identified = (names: string[], id: string, fails = true) => {
+    const attributes = {
+      name: required(t.string, { replace: true, identity: names.includes("name") }),
+      id: computed(t.string, { identity: names.includes("id") }),
+    };
+    const create: Resource<typeof attributes>["create"] = ({ name }, { partial }) => {
+      partial({ id });
+      return fails ? Promise.reject(new ProviderError("No room")) : { name, id };
+    };
+    const resources = { disk: { attributes, create, read: () => null, delete() {} } };
+    return new Lab(defineProvider({ resources })).create("disk", { name: "n" });
+  };
+  for (const [names, id, isRecorded] of [
+    [[], "", true],
+    [["id"], "7", true],
+    [["id"], "", false],
+    [["name"], "7", false],
+    [["name", "id"], "", false],
+    [["name", "id"], "7", true],
+  ] as const) {
+    const { message, recorded } = await failure(identified([...names], id));
+    assert.deepEqual([message, recorded], ["No room", isRecorded ? { name: "n", id } : undefined], `${names} ${id}`);
+  }
+  assert.deepEqual(await identified(["name"], "", false), { name: "n", id: "" });
+  await assert.rejects(identified(["id"], "", false), /empty identity: It has to set id/);
+});
+
 test("a failure does not overtake the request that creates the object", async () => {
   const create: Disk["create"] = async (_, { partial }) => {
     const creating = http.post("https://api.test/disks").then(() => partial({ id: "d7" }));

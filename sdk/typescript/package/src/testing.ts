@@ -9,6 +9,7 @@ import * as operations from "./operations.ts";
 import { type AnyDescribed, type AnyProvider, type Members, member, objectType, type Provider } from "./provider.ts";
 import type { Attributes, Config, Planned, State, Type } from "./schema.ts";
 import type { LabHost } from "./testing/globals.ts";
+import { emptyIdentity, hasConfiguredIdentity } from "./testing/identity.ts";
 import { whyNotListed } from "./testing/listed.ts";
 import { Loop } from "./testing/loop.ts";
 import { declaredListings, declaredNeeds, declaredReads } from "./testing/manifest.ts";
@@ -166,12 +167,17 @@ export class Lab<A extends Attributes, C, R extends Members, D extends Members> 
   async #apply(name: string, change: operations.Change): Promise<never> {
     const [resource, configuration] = [this.#resource(name), await this.#configuration()];
     const { value, diagnostics } = await this.#run(true, () => operations.apply(resource, configuration, change));
-    const recorded = value && this.#store(name, value);
+    const empty = value?.value ? emptyIdentity(resource.attributes, change, value.value) : undefined;
+    if (empty) {
+      this.#report(hasErrors(diagnostics) ? diagnostics : [...diagnostics, empty]);
+    }
     const contradiction = value && !hasErrors(diagnostics) && contradicted(objectType(resource), change.planned, value.value, []);
     if (contradiction) {
       diagnostics.push({ severity: "error", summary: "The result differs from the plan", detail: formatPath(contradiction), path: contradiction });
     }
-    this.#report(diagnostics, recorded);
+    const mayHaveExisted = value && change.prior === null && hasConfiguredIdentity(resource.attributes, change, value.value);
+    const recorded = value && this.#store(name, value);
+    this.#report(diagnostics, mayHaveExisted ? undefined : recorded);
     return recorded as never;
   }
 
