@@ -62,6 +62,10 @@ fn the_template_is_tested_published_and_applied() {
         "another directory gave other bytes"
     );
     let text = String::from_utf8_lossy(&published);
+    assert!(
+        text.contains("crypto/tls.") && !text.contains("crypto/tls.(*clientHandshakeState)."),
+        "the component contains TLS's handshake, which only slows its compilation"
+    );
     for directory in run(Command::new("go").args(["env", "GOROOT", "GOMODCACHE"]))
         .stdout
         .lines()
