@@ -10,6 +10,7 @@ import (
 	"fmt"
 	"io"
 	"log"
+	"mime"
 	"net/http"
 	"net/http/cookiejar"
 	"net/http/httputil"
@@ -30,7 +31,8 @@ var listLock sync.Mutex
 
 func show(resp *http.Response, err error) string {
 	if err != nil {
-		return fmt.Sprintf("timeout %v, deadline %v, cancelled %v", os.IsTimeout(err), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled))
+		return fmt.Sprintf("timeout %v, deadline %v, cancelled %v, EOF %v",
+			os.IsTimeout(err), errors.Is(err, context.DeadlineExceeded), errors.Is(err, context.Canceled), errors.Is(err, io.EOF))
 	}
 	defer resp.Body.Close()
 	body, err := io.ReadAll(resp.Body)
@@ -65,6 +67,7 @@ func libraries(ctx context.Context, base string) []string {
 		show(login.Client(ctx).Get(base + "/a%2Fb?c=d+e")),
 		show((&http.Client{Jar: jar}).Do(post(ctx, base+"/status/307"))),
 		show(http.DefaultClient.Do(post(ctx, base+"/status/303"))),
+		show(http.DefaultClient.Do(post(ctx, base+"/dropped"))),
 		show(http.Get(base + "/status/429")), show(http.Get(base + "/status/503")), show(http.Head(base)),
 	}
 	together := make(chan string)
@@ -99,6 +102,8 @@ func (c *check) run(ctx context.Context, name string) []string {
 		var list []string
 		err := c.client.send(ctx, http.MethodGet, "/list", nil, &list)
 		return []string{fmt.Sprint(err, c.client.send(ctx, http.MethodPut, "/list", append(list, name), nil))}
+	case ".png", ".unheard-of":
+		return []string{mime.TypeByExtension(name)}
 	case "plain":
 		return []string{fmt.Sprint(c.copyWithoutTLS())}
 	}

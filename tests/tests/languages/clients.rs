@@ -192,6 +192,7 @@ fn go_behaves_as_in_a_binary() {
                 )
             });
         assert!(outside.0.contains(expected), "{}", outside.0);
+        assert_eq!(outside.0.contains("EOF true"), name == "libraries");
         assert_same_lines(&inside.0, &outside.0);
         assert_eq!(inside.1, outside.1);
     }
@@ -199,6 +200,16 @@ fn go_behaves_as_in_a_binary() {
         echo.request("GET", "/list", &json!({})),
         json!(vec!["lock"; 12])
     );
+
+    for (extension, expected, is_reported) in
+        [(".png", "image/png", false), (".unheard-of", "", true)]
+    {
+        let site = component();
+        let Ran { stderr, .. } = site.apply(extension, 1).exits(0);
+        assert_eq!(stderr.contains("/etc/mime.types"), is_reported, "{stderr}");
+        assert!(!stderr.contains("globs2"), "{stderr}");
+        assert_eq!(site.run("output --raw result").stdout.trim(), expected);
+    }
 
     let site = component().trusting(&right, "");
     for (name, texts) in [
@@ -213,6 +224,8 @@ fn go_behaves_as_in_a_binary() {
     ] {
         let Ran { stderr, .. } = site.apply(name, 1).exits(1).says(&texts);
         assert!(!stderr.contains("issued-secret"), "{stderr}");
+        let traces = ["goroutine ", "wasm backtrace"].map(|trace| stderr.contains(trace));
+        assert_eq!(traces, [name == "panic", name == "fatal"], "{stderr}");
     }
     let refusal = site.result("plain", 1);
     assert!(refusal.contains("no request without TLS"), "{refusal}");

@@ -57,6 +57,8 @@ class Handler(BaseHTTPRequestHandler):
                 name: text.replace(boundary, "BOUNDARY").strip() for name, text in request.items()
             }
         status, result = answer(request)
+        if self.path == "/dropped":
+            return
         encoded = (
             b""
             if status == 204 or self.command == "HEAD"

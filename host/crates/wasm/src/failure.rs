@@ -33,6 +33,9 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);
     let detail = if printed.is_empty() {
         trace
+    } else if kind == FailureKind::Crashed && crate::panic::has_stack_trace(&output) {
+        // The backtrace of a component in Go has only the numbers of its functions.
+        format!("its last output was:\n{printed}")
     } else {
         format!("its last output was:\n{printed}\n\n{trace}")
     };

@@ -29,6 +29,13 @@ pub(crate) fn without_log(output: &str) -> &str {
         .unwrap_or(output)
 }
 
+/// Whether the output has the stack trace of a panic or a fatal error in Go.
+pub(crate) fn has_stack_trace(output: &str) -> bool {
+    let crash = without_log(output);
+    (crash.starts_with("panic: ") || crash.starts_with("fatal error: "))
+        && crash.contains("\n\ngoroutine ")
+}
+
 fn of_rust(output: &str) -> Option<(&str, &str)> {
     let (_, rest) = output.rsplit_once(" panicked at ")?;
     let (place, rest) = rest.split_once('\n')?;
@@ -71,6 +78,8 @@ mod tests {
         );
         assert_eq!(Some(without_log(go)), go.strip_prefix("noise\n"));
         assert_eq!(without_log(rust), rust);
+        assert!(has_stack_trace(go) && !has_stack_trace(rust));
+        assert!(!has_stack_trace("panic: no\n"));
         let long = rust.replace("ID", &"x".repeat(MAX_TEXT));
         assert_eq!(describe(&long).unwrap(), "it panicked at src/lib.rs:7:9");
         assert_eq!(describe("the server panicked at noon\npanic: no\n"), None);
