@@ -40,6 +40,10 @@ pub(crate) trait Toolchain {
     /// Builds the component, including its manifest, and returns its path.
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic>;
 
+    fn test_and_build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
+        self.test(project).and_then(|()| self.build(project))
+    }
+
     /// Like [`Toolchain::build`], with all optimisations however long they take.
     fn build_to_publish(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         self.build(project)

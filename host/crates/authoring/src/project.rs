@@ -130,6 +130,12 @@ impl Project {
         self.language.toolchain().build(self)
     }
 
+    /// [`Project::test`] and then [`Project::build`], without repeating what they have in common.
+    #[doc(hidden)]
+    pub fn test_and_build(&self) -> Result<PathBuf, Diagnostic> {
+        self.language.toolchain().test_and_build(self)
+    }
+
     /// Like [`Project::build`], with all optimisations however long they take.
     ///
     /// # Errors

@@ -82,23 +82,41 @@ impl Toolchain for TypeScript {
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {
         prepare(project)?;
-        NPM.run(project.command("npm").arg("test")).map(drop)
+        run_tests(project)
     }
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
         let (declaration, script) = prepare(project)?;
-        NODE.run(
-            project
-                .command("node")
-                .arg(script)
-                .args([&declaration.version, SNAPSHOT]),
-        )?;
-        let snapshot = project.directory.join(SNAPSHOT);
-        project.write_component(
-            &declaration,
-            &fs::read(&snapshot).map_err(|error| file_error("read", &snapshot, &error))?,
-        )
+        compile(project, &declaration, &script)
     }
+
+    fn test_and_build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
+        let (declaration, script) = prepare(project)?;
+        run_tests(project)?;
+        compile(project, &declaration, &script)
+    }
+}
+
+fn run_tests(project: &Project) -> Result<(), Diagnostic> {
+    NPM.run(project.command("npm").arg("test")).map(drop)
+}
+
+fn compile(
+    project: &Project,
+    declaration: &Declaration,
+    script: &Path,
+) -> Result<PathBuf, Diagnostic> {
+    NODE.run(
+        project
+            .command("node")
+            .arg(script)
+            .args([&declaration.version, SNAPSHOT]),
+    )?;
+    let snapshot = project.directory.join(SNAPSHOT);
+    project.write_component(
+        declaration,
+        &fs::read(&snapshot).map_err(|error| file_error("read", &snapshot, &error))?,
+    )
 }
 
 /// The script of the SDK that the project depends on. npm links a copy to the place of the package,
