@@ -33,11 +33,6 @@ pub fn older_terraform() -> Option<PathBuf> {
     directory("PRAVO_TEST_OLDER_TERRAFORM_DIR").map(|directory| directory.join("terraform"))
 }
 
-/// Terraform 1.15, for the tests in which a colleague upgrades.
-pub fn newer_terraform() -> Option<PathBuf> {
-    directory("PRAVO_TEST_NEWER_TERRAFORM_DIR").map(|directory| directory.join("terraform"))
-}
-
 /// A mirror in Terraform's layout that has the AWS provider.
 pub fn provider_directory() -> Option<PathBuf> {
     directory("PRAVO_TEST_PROVIDER_DIR")

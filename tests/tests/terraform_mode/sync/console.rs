@@ -53,7 +53,7 @@ output "secret" {
 "#;
 
 fn project() -> Option<Team> {
-    let team = Team::with_newer_terraform(MAIN)?;
+    let team = Team::with(MAIN)?;
     team.write("child/main.tf", CHILD);
     team.colleague("init").exits(0);
     team.ours("init").exits(0);

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use pravo_tests::support::parts::{Server, newer_terraform, original_provider_directory, program};
+use pravo_tests::support::parts::{Server, original_provider_directory, program};
 use pravo_tests::support::sandbox::Ran;
 use pravo_tests::support::terminal::Terminal;
 use serde_json::Value;
@@ -15,8 +15,6 @@ pub(super) const STATE: &str = "terraform.tfstate";
 pub(super) struct Team {
     pub(super) checkout: Checkout,
     program: &'static str,
-    /// What starts the colleague's program.
-    theirs: String,
 }
 
 impl Team {
@@ -24,17 +22,11 @@ impl Team {
         Self::using("terraform", main)
     }
 
-    pub(super) fn with_newer_terraform(main: &str) -> Option<Self> {
-        let theirs = newer_terraform()?.display().to_string();
-        Self::with(main).map(|team| Self { theirs, ..team })
-    }
-
     pub(super) fn using(name: &'static str, main: &str) -> Option<Self> {
         program(name)?;
         let team = Self {
             checkout: Checkout::with(main),
             program: name,
-            theirs: name.to_owned(),
         };
         team.checkout.0.pravo("link bin/tofu").exits(0);
         team.use_mirror(&original_provider_directory()?);
@@ -96,7 +88,7 @@ impl Team {
         if is_ours {
             format!("PRAVO_SYNC_TFSTATE=true bin/{}", self.program)
         } else {
-            format!("TF_DATA_DIR=.colleague {}", self.theirs)
+            format!("TF_DATA_DIR=.colleague {}", self.program)
         }
     }
 

@@ -3,8 +3,7 @@
 use std::process::Command;
 
 use pravo_tests::support::parts::{
-    newer_terraform, older_terraform, original_provider_directory, program,
-    service_provider_directory,
+    older_terraform, original_provider_directory, program, service_provider_directory,
 };
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
@@ -28,7 +27,7 @@ fn other_logins_change_neither_the_state_nor_what_plans_read() {
 fn play(arguments: &[&str]) {
     let (Some(python), Some(terraform), Some(providers)) = (
         program("python3"),
-        newer_terraform(),
+        program("terraform"),
         original_provider_directory(),
     ) else {
         return;

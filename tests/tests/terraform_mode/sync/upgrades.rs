@@ -1,7 +1,7 @@
 //! A colleague upgrades, and the code stays. Releases that cannot be installed are stood in for by
 //! states that are edited as their sources say.
 
-use pravo_tests::support::parts::{newer_terraform, older_terraform, program};
+use pravo_tests::support::parts::{older_terraform, program};
 use serde_json::{Value, json};
 
 use super::team::{STATE, Team, object};
@@ -46,7 +46,7 @@ fn replace_text(state: &mut Value, old: &str, new: &str) {
 #[test]
 fn results_change_only_once_the_new_version_has_written_the_state() {
     let main = object("a") + r#"output "on" { value = try({}.missing || true, false) }"#;
-    let releases = older_terraform().zip(newer_terraform());
+    let releases = older_terraform().zip(program("terraform"));
     let (Some((older, newer)), Some(team)) = (releases, Team::with(&main)) else {
         return;
     };
