@@ -4,6 +4,11 @@ use super::team::Team;
 use crate::terraform_mode::APPLY;
 
 const MAIN: &str = r#"
+terraform {
+  required_providers {
+    terraform = { source = "terraform.io/builtin/terraform" }
+  }
+}
 variable "name" { default = "one" }
 variable "size" { type = number }
 variable "password" {

@@ -100,6 +100,16 @@ fn blocks_come_go_and_move_as_in_opentofu() {
     team.ours("validate").exits(0);
     team.colleague(&format!("{APPLY} -var on=false")).exits(0);
     team.ours(&format!("{IS_CURRENT} -var on=false")).exits(0);
+
+    // OpenTofu's plans have null too, but its console takes a disabled resource for unknown.
+    team.write(
+        "input",
+        "[terraform_data.a, module.m, data.terraform_remote_state.d]\n",
+    );
+    assert_eq!(
+        team.ours("console -var on=false < input").exits(0).stdout,
+        "[\n  null,\n  null,\n  null,\n]\n"
+    );
 }
 
 #[test]

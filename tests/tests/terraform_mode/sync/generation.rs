@@ -131,7 +131,7 @@ endpoints {{
     let objects = r#"
 resource "aws_security_group" "web" {
   name = "web"
-  tags = { for = "$${shop}", "kubernetes.io/role" = "a \"b\"" }
+  tags = { "for" = "$${shop}", "kubernetes.io/role" = "a \"b\"" }
   ingress {
     from_port   = 443
     to_port     = 443
