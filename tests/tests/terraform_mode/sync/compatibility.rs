@@ -12,8 +12,11 @@ const LEAK: &str = r#"output "o" { value = "a:${sensitive("b")}" }"#;
 #[test]
 fn validate_agrees_with_both_programs() {
     let constant = "{\ncondition = true\nerror_message = \"No.\"\n}";
+    let call = "resource \"terraform_data\" \"a\" { input = provider::terraform::encode_expr(1) }";
+    let requirement = "terraform = { source = \"terraform.io/builtin/terraform\" }";
     let refused = [
         LEAK,
+        call,
         "output \"o\" { value = var.brief }",
         "output \"o\" {\nvalue = 1\nephemeral = true\n}",
         "module \"m\" {\nsource = \"./m\"\nv = var.brief\n}",
@@ -25,6 +28,7 @@ fn validate_agrees_with_both_programs() {
         "output \"o\" {\nvalue = sensitive(1)\nsensitive = true\n}",
         "output \"o\" { value = [nonsensitive(sensitive(1)), {a = 1}[sensitive(\"a\")]] }",
         "module \"m\" {\nsource = \"./m\"\nv = sensitive(1)\n}",
+        &format!("{call}\nterraform {{\nrequired_providers {{\n{requirement}\n}}\n}}"),
     ];
     for program in ["terraform", "tofu"] {
         let Some(team) = Team::using(program, accepted[2]) else {

@@ -25,7 +25,7 @@ pub mod test_file;
 mod traversal;
 mod values;
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 use std::sync::Arc;
 
@@ -59,6 +59,8 @@ pub struct Module {
     /// Every provider that the module names, by its local name, including those that are only
     /// implied.
     pub required_providers: BTreeMap<Name, RequiredProvider>,
+    /// The local names that its `required_providers` block has.
+    pub(crate) declared_providers: BTreeSet<Name>,
     pub checks: BTreeMap<Name, Arc<Check>>,
     pub imports: Vec<Arc<Import>>,
     /// The resources that only an `import` block names, with the position of its `to`. They stand in

@@ -86,6 +86,7 @@ impl Settings {
                             Err(_) if self.skips_unreadable => continue,
                             required => required?,
                         };
+                        module.declared_providers.insert(entry.name.text.clone());
                         module.required_providers.insert(entry.name.text, required);
                     }
                 }

@@ -9,6 +9,7 @@ use pravo_model::schema::{FunctionSchema, Parameter};
 use pravo_model::specification::{Answer, CallSite, QuestionKind};
 use pravo_model::{self as model, Path};
 
+use super::compatibility::refused;
 use super::evaluation::Names;
 use super::graph::NodeId;
 use super::{Asked, Mount, Turn};
@@ -43,11 +44,19 @@ impl Names<'_> {
         arguments: &[Value],
     ) -> Option<Result<Value, String>> {
         let (provider, function) = name.strip_prefix("provider::")?.split_once("::")?;
-        let Some(required) = self.module().tree.module.required_providers.get(provider) else {
-            return Some(Err(format!(
-                "add `{provider}` to the `required_providers` of this module"
-            )));
+        let module = &self.module().tree.module;
+        let help = || format!("add `{provider}` to the `required_providers` of this module");
+        let Some(required) = module.required_providers.get(provider) else {
+            return Some(Err(help()));
         };
+        if !module.declared_providers.contains(provider) {
+            let what = format!("the functions of `{provider}`, a provider that is only implied");
+            let warning = refused(&what, required.span, &help());
+            let mut warnings = self.calls.warnings.borrow_mut();
+            if !warnings.contains(&warning) {
+                warnings.push(warning);
+            }
+        }
         let schema = self.mount.setup.schemas.get(&required.package)?;
         let signature = schema.functions.get(function)?;
         let is_variadic = schema
