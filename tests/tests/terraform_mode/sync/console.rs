@@ -4,6 +4,11 @@ use super::team::Team;
 use crate::terraform_mode::APPLY;
 
 const MAIN: &str = r#"
+terraform {
+  required_providers {
+    terraform = { source = "terraform.io/builtin/terraform" }
+  }
+}
 variable "name" { default = "one" }
 variable "size" { type = number }
 variable "password" {
@@ -53,7 +58,7 @@ output "secret" {
 "#;
 
 fn project() -> Option<Team> {
-    let team = Team::with_newer_terraform(MAIN)?;
+    let team = Team::with(MAIN)?;
     team.write("child/main.tf", CHILD);
     team.colleague("init").exits(0);
     team.ours("init").exits(0);
