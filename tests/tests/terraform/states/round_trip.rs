@@ -85,16 +85,16 @@ fn a_project_goes_to_pravo_and_back_with_empty_plans() {
         .iter()
         .zip(original["resources"].as_array().unwrap())
     {
+        // An export leaves out the fields that have their defaults.
         let mut written = written.clone();
         written["instances"]
             .as_array_mut()
             .unwrap()
             .iter_mut()
             .for_each(|instance| {
-                instance
-                    .as_object_mut()
-                    .unwrap()
-                    .retain(|_, value| *value != json!([]))
+                instance.as_object_mut().unwrap().retain(|name, value| {
+                    *value != json!([]) && (name != "identity_schema_version" || *value != 0)
+                })
             });
         assert_eq!(*exported, written);
     }
