@@ -246,6 +246,7 @@ mod tests {
 
     fn empty() -> Tree {
         Tree {
+            test: None,
             module: Default::default(),
             path: ".".to_owned(),
             download: None,
