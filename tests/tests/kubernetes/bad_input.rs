@@ -17,7 +17,8 @@ fn kubeconfigs() {
         (
             "token: admin",
             "token: expired",
-            &["ConfigMap/bad on https://127.0.0.1", "401", "log in again"][..],
+            // The one error names whichever object has failed first.
+            &["ConfigMap/", " on https://127.0.0.1", "401", "log in again"][..],
         ),
         (
             "current-context: admin",
