@@ -27,10 +27,7 @@ pub(super) async fn test(
         Some(name) => Some(Release::load(context, name).await?),
         None => None,
     };
-    let component = project
-        .test()
-        .and_then(|()| project.build())
-        .map_err(Failure::of)?;
+    let component = project.test_and_build().map_err(Failure::of)?;
     scenarios::run(
         context,
         &context.directory().join(directory),
