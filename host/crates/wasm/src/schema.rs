@@ -366,6 +366,14 @@ mod tests {
     }
 
     #[test]
+    fn a_released_schema_asks_for_a_single_instance() {
+        let fixture = include_bytes!("../../../../tests/fixtures/single-instance.schema");
+        assert!(TypedSchema::decode(fixture).unwrap().single_instance);
+        let without = encoded(&with_block(Block::default()));
+        assert!(!TypedSchema::decode(&without).unwrap().single_instance);
+    }
+
+    #[test]
     fn features_come_back_if_they_fit_their_type() {
         let block = Block {
             attributes: BTreeMap::from([("a".into(), attribute(AttributeKind::Type(Type::Bool)))]),
