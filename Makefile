@@ -65,6 +65,7 @@ lint-quick:
 lint-compiled: RUST_COMPONENTS = clippy
 lint-compiled:
 	@$(ENVIRONMENT) .ci/without-providers cargo clippy --locked --workspace --all-targets -- -D warnings
+	@$(ENVIRONMENT) tests/fuzz/check "$(TARGET_DIR)/fuzz-check"
 	@cd sdk/go && go vet ./... && GOOS=wasip1 GOARCH=wasm go vet ./... && go -C template vet ./...
 	@go -C tests/tfexec vet .
 

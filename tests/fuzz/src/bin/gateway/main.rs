@@ -7,12 +7,7 @@ extern crate self as aws_lc_rs;
 
 #[path = "../../../../../host/crates/net/src/gateway/dns.rs"]
 mod dns;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/net/src/egress/relay/mark.rs"]
-mod mark;
-#[path = "../../../../../host/crates/net/src/egress/relay/mask.rs"]
-#[allow(dead_code)]
-mod mask;
+mod egress;
 #[allow(dead_code)]
 #[path = "../../../../../host/crates/net/src/gateway/names.rs"]
 mod names;
@@ -21,7 +16,6 @@ mod names;
 mod proxy;
 mod requests;
 mod stand_ins;
-mod streams;
 
 use std::io::Cursor;
 use std::sync::LazyLock;
@@ -31,6 +25,7 @@ use pravo_model::capability::{Host, ReadRule};
 use simple_dns::Packet;
 use tokio::runtime::{Builder, Runtime};
 
+use egress::streams;
 use names::Names;
 use stand_ins::*;
 
@@ -65,7 +60,8 @@ fn check(input: &[u8]) {
 impl Gateway {
     /// A reply repeats the question, and its address leads back to the name.
     fn answer(&self, query: &[u8]) -> Option<Vec<u8>> {
-        let reply = dns::answer(query, |name| {
+        let is_unknown = |name: &str| name.ends_with(".invalid");
+        let reply = dns::answer(query, is_unknown, |name| {
             let address = self.names.address(name).ok()?;
             let destination = self.names.destination((address, 443).into());
             assert!(

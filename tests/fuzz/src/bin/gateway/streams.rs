@@ -7,9 +7,9 @@ use bytes::Bytes;
 use flate2::read::MultiGzDecoder;
 use memchr::memmem;
 
+use super::mark::{Mark, Scanner};
+use super::mask::{GzipScanner, Masker};
 use crate::filter::Filter;
-use crate::mark::{Mark, Scanner};
-use crate::mask::{GzipScanner, Masker};
 
 /// One spans lines, and one overlaps itself.
 const SECRETS: [&str; 3] = ["first line\nsecond line", "secret-token-1", "abababababab"];

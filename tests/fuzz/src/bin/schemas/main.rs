@@ -1,14 +1,17 @@
 //! Schemas and manifests. The first byte of an input selects its format.
 #![no_main]
 
+#[allow(dead_code)]
+#[path = "../../../../../host/crates/wasm/src/defaults.rs"]
+mod defaults;
+#[allow(dead_code, unused_imports)]
+#[path = "../../../../../host/crates/registry/src/identifiers.rs"]
+mod identifiers;
 #[path = "../../../../../host/crates/legacy/src/schema.rs"]
 mod legacy_schema;
 #[allow(dead_code)]
 #[path = "../../../../../host/crates/registry/src/oci/manifest.rs"]
 mod oci_manifest;
-#[allow(dead_code)]
-#[path = "../../../../../host/crates/registry/src/identifiers.rs"]
-mod identifiers;
 #[allow(dead_code)]
 #[path = "../../../../../host/crates/registry/src/manifest.rs"]
 mod registry_manifest;
@@ -119,5 +122,5 @@ fn check_needs(needs: &Needs) {
         let shown = capability.to_string();
         assert!(!shown.contains(char::is_control), "{shown:?}");
     }
-    let _ = needs.pins_for(&Value::Null);
+    let _ = needs.pins_for(&Value::Null, &|_| None);
 }

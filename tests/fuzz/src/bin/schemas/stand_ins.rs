@@ -18,5 +18,10 @@ pub mod rpc {
 }
 
 pub mod terraform {
-    pub type Terraform = serde::de::IgnoredAny;
+    #[derive(Debug, Default, serde::Deserialize)]
+    #[serde(default)]
+    pub struct Terraform {
+        pub variadic: std::collections::BTreeSet<String>,
+        pub single_instance: bool,
+    }
 }
