@@ -1,10 +1,10 @@
 //! Schemas and manifests. The first byte of an input selects its format.
 #![no_main]
 
-#[allow(dead_code)]
+#[expect(dead_code, reason = "the target calls only part of this file")]
 #[path = "../../../../../host/crates/wasm/src/defaults.rs"]
 mod defaults;
-#[allow(dead_code, unused_imports)]
+#[expect(unused_imports, reason = "it exports a macro to the rest of its crate")]
 #[path = "../../../../../host/crates/registry/src/identifiers.rs"]
 mod identifiers;
 #[path = "../../../../../host/crates/legacy/src/schema.rs"]
