@@ -29,11 +29,8 @@ macro_rules! pages {
 pages! {
     manual in "docs": [
         cue,
-        from_terraform,
         hcl_to_cue,
-        next_to_terraform,
         quick_start,
-        terraform_tools,
     ],
     guides in "docs/guides": [
         backups,
@@ -50,9 +47,9 @@ pages! {
         plans,
     ],
     reference in "docs/reference": [
-        link,
         spec_evaluation,
         spec_resources,
+        terraform,
     ],
     details in "tests/pages": [
         encryption,
@@ -66,6 +63,7 @@ pages! {
         generated_code,
         habits,
         history,
+        migrating,
         missing_inputs,
         missing_states,
         module_inputs,
@@ -81,11 +79,13 @@ pages! {
         pull_requests,
         reading_plans,
         remote_state,
+        replacing_terraform,
         roots,
         sandbox,
         secrets,
         spellings,
         state_history,
+        syncing,
         tags,
         testing,
         without_secrets,
