@@ -42,6 +42,7 @@ pages! {
         secrets,
         stages,
         testing,
+        variables_and_outputs,
     ],
     concepts in "docs/concepts": [
         plans,
@@ -223,6 +224,7 @@ fn every_page_is_run() {
     tested.extend(crate::kubernetes::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::registries::PAGES.map(|page| repository().join(page)));
     tested.extend(crate::modules::PAGES.map(|page| repository().join(page)));
+    tested.insert(repository().join(crate::services::COOKBOOK));
     tested.insert(repository().join(crate::services::SECRET_STORES));
     // `gateway::tutorial` runs it.
     tested.insert(repository().join("docs/tutorial.md"));

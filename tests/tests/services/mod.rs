@@ -3,6 +3,7 @@
 mod accounts;
 mod by_hand;
 pub(crate) mod consul;
+mod cookbook;
 mod deletions;
 mod drift;
 mod imports;
@@ -18,4 +19,5 @@ mod secret_stores;
 mod side_effects;
 mod updates;
 
+pub use cookbook::PAGE as COOKBOOK;
 pub use secret_stores::PAGE as SECRET_STORES;
