@@ -1,5 +1,5 @@
 # Plans each pull request against AWS, and posts the plan as a comment. Copy this file to .github/workflows/.
-# It passes actionlint, but has not run on a real forge.
+# It has not yet run on GitHub.
 #
 # The root needs a remote state and `$settings: gateway: true`, and its pravo.lock must already be on main.
 # Create an environment named `plan`, limit it to main, and give it:

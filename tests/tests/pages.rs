@@ -41,6 +41,7 @@ pages! {
         roots,
         secrets,
         stages,
+        terraform,
         testing,
         variables_and_outputs,
     ],

@@ -18,17 +18,17 @@ const DENIED: &str = "host/crates/wasm/src/tests/denied.rs";
 #[rustfmt::skip]
 const EVIDENCE: &[(&str, &str, &str, &[&str])] = &[
     ("host/crates/wasm/src/tests/threat_model/mod.rs", "every_import_keeps_to_the_table_in_every_call", "C",
-        &["granted files", "granted hosts", "send a write", "change a file", "`.git`", "protected files", "Its requests", "file operations"]),
+        &["allowed files", "allowed hosts", "send a write", "change a file", "`.git`", "protected files", "Its requests", "file operations"]),
     ("host/crates/registry/tests/registry/components.rs", "a_tampered_component_is_refused_with_both_hashes", "C", &["pinned code"]),
-    (DENIED, "the_environment_holds_what_is_granted", "C", &["granted variables"]),
-    (DENIED, "no_name_is_looked_up_and_no_socket_connects", "C", &["Unix sockets", "granted hosts"]),
+    (DENIED, "the_environment_holds_what_is_granted", "C", &["allowed environment variables"]),
+    (DENIED, "no_name_is_looked_up_and_no_socket_connects", "C", &["Unix sockets", "allowed hosts"]),
     (LIMITS, "a_memory_bomb_meets_the_memory_limit", "C", &["memory and time"]),
     (LIMITS, "an_endless_loop_ends_at_the_cpu_limit", "C", &["memory and time"]),
     ("tests/tests/network/credentials.rs", "a_token_reaches_its_host_and_no_log_plan_or_state", "C", &["its credential"]),
     ("tests/tests/network/pull_requests.rs", "only_the_grants_of_the_target_branch_count", "C", &["pull request"]),
     (HOSTILE, "every_mode_confines_variables_files_credentials_writes_and_code", "NSL",
-        &["pinned code", "granted variables", "granted files", "its credential", "send a write"]),
-    (HOSTILE, "other_addresses_ports_and_protocols_fail_the_plan", "NS", &["granted hosts"]),
+        &["pinned code", "allowed environment variables", "allowed files", "its credential", "send a write"]),
+    (HOSTILE, "other_addresses_ports_and_protocols_fail_the_plan", "NS", &["allowed hosts"]),
     (HOSTILE, "other_sockets_and_processes_are_out_of_reach", "S", &["Unix sockets"]),
     (HOSTILE, "a_refusal_is_not_taken_for_a_deletion", "NS", &["as \"deleted\"", "Its requests"]),
     (HOSTILE, "a_pull_request_changes_no_file_and_reads_none_of_git", "S", &["pull request"]),
@@ -37,7 +37,7 @@ const EVIDENCE: &[(&str, &str, &str, &[&str])] = &[
     ("tests/tests/sandbox/listed.rs", "a_create_that_ignores_a_refusal_fails_and_is_replaced", "C", &["listed requests"]),
     (CONSUL, "a_list_limits_an_administrator_token", "NS", &["listed requests"]),
     ("tests/tests/init.rs", "a_binary_is_hashed_only_after_it_has_changed", "WM", &["pinned code"]),
-    (CONFINEMENT, "the_environment_is_cut_down_and_a_wider_grant_needs_approval", "WM", &["granted variables"]),
+    (CONFINEMENT, "the_environment_is_cut_down_and_a_wider_grant_needs_approval", "WM", &["allowed environment variables"]),
 ];
 
 #[test]

@@ -3,7 +3,7 @@
 //!
 //! If this test fails, decide who chooses the path or the program at the new place. If the checkout
 //! can, route it through `host/crates/workspace/src/trust/guard.rs`, and add a case to
-//! `pull_requests.rs` and a line to `docs/reference/pull-requests.md`. Then list it here.
+//! `pull_requests.rs` and a line to `docs/reference/permissions.md`. Then list it here.
 
 use std::collections::BTreeMap;
 
