@@ -357,3 +357,67 @@ fn links_work_on_the_site() {
         broken.join("\n")
     );
 }
+
+/// A redirect on the site, with its addresses translated to the Markdown files that they stand for.
+struct Redirect {
+    /// The old page, relative to the repository.
+    page: PathBuf,
+    /// Whether the redirect is for the whole page rather than for one of its sections.
+    is_for_whole_page: bool,
+    /// The link to the new place, relative to the old page.
+    target: String,
+}
+
+fn redirects() -> Vec<Redirect> {
+    let book = read(&repository().join(".ci/book/book.toml"));
+    let (_, table) = book
+        .split_once("[output.html.redirect]\n")
+        .expect("the site has redirects");
+    let entry = regex::Regex::new(r#"^"/([^"]+)\.html(#[^"]+)?" = "([^"]+)"$"#).unwrap();
+
+    table
+        .lines()
+        .take_while(|line| !line.starts_with('['))
+        .filter(|line| !line.is_empty() && !line.starts_with('#'))
+        .map(|line| {
+            let parts = entry
+                .captures(line)
+                .unwrap_or_else(|| panic!("this is not a redirect: {line}"));
+            Redirect {
+                page: PathBuf::from(format!("docs/{}.md", &parts[1])),
+                is_for_whole_page: parts.get(2).is_none(),
+                target: parts[3].replace(".html", ".md"),
+            }
+        })
+        .collect()
+}
+
+#[test]
+fn redirects_have_targets() {
+    let redirects = redirects();
+    assert!(!redirects.is_empty(), "the table of redirects is empty");
+
+    // Each redirect is checked as a link from a page of its own in the old page's directory. That
+    // page has a made-up name, so a redirect to another old address counts as broken.
+    let mut documents = manual_documents();
+    for (index, redirect) in redirects.iter().enumerate() {
+        let is_taken = repository().join(&redirect.page).exists();
+        assert!(
+            !(redirect.is_for_whole_page && is_taken),
+            "{} exists, so its address cannot redirect",
+            redirect.page.display()
+        );
+        documents.push(Document {
+            text: format!("[]({})", redirect.target),
+            path: redirect.page.with_extension(format!("redirect-{index}")),
+        });
+    }
+
+    let mut broken = broken(&documents, &|_| false);
+    broken.retain(|link| link.contains(".redirect-"));
+    assert!(
+        broken.is_empty(),
+        "these redirects in .ci/book/book.toml have no target:\n{}",
+        broken.join("\n")
+    );
+}

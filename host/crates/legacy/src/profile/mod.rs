@@ -5,7 +5,7 @@
 //! 1. Write its profile, with only the fields that differ from [`UNKNOWN`]. `services.rs` has short
 //!    examples, and `relations` says how to declare what its deletions take with them. Code that a field refers to goes into `location` or `gateway/services`.
 //! 2. List it in [`ALL`].
-//! 3. Describe it in `docs/reference/grants.md`, and its pure and shared data sources in
+//! 3. Describe it in `docs/reference/permissions.md`, and its pure and shared data sources in
 //!    `docs/reference/spec-resources.md`.
 //!
 //! Locations and accounts are stored with objects, and selectors, classes and input files go into
