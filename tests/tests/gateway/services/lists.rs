@@ -84,9 +84,9 @@ fn secret(mount: &str, name: &str) -> String {
     )
 }
 
-fn readme_example() -> String {
-    let readme = std::fs::read_to_string(repository().join("README.md")).unwrap();
-    let mut examples = readme
+fn manual_example() -> String {
+    let page = std::fs::read_to_string(repository().join("docs/guides/request-lists.md")).unwrap();
+    let mut examples = page
         .split("```")
         .filter_map(|block| block.strip_prefix("cue\n"));
     examples
@@ -115,7 +115,7 @@ fn apply_as_advised(root: &Root) -> usize {
 #[test]
 fn a_list_holds_wherever_the_address_is_and_whatever_is_advised() {
     let Some(consul) = start() else { return };
-    let (url, example) = (consul.url(), readme_example());
+    let (url, example) = (consul.url(), manual_example());
     let bare = url.trim_start_matches("http://");
     let host = r#"{setting: "address", env: "CONSUL_HTTP_ADDR"}"#;
     let incomplete = example
@@ -166,7 +166,7 @@ fn the_example_in_the_readme_keeps_its_promises() {
     let Some((consul, root)) = with_consul() else {
         return;
     };
-    root.write("pravo.cue", readme_example());
+    root.write("pravo.cue", manual_example());
     root.pravo("init --approve").exits(0);
     for value in ["1", "2"] {
         root.write("main.tf", keys("shop", "web", value));
