@@ -162,7 +162,7 @@ fn a_list_holds_wherever_the_address_is_and_whatever_is_advised() {
 }
 
 #[test]
-fn the_example_in_the_readme_keeps_its_promises() {
+fn the_example_in_the_manual_keeps_its_promises() {
     let Some((consul, root)) = with_consul() else {
         return;
     };
