@@ -137,6 +137,29 @@ pub(super) fn add_write_only(
     unrestored
 }
 
+/// The `wait` of the `written` configuration, if the undo would otherwise not wait at all. `object`
+/// is the one to restore, and `extent` is what the undone transactions have changed.
+///
+/// After a wait had failed, releases up to 0.6.0 recorded the object without it. So a missing wait
+/// is only restored if a transaction has added it to a record that matched its configuration.
+pub(super) fn missing_wait(
+    subject: &Subject,
+    earlier: &Record,
+    object: &Value,
+    written: &Value,
+    extent: &Extent,
+) -> Option<(Name, Value)> {
+    let name = subject.features().waits.as_ref()?;
+    let was_added = extent.covers(name) && earlier.head.fingerprint.is_some();
+    let wait = written.attribute(name);
+    if was_added || !object.attribute(name).is_null() || wait.is_null() || !wait.is_wholly_known() {
+        return None;
+    }
+
+    let completed = subject.shape().complete(written);
+    Some((name.clone(), completed.attribute(name).clone()))
+}
+
 /// Sets an attribute in both the body and the object that it is expected to produce.
 pub(super) fn set(body: &mut Body, object: &mut Value, name: &Name, value: &Value) {
     for target in [&mut body.config, object] {

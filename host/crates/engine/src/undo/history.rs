@@ -269,16 +269,26 @@ impl Undo {
                 error.summary
             )
         })?;
-        let (mut body, object) = self.earlier_body(earlier, current)?;
-        let specified = self
-            .written
-            .get(&earlier.address)
-            .map(|(_, ignored)| ignored);
-        body.meta.ignore_changes = body::untouched(&subject, extent, specified);
+        let (mut body, mut object) = self.earlier_body(earlier, current)?;
         let written = self
             .written
             .get(&earlier.address)
             .map_or(&Value::Null, |(config, _)| config);
+
+        let mut restored = extent.clone();
+        if self.declared.get(&earlier.address) == Some(&subject.type_name)
+            && let Some((name, wait)) =
+                body::missing_wait(&subject, earlier, &object, written, extent)
+        {
+            body::set(&mut body, &mut object, &name, &wait);
+            restored.add(Extent::Attributes([name.to_string()].into()));
+        }
+
+        let specified = self
+            .written
+            .get(&earlier.address)
+            .map(|(_, ignored)| ignored);
+        body.meta.ignore_changes = body::untouched(&subject, &restored, specified);
         for name in body::add_write_only(&subject, &mut body, written, extent) {
             let why = format!("{name} is write-only, so its earlier value is not stored");
             self.warnings

@@ -115,9 +115,17 @@ impl RunningStep<'_> {
         if !self.job.subject.schema().findable {
             self.job.subject.identity(planned)?;
         }
+
+        // A create that waits may be killed long after it has made its object, which may even be
+        // gone again by the next plan. The provider then needs what it has noted while planning.
+        let private = if self.job.subject.features().waits.is_some() {
+            admitted.private.clone()
+        } else {
+            Vec::new()
+        };
         let object = CurrentObject {
             value: known_part(planned),
-            handle: admitted.locate(Vec::new()),
+            handle: admitted.locate(private),
         };
         self.job.subject.store(&object, &self.marks(planned)).ok()
     }
