@@ -14,11 +14,13 @@
 //! | What happens to a removed field, or to a default that is no longer valid? | `object::leftovers`, `object::stale` |
 //! | What has drifted? | `drift`, `fields::placeholders`, `fields::added` |
 //! | How does a dry run become a plan? | `object::plan`, `object::plan_update`, `forecast` |
+//! | What is checked without a dry run, as under a read-only role? | `object::local_checks` |
 //! | How is a manifest with unknown values checked? | `stand_ins`, `stand_ins::blame` |
 //! | What is replaced if the server cannot be asked? | `object::immutable` |
 //! | Does a rejected dry run mean a replacement, or a wait for another object? | `refusal`, `object::replace` |
 //! | Which Service has the port that another one asks for? | `object::ports` |
-//! | When is an object ready? | `ready`, `object::settle` |
+//! | What if a definition has dropped a version? | `object::dropped_versions` |
+//! | When is an object ready, and what if a wait does not finish? | `ready`, `object::settle` |
 //! | Why is it not? | `object::pods` |
 //! | What else is deleted with an object? | `object::delete`, `list::inventory` |
 //! | What happens to a Job that fails or deletes itself, or to a Helm hook? | `object::jobs` |

@@ -13,7 +13,7 @@ use super::proxy::{Fault, Proxy};
 
 const WAIT: &str = r#"wait: condition: "Complete""#;
 
-const FORBIDDEN: Fault = Fault::Answer(
+pub(super) const FORBIDDEN: Fault = Fault::Answer(
     403,
     "application/json",
     r#"{"kind":"Status","code":403,"message":"forbidden"}"#,
@@ -182,7 +182,7 @@ fn absence_is_not_success() {
         (
             "failing-unwatched",
             Some("Failed"),
-            &["watch="],
+            &["watch=", "/events"],
             "could not find out whether it succeeded",
         ),
     ] {
@@ -202,12 +202,7 @@ fn without_a_wait() {
     end(cluster, "unattended", Some("Succeeded"));
     run(&project, CHECK, 0, &[]);
     declare(&project, &job("unattended", WAIT));
-    run(
-        &project,
-        APPLY,
-        1,
-        &["did not see whether it succeeded", "--replace"],
-    );
+    run(&project, APPLY, 0, &["0 added, 1 changed"]);
     assert!(!exists(cluster, "unattended"));
 
     // The cluster would not have removed this one yet.
@@ -269,7 +264,12 @@ fn hooks() {
 }
 
 /// Applies a project, and ends the new Pod of its Job in a phase.
-fn apply_with_pod(cluster: &Cluster, project: &Sandbox, namespace: &str, phase: &str) -> Ran {
+pub(super) fn apply_with_pod(
+    cluster: &Cluster,
+    project: &Sandbox,
+    namespace: &str,
+    phase: &str,
+) -> Ran {
     let applying = project
         .command(&format!("{APPLY} --refresh=all"))
         .stdout(Stdio::piped())
@@ -280,7 +280,7 @@ fn apply_with_pod(cluster: &Cluster, project: &Sandbox, namespace: &str, phase: 
     applying.wait_with_output().expect("it ends").into()
 }
 
-fn end_pod(cluster: &Cluster, namespace: &str, phase: &str) {
+pub(super) fn end_pod(cluster: &Cluster, namespace: &str, phase: &str) {
     let pending = format!("get pods -n {namespace} --field-selector status.phase=Pending -o name");
     let pod = await_output(cluster, &pending, "pod/");
     cluster.kubectl(&format!(

@@ -4,11 +4,13 @@
 mod adoption;
 mod bad_input;
 mod bundles;
+mod cancelled;
 mod cascades;
 mod cluster;
 mod contents;
 mod controllers;
 mod deletions;
+mod dropped_versions;
 mod faults;
 mod fields;
 mod identity;

@@ -3,7 +3,7 @@
 
 use super::cluster::{APPLY, Cluster, declare, object, run};
 
-fn stateful_set(name: &str, when_scaled: &str, size: &str, fields: &str) -> String {
+pub(super) fn stateful_set(name: &str, when_scaled: &str, size: &str, fields: &str) -> String {
     let spec = format!(
         r#"manifest: spec: {{
             selector: matchLabels: app: "{name}"

@@ -1,20 +1,19 @@
 //! Creating and updating.
 
-use pravo_sdk::Attr;
 use pravo_sdk::http::Request;
+use pravo_sdk::{Attr, Value};
 use serde_json::Value as Json;
 
 use super::claim::{Claim, Migration};
 use super::takeover::{Takeover, with_managers};
 use super::update::Update;
-use super::{Context, Object, jobs, prerequisites, replace, settle, stale};
+use super::{Context, Object, dropped_versions, jobs, prerequisites, replace, settle, stale};
 use crate::api::{self, Api, Target};
 use crate::body::body;
 use crate::error::{Error, Result};
 use crate::fields::managers::{fields_of, managers};
 use crate::fields::set::FieldSet;
 use crate::mark::{adoption_mark, is_made_by, owner_of};
-use crate::ready::Awaited;
 use crate::refusal::Status;
 
 /// How often to try rewriting `managedFields` while others keep changing the object.
@@ -49,25 +48,14 @@ pub fn run(mut object: Object, mode: Mode<'_>, context: &Context) -> pravo_sdk::
     })?;
     Claim::store(context, &target.id, &live, Migration::Done);
     jobs::home::note(&live, context);
-    (
-        object.unchecked,
-        object.prerequisite,
-        object.conflicts,
-        object.object,
-    ) = Default::default();
-    // After a failure, record a `wait` that differs from the configured one, so that the next plan
-    // has a change and waits again.
-    let wait = if object.wait.known().is_some() {
-        Attr::Null
-    } else {
-        Awaited::default().into()
-    };
-    settle::run(&mut object, &target, live, api).inspect_err(|_| {
-        context.partial(&Object {
-            wait,
-            ..object.clone()
-        })
-    })?;
+    object.clear_plan_notes();
+    object.object = Value::Null;
+
+    if let Err(errors) = settle::run(&mut object, &target, live, context) {
+        Claim::amend(context, |claim| claim.must_wait = true);
+        context.partial(&object);
+        return Err(errors);
+    }
     Ok(object)
 }
 
@@ -75,13 +63,30 @@ fn send(object: &mut Object, mode: Mode<'_>, context: &Context) -> Result<(Targe
     let api = context.configuration;
     let target = object.destination(api, object.parsed_id())?;
     object.id = target.id.to_string().into();
-    let live = match mode {
+
+    let mut attempt = || match mode {
         Mode::Create => create_or_adopt(object, &target, context),
         Mode::Update { prior } => {
             update_own(prior, object, &target, context).map_err(replace::with_advice)
         }
     };
-    Ok((target, live?))
+    let is_own = |live: &Json| match mode {
+        Mode::Create => is_made_by(live, &api.owner),
+        Mode::Update { prior } => is_own_object(live, prior, &Claim::load(context)),
+    };
+    let mut outcome = attempt();
+    if let Err(error) = &outcome
+        && dropped_versions::may_explain(error, &target)
+        && dropped_versions::repair(&target, api, is_own)?
+    {
+        outcome = attempt();
+    }
+    Ok((target, outcome?))
+}
+
+/// Whether a live object is the recorded one, or a copy of it that was restored from a backup.
+fn is_own_object(live: &Json, prior: &Object, claim: &Claim) -> bool {
+    live["metadata"]["uid"].as_str() == prior.uid() || is_made_by(live, owner_of(&claim.mark))
 }
 
 fn create_or_adopt(object: &mut Object, target: &Target, context: &Context) -> Result<Json> {
@@ -128,7 +133,7 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
     let mark = renewed.as_ref().unwrap_or(&claim.mark);
     let update = Update::new(&prior.manifest, object, target, mark, api)?;
     let is_recorded = |live: &Json| live["metadata"]["uid"].as_str() == prior.uid();
-    let is_own = |live: &Json| is_recorded(live) || is_made_by(live, owner_of(&claim.mark));
+    let is_own = |live: &Json| is_own_object(live, prior, &claim);
     // Otherwise, the server reports the mark of another project as a conflict.
     let may_overwrite_mark = object.is_forced()
         || object.conflicts.known().is_some()
@@ -143,6 +148,9 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
         ));
     }
     if Takeover::is_possible(object, &claim, api) {
+        // The server would not refuse the takeover of an object that needs this repair, but would
+        // erase all of its managers.
+        dropped_versions::repair(target, api, is_own)?;
         take_over(&update, |live| {
             let takeover = if is_own(live) {
                 Takeover::new(prior, object, &claim, &update, live)?

@@ -1,5 +1,7 @@
 //! What a record remembers about its ownership of an object.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use serde_json::Value as Json;
 
@@ -30,6 +32,13 @@ pub struct Claim {
     /// For a Job that deletes itself, where it has run.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub home: Option<Home>,
+    /// Whether the last apply ended before the object was ready, so that the next one has to wait
+    /// again. Releases up to 0.6.0 recorded another `wait` than the configured one instead.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub must_wait: bool,
+    /// In the plan for a new Job, the UIDs of the Jobs that have had its name before.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub earlier_jobs: Option<BTreeSet<String>>,
 }
 
 /// Whether kubectl or Helm still have to hand over the fields that they set before the import.
@@ -51,10 +60,15 @@ impl Claim {
         })
     }
 
-    pub fn store_home(context: &Context, home: Home) {
+    /// Changes one part of the stored claim.
+    pub fn amend(context: &Context, change: impl FnOnce(&mut Self)) {
         let mut claim = Self::as_stored(context);
-        claim.home = Some(home);
+        change(&mut claim);
         claim.save(context);
+    }
+
+    pub fn store_home(context: &Context, home: Home) {
+        Self::amend(context, |claim| claim.home = Some(home));
     }
 
     pub fn load(context: &Context) -> Self {
@@ -184,6 +198,15 @@ mod tests {
         let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-job.json");
         let claim: Claim = serde_json::from_str(fixture).unwrap();
         assert!(claim.home.is_some());
+        assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
+    }
+
+    #[test]
+    fn an_unfinished_wait_is_read_and_written() {
+        let fixture = include_str!("../../../../tests/fixtures/kubernetes-claim-waiting.json");
+        let claim: Claim = serde_json::from_str(fixture).unwrap();
+        assert!(claim.must_wait);
+        assert_eq!(claim.earlier_jobs.as_ref().map(BTreeSet::len), Some(1));
         assert_eq!(serde_json::to_string(&claim).unwrap(), fixture);
     }
 

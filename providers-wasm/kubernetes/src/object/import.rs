@@ -6,7 +6,7 @@ use serde_json::{Value as Json, json};
 
 use super::claim::{Claim, Migration};
 use super::takeover::with_managers;
-use super::{Context, Object};
+use super::{Context, Object, dropped_versions};
 use crate::api::{self, Api, Target, found};
 use crate::error::{Error, Result};
 use crate::fields::installed;
@@ -60,6 +60,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     let (api, claim) = (context.configuration, Claim::load(context));
     let target = imported.location(api)?;
     let live = api::object(Request::get(api.url(&target)).send())?;
+    let live = dropped_versions::repair_once(&live, &target, api)?.unwrap_or(live);
     if let Some(mark) = claim.renewed_mark(&live) {
         let patch = |live, metadata| api.merge_metadata(&target, live, metadata, claim.manager());
         let marked = patch(&live, json!({"annotations": {OWNER: mark}}))?;

@@ -7,17 +7,19 @@
 pub mod history;
 pub mod home;
 mod hooks;
+pub mod killed;
 
 use std::time::{Duration, SystemTime};
 
 use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Path, Plan};
 use serde_json::Value as Json;
 
-use super::{Context, Object};
-use crate::api::{Api, found};
-use crate::error::{Error, Result};
+use super::claim::{Claim, Migration};
+use super::{Context, Object, delete, replace, settle};
+use crate::error::Result;
 use crate::manifest::is_terminating;
-use crate::ready::{NotReady, is_true};
+use crate::ready::{Awaited, NotReady, is_true};
+use history::JobOutcome;
 pub use hooks::check_hook;
 
 /// How far the clocks of this machine and the server may differ.
@@ -70,84 +72,135 @@ fn may_have_expired(job: &Json) -> bool {
     earliest.is_some_and(|earliest| earliest <= SystemTime::now() + CLOCK_SKEW)
 }
 
-/// Replaces a Job that is awaited and has failed, since waiting for it again cannot succeed. The
-/// record may be outdated, so only the live object decides.
-pub fn replace_if_failed(plan: &mut Plan<Object>, context: &Context) {
+/// Replaces an awaited Job that has to run again. The record may be outdated, so only the cluster
+/// decides.
+pub fn plan_rerun(plan: &mut Plan<Object>, context: &Context) {
+    let is_awaited_job = plan.planned.wait.known().is_some()
+        && plan.prior.as_ref().is_some_and(|prior| {
+            prior.field(&["apiVersion"]) == "batch/v1" && prior.field(&["kind"]) == "Job"
+        });
+    if !is_awaited_job || !plan.replace.is_empty() || plan.diagnostics.has_errors() {
+        return;
+    }
+    if let Err(error) = replace_if_needed(plan, context) {
+        let failure = plan.planned.failure("read", &error, context.configuration);
+        plan.diagnostics.push(failure);
+    }
+}
+
+fn replace_if_needed(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
     let api = context.configuration;
-    let Some((prior, wait)) = plan.prior.as_ref().zip(plan.planned.wait.known()) else {
-        return;
+    let Some(prior) = &plan.prior else {
+        return Ok(());
     };
-    if prior.field(&["kind"]) != "Job" || !plan.replace.is_empty() || plan.diagnostics.has_errors()
-    {
-        return;
-    }
-    let job = match read(prior, api) {
-        Ok(live) => live.unwrap_or_default(),
-        Err(error) => return plan.diagnostics.push(prior.failure("read", &error, api)),
+    let target = prior.location(api)?;
+    let claim = Claim::load(context);
+    let wait = settle::awaited(&plan.planned);
+
+    let outcome = match api.get(&target)? {
+        Some(job) if job["metadata"]["uid"].as_str() == prior.uid() && is_true(&job, "Failed") => {
+            JobOutcome::of_last_state(job, &wait)
+        }
+        Some(_) => return Ok(()),
+        None if !has_removed_itself(prior) => return Ok(()),
+        // The dry run has accepted changes that would replace the Job if it were still there. They
+        // are planned as a replacement now too, since only a create can be traced after a kill.
+        None if prior.manifest != plan.planned.manifest => {
+            if !delete::is_kept(prior) && !delete::is_kept(&plan.planned) {
+                plan.replace = replace::without_server(prior, &plan.planned.manifest, &claim)?;
+            }
+            return Ok(());
+        }
+        None => match unconfirmed_job(prior, &plan.planned, &claim) {
+            Some(job) => history::outcome(&job, &wait, &target, api),
+            None => return Ok(()),
+        },
     };
-    if is_job(&job)
-        && job["metadata"]["uid"].as_str() == prior.uid()
-        && is_true(&job, "Failed")
-        && let Err(NotReady::Failed(state)) = wait.check(&job)
-    {
-        let cause = if prior.wait == plan.planned.wait {
-            "object"
-        } else {
-            "wait"
-        };
-        plan.replace.push(Path::attribute(cause));
-        plan.diagnostics.push(Diagnostic::warning(
+
+    // Waiting again cannot succeed.
+    let (what, detail) = match outcome {
+        JobOutcome::NotReady(NotReady::Failed(state)) => (
+            "has failed",
             format!(
-                "{} has failed, so it is replaced and runs again",
-                prior.title()
+                "{state}\nIf it still has Pods, they are deleted with it, so read their logs first."
             ),
-            prior.redact(&format!(
-                "{state}\nIts Pods are deleted with it, so read their logs first."
-            )),
-        ));
+        ),
+        JobOutcome::NotReady(NotReady::Pending(state)) => (
+            "was deleted before it was ready",
+            format!("The last state was: {state}"),
+        ),
+        JobOutcome::Ready(_) | JobOutcome::Completed | JobOutcome::Unknown => return Ok(()),
+    };
+    let cause = if prior.wait == plan.planned.wait {
+        "object"
+    } else {
+        "wait"
+    };
+    plan.replace.push(Path::attribute(cause));
+    plan.diagnostics.push(Diagnostic::warning(
+        format!("{} {what}, so it is replaced and runs again", prior.title()),
+        prior.redact(&detail),
+    ));
+    Ok(())
+}
+
+/// The recorded Job, if pravo has never seen it satisfy the planned wait.
+fn unconfirmed_job(prior: &Object, planned: &Object, claim: &Claim) -> Option<Json> {
+    let wait = planned.wait.known()?;
+    if !claim.must_wait && planned.wait == prior.wait {
+        return None;
     }
+    expiring_job(prior).filter(|job| wait.check(job).is_err())
 }
 
-fn read(recorded: &Object, api: &Api) -> Result<Option<Json>> {
-    found(recorded.location(api))?.map_or(Ok(None), |target| api.get(&target))
-}
-
-/// The result of an update that changes only pravo's own settings, such as `timeout`, of a Job that
-/// has removed itself. An apply would run it again.
+/// The result of an update that leaves the manifest of a finished Job as it is, because it only
+/// waits again or changes a setting such as `timeout`. If the Job has removed itself, or is about
+/// to, an apply would run it again.
 pub fn update_record(
     prior: &Object,
     planned: &Object,
     context: &Context,
-) -> pravo_sdk::Result<Option<Object>> {
+) -> Result<Option<Object>> {
+    if prior.manifest != planned.manifest || !has_removed_itself(prior) {
+        return Ok(None);
+    }
     let api = context.configuration;
-    let failed = |error| planned.failure("apply", &error, api);
-    let Some(job) = expiring_job(prior)
-        .filter(|_| prior.manifest == planned.manifest && has_removed_itself(prior))
-    else {
-        return Ok(None);
-    };
-    if read(prior, api)
-        .map_err(failed)?
-        .is_some_and(|live| !is_removing_itself(&live))
+    let target = prior.location(api)?;
+    let claim = Claim::load(context);
+    let wait = settle::awaited(planned);
+    let live = api.get(&target)?;
+    if live
+        .as_ref()
+        .is_some_and(|live| needs_apply(live, prior, &wait, &claim))
     {
         return Ok(None);
     }
-    if planned.wait != prior.wait
-        && planned
-            .wait
-            .known()
-            .is_some_and(|wait| wait.check(&job).is_err())
-    {
-        let reason = "The Job is gone, and pravo did not see whether it succeeded.\nTo run it \
-                      again, use --replace. If it did succeed, remove wait.";
-        return Err(failed(Error::Other(reason.to_owned())).into());
-    }
+
     let mut updated = Object {
         id: prior.id.clone(),
         object: prior.object.clone(),
+        preexisting: prior.preexisting.clone(),
         ..planned.clone()
     };
-    (updated.unchecked, updated.prerequisite, updated.conflicts) = Default::default();
-    updated.preexisting = prior.preexisting.clone();
+    updated.clear_plan_notes();
+    if let Some(job) = unconfirmed_job(prior, planned, &claim) {
+        let outcome = match live {
+            Some(live) => JobOutcome::of_last_state(live, &wait),
+            None => history::outcome(&job, &wait, &target, api),
+        };
+        let if_unknown = "The Job is gone, and pravo did not see whether it succeeded.\nTo run it \
+                          again, use --replace. If it did succeed, remove wait.";
+        settle::accept_outcome(&mut updated, &target, outcome, if_unknown, context)?;
+    }
+    Claim::amend(context, |claim| claim.must_wait = false);
     Ok(Some(updated))
+}
+
+/// Whether a Job that still exists has to be written or awaited like any other object.
+fn needs_apply(live: &Json, prior: &Object, wait: &Awaited, claim: &Claim) -> bool {
+    let has_own_mark = claim.migration == Migration::Done && claim.previous_mark.is_none();
+    let is_done = live["metadata"]["uid"].as_str() == prior.uid()
+        && is_true(live, "Complete")
+        && wait.check(live).is_ok();
+    !(is_removing_itself(live) || is_done && has_own_mark)
 }

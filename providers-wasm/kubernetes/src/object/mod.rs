@@ -3,10 +3,12 @@
 mod apply;
 mod claim;
 mod delete;
+mod dropped_versions;
 mod immutable;
 mod import;
 mod jobs;
 mod leftovers;
+mod local_checks;
 mod order;
 mod plan;
 mod plan_update;
@@ -245,6 +247,13 @@ impl Object {
             .map_or(Attr::Null, Attr::from);
     }
 
+    /// Clears the attributes that only have a meaning in a plan.
+    fn clear_plan_notes(&mut self) {
+        self.unchecked = Attr::Null;
+        self.prerequisite = Attr::Null;
+        self.conflicts = Attr::Null;
+    }
+
     fn title(&self) -> String {
         let parts = [
             &["kind"][..],
@@ -412,7 +421,9 @@ impl Resource for Object {
                 .map_err(|error| prior.failure("annotate", &error, context.configuration))?;
             return Ok(planned);
         }
-        if let Some(updated) = jobs::update_record(&prior, &planned, context)? {
+        let finished_job = jobs::update_record(&prior, &planned, context)
+            .map_err(|error| planned.failure("apply", &error, context.configuration))?;
+        if let Some(updated) = finished_job {
             return Ok(updated);
         }
         apply::run(planned, apply::Mode::Update { prior: &prior }, context)

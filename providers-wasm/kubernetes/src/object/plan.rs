@@ -1,5 +1,7 @@
 //! Plans changes with a server-side dry run.
 
+use std::collections::BTreeSet;
+
 use pravo_sdk::http::{self, Request, Response};
 use pravo_sdk::schema::pattern_steps;
 use pravo_sdk::{Attr, Diagnostic, DiagnosticExt, Plan, Value};
@@ -10,7 +12,9 @@ use super::claim::Claim;
 use super::plan_update::Planner;
 use super::takeover::Takeover;
 use super::update::Update;
-use super::{Context, Object, import, jobs, ports, replace};
+use super::{
+    Context, Object, dropped_versions, import, jobs, local_checks, ports, replace, settle,
+};
 use crate::api::{self, Target};
 use crate::error::{Error, Result};
 use crate::field_path;
@@ -37,11 +41,9 @@ struct DryRun<'a> {
 
 pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     for (plan, context) in &mut plans {
-        if plan
-            .prior
-            .as_ref()
-            .is_some_and(|prior| import::needs_update(prior, context))
-        {
+        if plan.prior.as_ref().is_some_and(|prior| {
+            import::needs_update(prior, context) || Claim::load(context).must_wait
+        }) {
             plan.planned.object = Value::Unknown;
         }
         plan.diagnostics
@@ -57,7 +59,9 @@ pub fn all(mut plans: Vec<(&mut Plan<Object>, &Context)>) {
     dry_run_all(&mut plans);
     check_names(&mut plans);
     for (plan, context) in plans {
-        jobs::replace_if_failed(plan, context);
+        jobs::plan_rerun(plan, context);
+        jobs::killed::note_earlier_jobs(plan, context);
+        settle::explain_repeated_wait(plan, context);
     }
 }
 
@@ -85,7 +89,7 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
         return;
     };
     let (mut asked, mut requests) = (Vec::new(), Vec::new());
-    for (plan, context) in plans {
+    for (index, (plan, context)) in plans.iter_mut().enumerate() {
         (
             plan.planned.unchecked,
             plan.planned.prerequisite,
@@ -99,7 +103,7 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
         match prepare(plan, context) {
             Ok(Some((dry_run, request))) => {
                 requests.push(request);
-                asked.push((plan, context, dry_run));
+                asked.push((index, plan, context, dry_run));
             }
             Ok(None) => {}
             Err(error) => refused(plan, context, None, &error),
@@ -110,20 +114,32 @@ fn dry_run_all(plans: &mut [(&mut Plan<Object>, &Context)]) {
         .filter(|(.., dry_run)| dry_run.reads)
         .map(|(.., dry_run)| &dry_run.target);
     let mut objects = api.get_all(&wanted.collect::<Vec<_>>()).into_iter();
-    for ((plan, context, dry_run), outcome) in asked.into_iter().zip(api::send_all(requests)) {
+    let mut accepted = BTreeSet::new();
+    for ((index, plan, context, dry_run), outcome) in asked.into_iter().zip(api::send_all(requests))
+    {
         let live = dry_run.reads.then(|| objects.next()).flatten();
         let target = dry_run.target.clone();
         let concluded = live.unwrap_or(Ok(None)).and_then(|live| {
             if dry_run.stand_ins.is_empty() {
-                conclude(plan, context, dry_run, live, outcome)
+                conclude(plan, context, dry_run, live, outcome)?;
+                Ok(!plan.planned.object.is_unknown())
             } else {
                 conclude_with_stand_ins(plan, context, dry_run, live, outcome)
             }
         });
-        if let Err(error) = concluded {
-            refused(plan, context, Some(&target), &error);
+        match concluded {
+            Ok(true) => _ = accepted.insert(index),
+            Ok(false) => {}
+            Err(error) => refused(plan, context, Some(&target), &error),
         }
     }
+
+    let without_result = plans
+        .iter_mut()
+        .enumerate()
+        .filter(|(index, _)| !accepted.contains(index))
+        .map(|(_, (plan, context))| (&mut **plan, *context));
+    local_checks::all(without_result.collect());
 }
 
 /// Looks for the objects of creates that have no successful dry run, and warns at `id` about those
@@ -301,14 +317,15 @@ fn conclude(
     concluded
 }
 
-/// Keeps what the dry run shows about the known values, and nothing of its result.
+/// Keeps what the dry run shows about the known values, and nothing of its result. Returns whether
+/// the server has accepted it.
 fn conclude_with_stand_ins<'a>(
     plan: &mut Plan<Object>,
     context: &Context<'a>,
     mut dry_run: DryRun<'a>,
     live: Option<Json>,
     mut outcome: http::Result<Response>,
-) -> Result<()> {
+) -> Result<bool> {
     for _ in 0..CORRECTIONS {
         let refusal = outcome.as_ref().ok().and_then(api::refusal);
         if !refusal.is_some_and(|refusal| dry_run.stand_ins.correct(&refusal)) {
@@ -345,7 +362,7 @@ fn conclude_with_stand_ins<'a>(
     } else if plan.replace.is_empty() {
         replace_without_server(plan, context)?;
     }
-    Ok(())
+    Ok(was_accepted)
 }
 
 fn replace_without_server(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
@@ -357,11 +374,7 @@ fn replace_without_server(plan: &mut Plan<Object>, context: &Context) -> Result<
 }
 
 /// Plans for a user who may read the object, but not write it.
-fn conclude_read_only(
-    plan: &mut Plan<Object>,
-    context: &Context,
-    target: Option<&Target>,
-) -> Result<()> {
+fn conclude_read_only(plan: &mut Plan<Object>, context: &Context) -> Result<()> {
     let api = context.configuration;
     unchecked(plan, "this user may not write it");
     // This has the host plan the step again during the apply.
@@ -372,19 +385,10 @@ fn conclude_read_only(
             "{} has not checked some changes, because this user may not write",
             api.server
         ),
-        "A dry run needs the permission to write. So this plan misses invalid fields, conflicts \
-         with other managers and some replacements.\nThe apply checks each object before it \
+        "A dry run needs the permission to write. So this plan misses invalid fields, and some \
+         conflicts and replacements.\nThe apply checks each object before it \
          writes it, and replaces only what this plan shows.",
     ));
-    // The old object must not be deleted for a new one whose namespace is missing.
-    let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
-    if let Some(namespace) = target.and_then(|target| target.id.namespace.as_deref())
-        && is_replacement
-        && let Err(error) = api.namespace(namespace)
-        && error.missing().is_some()
-    {
-        return Err(error);
-    }
     replace_without_server(plan, context)
 }
 
@@ -443,12 +447,21 @@ pub fn expect(plan: &mut Plan<Object>, answer: Value, prior: &Value) {
     }
 }
 
-fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {
+pub fn refused(plan: &mut Plan<Object>, context: &Context, target: Option<&Target>, error: &Error) {
     if error.status().is_some_and(Status::is_write_denied) {
-        if let Err(error) = conclude_read_only(plan, context, target) {
+        if let Err(error) = conclude_read_only(plan, context) {
             refused(plan, context, target, &error);
         }
         return;
+    }
+    if let Some(target) = target
+        && dropped_versions::may_explain(error, target)
+        && dropped_versions::needs_repair(target, context.configuration)
+    {
+        return unchecked(
+            plan,
+            "its managedFields name a version that is no longer served, which the apply repairs",
+        );
     }
     let is_replacement = plan.prior.is_none() && !Claim::load(context).id.is_empty();
     if let Some(status) = error

@@ -29,6 +29,14 @@ pub fn holder(planned: &Object, target: &Target, api: &Api) -> Option<Id> {
         .find(|id| *id != target.id)
 }
 
+/// Whether a manifest names a port or an address that the recorded Service does not have yet.
+pub fn asks_for_more(planned: &Object, prior: Option<&Object>) -> bool {
+    let manifest = planned.manifest.to_json().unwrap_or_default();
+    let recorded = prior.and_then(|prior| prior.object.to_json().ok());
+    let recorded = recorded.unwrap_or_default();
+    allocated(&manifest).any(|wanted| allocated(&recorded).all(|held| held != wanted))
+}
+
 fn allocated(service: &Json) -> impl Iterator<Item = &Json> {
     let spec = &service["spec"];
     let ports = spec["ports"].as_array().into_iter().flatten();

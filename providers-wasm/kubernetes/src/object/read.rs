@@ -5,7 +5,7 @@ use serde_json::{Value as Json, json};
 
 use super::claim::{Claim, Migration};
 use super::delete::deletion_blocker;
-use super::{Context, Object, jobs};
+use super::{Context, Object, jobs, settle};
 use crate::api::{Api, Target, found};
 use crate::drift::observe;
 use crate::error::Result;
@@ -46,6 +46,9 @@ pub fn all(recorded: Vec<(Object, &Context)>) -> Vec<pravo_sdk::Result<Option<Ob
             let live = answers.next().transpose()?.flatten().filter(|live| {
                 !(jobs::is_removing_itself(live) && jobs::has_removed_itself(object))
             });
+            if live.is_none() && object.uid().is_none() {
+                return jobs::killed::recover(object, &target, context);
+            }
             if let Some(live) = live {
                 let uid = object.uid().map(str::to_owned);
                 if refresh(object, &target, live, context)? {
@@ -132,6 +135,7 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
             .is_enabled
             .then(|| live.clone());
         if may_differ {
+            settle::note_killed_update(object, &live, context)?;
             (object.manifest, object.object) =
                 observe(&object.manifest, &object.object, live, &target.kind)?;
         }
@@ -162,7 +166,7 @@ fn show_deletion(object: &mut Object) {
     }
 }
 
-/// Completes the record of a create that never received its response, and therefore did not wait.
+/// Completes the record of a create that lost its response, or was killed while it was waiting.
 fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) -> Result<bool> {
     // Earlier releases used the bare field manager as the mark.
     if !is_made_by(&live, &context.configuration.owner)
@@ -172,12 +176,8 @@ fn recover(object: &mut Object, target: &Target, live: Json, context: &Context) 
     }
     Claim::store(context, &target.id, &live, Migration::Done);
     object.id = target.id.to_string().into();
-    (
-        object.wait,
-        object.unchecked,
-        object.prerequisite,
-        object.conflicts,
-    ) = Default::default();
+    object.clear_plan_notes();
+    settle::note_if_unready(object, &live, context);
     // There is no response to measure drift against. If others have written to the object since,
     // the next plan applies the manifest again.
     let mut managers = live["metadata"]["managedFields"]

@@ -1,14 +1,20 @@
 //! Waiting until an applied object is ready.
+//!
+//! A record always has the `wait` that was configured. If the wait did not finish, its claim says
+//! so, and the next plan has an update that waits again.
 
-use pravo_sdk::Value;
 use pravo_sdk::wait::{Poll, Wait};
+use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Plan, Value};
 use serde_json::Value as Json;
 
-use super::jobs::{self, history};
-use super::{Object, pods};
-use crate::api::{Api, Target};
+use super::claim::Claim;
+use super::jobs::history::{self, JobOutcome};
+use super::{Context, Object, jobs, pods};
+use crate::api::Target;
 use crate::drift::observe;
 use crate::error::{Error, Result};
+use crate::fields::managers::{fields_of, managers};
+use crate::fields::step;
 use crate::manifest::{is_terminating, stored};
 use crate::ready::{Awaited, NotReady};
 
@@ -20,8 +26,9 @@ pub fn run(
     object: &mut Object,
     target: &Target,
     applied: Json,
-    api: &Api,
+    context: &Context,
 ) -> pravo_sdk::Result<()> {
+    let api = context.configuration;
     let (mut last_seen, mut polls) = (applied, 0);
     let waited =
         Wait::new(format!("{} on {}", target.id, api.server), object.timeout()).until(|| {
@@ -29,7 +36,7 @@ pub fn run(
             let outcome = if polls == 1 {
                 look(object, target, &last_seen)
             } else {
-                poll(object, target, &mut last_seen, api)
+                poll(object, target, &mut last_seen, context)
             };
             match outcome {
                 Err(error) if error.is_transient() => {
@@ -56,12 +63,63 @@ pub fn run(
     })
 }
 
-fn awaited(object: &Object) -> Awaited {
+/// Explains an update that has no other purpose than to wait again.
+pub fn explain_repeated_wait(plan: &mut Plan<Object>, context: &Context) {
+    let Some(prior) = &plan.prior else {
+        return;
+    };
+    let is_unchanged = prior.manifest == plan.planned.manifest && prior.wait == plan.planned.wait;
+    if is_unchanged && plan.replace.is_empty() && Claim::load(context).must_wait {
+        plan.diagnostics.push(Diagnostic::warning(
+            format!("{} was not ready when its last apply ended", prior.title()),
+            "It is updated, so that the apply waits for it again.",
+        ));
+    }
+}
+
+/// Has the next apply wait for an object that an interrupted apply has left, unless it is ready.
+pub fn note_if_unready(object: &Object, live: &Json, context: &Context) {
+    if readiness(object, live).is_err() {
+        Claim::amend(context, |claim| claim.must_wait = true);
+    }
+}
+
+/// Notices an update that was killed while it was waiting. The refreshed record matches the code,
+/// so nothing else would make the next apply wait.
+pub fn note_killed_update(recorded: &Object, live: &Json, context: &Context) -> Result<()> {
+    if recorded.wait.is_null() || readiness(recorded, live).is_ok() {
+        return Ok(());
+    }
+
+    // Anybody else who changes a value takes it from pravo's manager. So if a value that pravo
+    // still owns differs from the record, pravo has written it.
+    let claim = Claim::load(context);
+    let all = managers(live);
+    let own = fields_of(all.iter().filter(|manager| manager.is(claim.manager())));
+    let before = recorded.object.to_json()?;
+    let now = stored(live.clone())?.to_json()?;
+    let written = own.filter(|path, node| {
+        let value = step::follow(&now, path);
+        node.is_whole() && !value.is_null() && value != step::follow(&before, path)
+    });
+    if !written.is_empty() {
+        Claim::amend(context, |claim| claim.must_wait = true);
+    }
+    Ok(())
+}
+
+pub fn awaited(object: &Object) -> Awaited {
     object.wait.known().cloned().unwrap_or_default()
 }
 
-fn poll(object: &mut Object, target: &Target, last_seen: &mut Json, api: &Api) -> Result<Poll<()>> {
-    match api
+fn poll(
+    object: &mut Object,
+    target: &Target,
+    last_seen: &mut Json,
+    context: &Context,
+) -> Result<Poll<()>> {
+    match context
+        .configuration
         .get(target)?
         .filter(|live| live["metadata"]["uid"] == last_seen["metadata"]["uid"])
     {
@@ -71,7 +129,7 @@ fn poll(object: &mut Object, target: &Target, last_seen: &mut Json, api: &Api) -
         }
         None if jobs::is_job(last_seen) => {
             // Without a recorded object, the next plan creates the Job again.
-            conclude_job(object, target, last_seen, api)
+            conclude_job(object, target, last_seen, context)
                 .inspect_err(|_| object.object = Value::Null)
                 .map(Poll::Ready)
         }
@@ -81,14 +139,18 @@ fn poll(object: &mut Object, target: &Target, last_seen: &mut Json, api: &Api) -
     }
 }
 
-fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
-    let readiness = match awaited(object).check(live) {
+fn readiness(object: &Object, live: &Json) -> std::result::Result<(), NotReady> {
+    match awaited(object).check(live) {
         Ok(()) if jobs::is_removing_itself(live) => Ok(()),
         Ok(()) | Err(NotReady::Pending(_)) if is_terminating(live) => {
             Err(NotReady::Failed("it is being deleted".to_owned()))
         }
         readiness => readiness,
-    };
+    }
+}
+
+fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
+    let readiness = readiness(object, live);
     keep(object, target, live.clone())?;
     match readiness {
         Ok(()) => Ok(Poll::Ready(())),
@@ -100,21 +162,42 @@ fn look(object: &mut Object, target: &Target, live: &Json) -> Result<Poll<()>> {
 }
 
 /// A Job can finish and be deleted between two polls. Its absence says nothing about how it ended.
-fn conclude_job(object: &mut Object, target: &Target, last_seen: &Json, api: &Api) -> Result<()> {
-    let failure = match history::final_state(last_seen, target, api) {
-        Some(job) => match awaited(object).check(&job) {
-            Ok(()) => return keep(object, target, job),
-            Err(NotReady::Failed(state)) => format!("It will not become ready: {state}"),
-            Err(NotReady::Pending(state)) => format!("It was deleted before it was ready: {state}"),
-        },
-        None if awaited(object).is_only_completion()
-            && history::has_completed(last_seen, target, api) =>
-        {
+fn conclude_job(
+    object: &mut Object,
+    target: &Target,
+    last_seen: &Json,
+    context: &Context,
+) -> Result<()> {
+    let outcome = history::outcome(last_seen, &awaited(object), target, context.configuration);
+    let if_unknown = "It is gone, and pravo could not find out whether it succeeded. The next \
+                      apply runs it again.\nAllow the user to watch Jobs, or raise \
+                      ttlSecondsAfterFinished.";
+    accept_outcome(object, target, outcome, if_unknown, context)
+}
+
+/// Ends the wait for a Job that will not change any more.
+pub fn accept_outcome(
+    object: &mut Object,
+    target: &Target,
+    outcome: JobOutcome,
+    if_unknown: &str,
+    context: &Context,
+) -> Result<()> {
+    let failure = match outcome {
+        JobOutcome::Ready(job) => return keep(object, target, job),
+        JobOutcome::Completed => {
+            if let Some(warning) = history::unverified_wait(&awaited(object), &target.id) {
+                context.warn(warning);
+            }
             return Ok(());
         }
-        None => "It is gone, and pravo could not find out whether it succeeded. The next apply runs it again.\n\
-            Allow the user to watch Jobs, or raise ttlSecondsAfterFinished."
-            .to_owned(),
+        JobOutcome::NotReady(NotReady::Failed(state)) => {
+            format!("It will not become ready: {state}")
+        }
+        JobOutcome::NotReady(NotReady::Pending(state)) => {
+            format!("It was deleted before it was ready: {state}")
+        }
+        JobOutcome::Unknown => if_unknown.to_owned(),
     };
     Err(Error::Other(failure))
 }

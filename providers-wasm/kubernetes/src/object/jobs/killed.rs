@@ -1,0 +1,88 @@
+//! Finds a Job that finished and deleted itself after the apply that created it was killed.
+//!
+//! Such an apply never recorded the Job's UID, and Events with the Job's name may also be about the
+//! Job of an earlier release. So the plan notes the UIDs that the name has had so far, and the host
+//! stores that note before the create. An Event with any other UID is about the new Job.
+
+use std::collections::BTreeSet;
+
+use pravo_sdk::{Diagnostic, DiagnosticExt, Json as _, Plan};
+use serde_json::{Value as Json, json};
+
+use super::history;
+use crate::api::{Api, Target};
+use crate::error::Result;
+use crate::manifest::{part, stored};
+use crate::object::claim::{Claim, Migration};
+use crate::object::{Context, Object, settle};
+
+/// Notes the earlier Jobs in the plan for a new Job that is awaited and deletes itself.
+pub fn note_earlier_jobs(plan: &Plan<Object>, context: &Context) {
+    let planned = &plan.planned;
+    let deletes_itself = planned.field(&["apiVersion"]) == "batch/v1"
+        && planned.field(&["kind"]) == "Job"
+        && !part(&planned.manifest, &["spec", "ttlSecondsAfterFinished"]).is_null();
+    if plan.prior.is_some() || !deletes_itself || planned.wait.is_null() || planned.id.is_missing()
+    {
+        return;
+    }
+
+    // The note is only needed after a kill, so a plan does not fail without it.
+    let uids = earlier_uids(planned, context.configuration).ok();
+    Claim::amend(context, |claim| claim.earlier_jobs = uids);
+}
+
+fn earlier_uids(planned: &Object, api: &Api) -> Result<BTreeSet<String>> {
+    let target = planned.location(api)?;
+    let events = history::events_by_name(&target.id, api)?;
+    let mut uids: BTreeSet<_> = events.iter().filter_map(job_uid).collect();
+
+    // The Events of a Job that has been running for a long time have expired.
+    let live = api.get(&target)?.unwrap_or_default();
+    uids.extend(live["metadata"]["uid"].as_str());
+    Ok(uids.into_iter().map(str::to_owned).collect())
+}
+
+fn job_uid(event: &Json) -> Option<&str> {
+    event["involvedObject"]["uid"].as_str()
+}
+
+/// Completes the record of an interrupted create whose object does not exist. Returns whether it
+/// was a Job that has succeeded, and so must not run again.
+pub fn recover(object: &mut Object, target: &Target, context: &Context) -> Result<bool> {
+    let Some(earlier) = Claim::load(context).earlier_jobs else {
+        return Ok(false);
+    };
+    let mut events = match history::events_by_name(&target.id, context.configuration) {
+        Err(error) if error.code() == Some(403) => Vec::new(),
+        listed => listed?,
+    };
+    events.retain(|event| job_uid(event).is_some_and(|uid| !earlier.contains(uid)));
+    if events.is_empty() {
+        context.warn(Diagnostic::warning(
+            format!("{} may have run already", target.id),
+            "The apply that was creating it was interrupted, and pravo finds neither the Job nor \
+             an Event about it. It counts as not having run.",
+        ));
+    }
+    let Some(completion) = events.iter().find(|event| history::is_completion(event)) else {
+        return Ok(false);
+    };
+
+    // The result of the dry run has the server's defaults, but not every plan has one.
+    let mut job = if object.object.is_null() {
+        object.manifest.to_json()?
+    } else {
+        object.object.to_json()?
+    };
+    job["metadata"]["uid"] = json!(job_uid(completion));
+    job["metadata"]["namespace"] = json!(target.id.namespace);
+    job["status"] = json!({"conditions": [{"type": "Complete", "status": "True"}]});
+
+    Claim::store(context, &target.id, &job, Migration::Done);
+    settle::note_if_unready(object, &job, context);
+    object.id = target.id.to_string().into();
+    object.clear_plan_notes();
+    object.object = stored(job)?;
+    Ok(true)
+}
