@@ -3,7 +3,7 @@
 //!
 //! A location is computed without starting or contacting anything, and contains no credentials. Its
 //! address is the same on every machine that reaches the same service.
-//! `docs/concepts/state.md` summarises what counts for each provider.
+//! `docs/reference/locations.md` summarises what counts for each provider.
 
 mod account;
 pub(crate) mod aws;
