@@ -19,7 +19,7 @@ on:
 
 env:
   ROOT: infra
-  PRAVO_TAG_STAGE: production
+  PRAVO_TAG_STAGE: prod
   AWS_REGION: eu-west-1
 
 concurrency:
