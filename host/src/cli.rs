@@ -111,7 +111,7 @@ impl Global {
 /// The commands. [`crate::help`] has their order in `--help`.
 #[derive(Clone, Debug, Subcommand)]
 pub(crate) enum Command {
-    /// Create a project with stages and tests
+    /// Create a root (a directory of code with its own state) with stages and tests
     New(New),
     /// Install the specification's providers and modules, and write pravo.lock
     Init(WithVariables<Init>),
@@ -123,7 +123,7 @@ pub(crate) enum Command {
     Destroy(WithVariables<Destroy>),
     /// Show the requests and file operations of the providers in an apply
     Activity(WithVariables<Activity>),
-    /// Show the narrowest grants for a plan and the recorded applies
+    /// Show the narrowest permissions that cover a plan and the recorded applies
     Grants(WithVariables<Grants>),
     /// Import an existing object
     Import(WithVariables<Import>),
@@ -164,7 +164,7 @@ pub(crate) enum Command {
         after_help = "Example:\n  pravo provider inspect pravo.dev/providers/hashicorp/random"
     )]
     Provider(Provider),
-    /// Create a link through which tools run pravo in Terraform's place
+    /// Set up Terraform mode: create a symbolic link to pravo named terraform or tofu
     Link(Link),
     /// Print a completion script for a shell
     Completions(Completions),

@@ -5,7 +5,7 @@ use clap::error::{ContextKind, ContextValue};
 
 const WORKSPACES: &str = "\
 in a Terraform project, -t workspace=NAME or TF_WORKSPACE selects a workspace, and the first apply creates its state, such as pravo.state@NAME
-        in CUE, a tag chooses the state: $settings: state: redb: path: \"\\(env).state\"";
+        in CUE, a variable chooses the state: $settings: state: redb: path: \"\\(env).state\"";
 
 /// Returns advice if the unknown command or option is one from another tool.
 pub fn advice(error: &Error) -> Option<&'static str> {
@@ -103,7 +103,7 @@ pub(crate) fn option(name: &str) -> Option<&'static str> {
         "refresh-only" => return command("refresh"),
         "recursive" => "pravo fmt always includes subdirectories",
         "backend-config" => {
-            "$settings.state says where the state is stored, and may use tags; pravo state \
+            "$settings.state says where the state is stored, and may use variables; pravo state \
              import-tfstate takes this option"
         }
         _ => return None,

@@ -11,7 +11,8 @@ use crate::tags::TagFile;
 /// Options of commands that evaluate a specification.
 #[derive(Clone, Debug, Default, Args)]
 pub struct Evaluation {
-    /// Set a `@tag(NAME)` field, or select files marked `@if(NAME)`; repeatable
+    /// Set a variable, which is a field with `@tag(NAME)` (CUE calls it a tag), or select files
+    /// marked `@if(NAME)`; repeatable
     #[arg(
         short = 't',
         long = "tag",
@@ -20,8 +21,8 @@ pub struct Evaluation {
     )]
     #[arg(help_heading = EVALUATION_OPTIONS)]
     pub tags: Vec<String>,
-    /// Read tags from a file: NAME=VALUE lines, JSON, YAML or TOML; repeatable. The variable
-    /// PRAVO_TAG_NAME sets a tag too
+    /// Read variables from a file: NAME=VALUE lines, JSON, YAML or TOML; repeatable. The
+    /// environment variable PRAVO_TAG_NAME also sets the variable NAME
     #[arg(long = "tag-file", value_name = "FILE", value_hint = ValueHint::FilePath)]
     #[arg(help_heading = EVALUATION_OPTIONS)]
     pub tag_files: Vec<TagFile>,

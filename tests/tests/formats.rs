@@ -288,7 +288,7 @@ fn activity_of_format_1_is_shown() {
         unpacked(include_bytes!("../fixtures/activity-1.state.gz")),
     );
     sandbox.pravo("activity").exits(0).prints(&[
-        "$probe: test/probe, a component",
+        "$probe: test/probe, a WebAssembly provider",
         "apply  b: write .envrc  permission denied",
         "plan   a: write build/zip  ok",
         "apply  b: POST http://127.0.0.1:28599/items  501",

@@ -91,7 +91,7 @@ fn the_guide_builds_a_provider() {
     assert!(
         tested.contains("a_card_is_created_and_deleted ... ok")
             && tested.contains("a_name_that_is_taken_is_explained ... ok")
-            && tested.contains("with a bearer token from the variable GREETING_TOKEN"),
+            && tested.contains("with a bearer token from the environment variable GREETING_TOKEN"),
         "{tested}"
     );
     let component = tested

@@ -50,8 +50,6 @@ fn a_pull_request_cannot_create_a_project() {
         .command("new app")
         .env("PRAVO_APPROVALS", "pravo.lock")
         .output();
-    Ran::from(output.unwrap())
-        .exits(1)
-        .says(&["create projects"]);
+    Ran::from(output.unwrap()).exits(1).says(&["create roots"]);
     assert!(sandbox.files().is_empty());
 }

@@ -135,7 +135,10 @@ fn an_unset_or_misspelt_tag_is_reported() {
     sandbox
         .pravo("plan --policy policy -t stage=prod")
         .exits(1)
-        .says(&["the rule needs the tag stgae", "did you mean @tag(stage)?"]);
+        .says(&[
+            "the rule needs the variable stgae",
+            "did you mean @tag(stage)?",
+        ]);
 }
 
 #[test]

@@ -260,7 +260,7 @@ fn bad_answers_are_explained() {
     };
     let sandbox = checkout("");
     for (answer, expected) in [
-        (http(507, ""), "the store is full: HTTP 507"),
+        (http(507, ""), "the backend is full: HTTP 507"),
         (
             http(403, "<Code>AccessDenied</Code>"),
             "access is denied: HTTP 403, AccessDenied",
@@ -295,7 +295,7 @@ fn bad_answers_are_explained() {
     );
     run(&sandbox, "plan")
         .exits(1)
-        .says(&["the store did not respond within 1s"]);
+        .says(&["the backend did not respond within 1s"]);
     run(&sandbox, "validate").exits(0);
 }
 

@@ -18,7 +18,7 @@ use crate::render::time::utc;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo activity\n  pravo activity 12 --json")]
 pub(crate) struct Activity {
-    /// A number from `pravo state log`; defaults to the last apply, destroy, import or undo
+    /// A transaction from `pravo state log`; defaults to the last apply, destroy, import or undo
     #[arg(value_name = "TRANSACTION")]
     transaction: Option<u64>,
     #[command(flatten)]

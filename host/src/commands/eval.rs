@@ -44,7 +44,7 @@ pub struct Eval {
     /// Show errors inline in the CUE output, and exit successfully
     #[arg(short = 'i', long)]
     pub ignore: bool,
-    /// Evaluate even if a tag sets a sensitive field, and print its value
+    /// Evaluate even if a variable sets a sensitive field, and print its value
     #[arg(long)]
     pub show_sensitive: bool,
     /// In JSON, escape <, > and & for use in HTML
@@ -100,7 +100,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
     if !arguments.show_sensitive && loaded.iter().any(|loaded| loaded.has_sensitive_tag) {
         let error = Diagnostic::error(
             "cue.tag",
-            "a tag sets a sensitive field, and pravo eval does not hide values",
+            "a variable sets a sensitive field, and pravo eval does not hide values",
         );
         return Err(Failure::of(error.with_help(
             "pravo output hides sensitive values; --show-sensitive prints them here",

@@ -14,7 +14,7 @@ use crate::terraform_mode::Program;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Example:\n  pravo link ~/.local/pravo/terraform")]
 pub(crate) struct Link {
-    /// The link to create, which must be named terraform or tofu
+    /// The symbolic link to create, which must be named terraform or tofu
     #[arg(value_name = "PATH", value_hint = ValueHint::FilePath)]
     path: PathBuf,
 }
@@ -31,7 +31,7 @@ pub(super) fn run(startup: &Startup, Link { path }: &Link) -> Outcome {
             "for example: pravo link bin/terraform",
         ));
     }
-    let failed = |error| Failure::file("create the link", path, &error);
+    let failed = |error| Failure::file("create the symbolic link", path, &error);
     let program = std::env::current_exe()
         .and_then(|program| program.canonicalize())
         .map_err(failed)?;

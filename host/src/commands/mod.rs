@@ -106,7 +106,7 @@ fn check_allowed(trust: &Trust, command: &Command) -> Result<(), Error> {
         | Command::Completions(_)
         | Command::Manual(_)
         | Command::Version(_) => Ok(()),
-        Command::New(_) => trust.require_review("create projects"),
+        Command::New(_) => trust.require_review("create roots"),
         Command::Link(_) => trust.require_review("create links"),
         Command::Lsp(_) => trust.require_review("run the language server"),
         Command::Mod(_) => trust.require_review("create, tidy or publish CUE modules"),

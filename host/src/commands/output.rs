@@ -20,7 +20,7 @@ use crate::render::value::{members_text, value_text};
                   pages"
 )]
 pub struct Output {
-    /// The CUE path of the field to print, or the name of a published value; defaults to all fields
+    /// The CUE path of the field to print, or the name of an output; defaults to all fields
     #[arg(value_name = "PATH")]
     pub path: Option<String>,
     /// Options of the evaluation.

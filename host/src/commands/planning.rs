@@ -22,7 +22,8 @@ pub struct Planning {
     /// Options of the evaluation.
     #[command(flatten)]
     pub evaluation: Evaluation,
-    /// Which records to refresh; by default, those that the plan reaches and those that are due
+    /// Which resources to refresh; by default, those that a change affects and those that are older
+    /// than their refresh age
     #[arg(long, value_name = "WHICH")]
     pub refresh: Option<RefreshArgument>,
     /// Include only this address and its dependencies (its dependents, when destroying); repeatable
@@ -34,11 +35,10 @@ pub struct Planning {
     /// Replace the resource at this address; repeatable
     #[arg(long, value_name = "ADDR")]
     pub replace: Vec<Address>,
-    /// Treat an uncertain address, or all those in a group, as if its object did not exist;
-    /// repeatable
+    /// Assume that an unfinished create left no object at this address or in this group; repeatable
     #[arg(long, value_name = "ADDR")]
     pub retry: Vec<Address>,
-    /// Treat every uncertain address as if its object did not exist
+    /// Assume that no unfinished create left an object at any address
     #[arg(long, conflicts_with = "retry")]
     pub retry_all: bool,
     /// Confirm that the objects of this provider instance, resource or group are in the provider's
@@ -52,7 +52,7 @@ pub struct Planning {
     /// Import objects that already exist instead of failing to create them
     #[arg(long)]
     pub adopt: bool,
-    /// Take over fields that another manager has set, for this run only
+    /// Take over Kubernetes fields that another tool manages, for this run only
     #[arg(long)]
     pub force_conflicts: bool,
     /// Run this provider action and nothing else; repeatable
@@ -99,14 +99,14 @@ impl Detail {
 /// `-refresh=…`
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum RefreshArgument {
-    /// Every record, as in Terraform
+    /// Every resource, as in Terraform
     #[default]
     True,
-    /// Every record older than its age
+    /// Every resource that is older than its refresh age
     Expired,
-    /// Every record
+    /// Every resource
     All,
-    /// Only records that a restore or an apply has left in doubt
+    /// Only resources that a restore or an apply has left in doubt
     False,
 }
 

@@ -36,7 +36,7 @@ use crate::render::plan::View;
 pub struct State {
     #[command(subcommand)]
     command: Command,
-    /// Tags may select the state, so every subcommand accepts them.
+    /// Variables may select the state, so every subcommand accepts them.
     #[command(flatten)]
     evaluation: Evaluation,
 }
@@ -91,8 +91,8 @@ enum Command {
         /// Move to the state of the root in this directory
         #[arg(long, value_name = "DIR", value_hint = ValueHint::DirPath)]
         to_root: Option<PathBuf>,
-        /// Set a tag of the destination root; required for each tag that its state depends on;
-        /// repeatable
+        /// Set a variable of the destination root; required for each variable that selects its
+        /// state; repeatable
         #[arg(long = "to-tag", value_name = "NAME[=VALUE]", requires = "to_root")]
         to_tags: Vec<String>,
     },
@@ -149,7 +149,7 @@ enum Command {
         #[arg(long)]
         show_sensitive: bool,
     },
-    /// Create an empty state even though there are signs of another one
+    /// Create an empty state, even if pravo has found signs that this root already has one
     #[command(after_help = "Example:\n  pravo state create")]
     Create,
     /// Import the objects in a Terraform state, from its backend or from a file
@@ -164,21 +164,21 @@ enum Command {
         after_help = "Examples:\n  pravo state sync-tfstate\n  pravo state sync-tfstate --off"
     )]
     SyncTfstate {
-        /// Stop writing it
+        /// Stop writing Terraform's state
         #[arg(long)]
         off: bool,
     },
     /// Stop comparing the state with the Terraform state that it was imported from
     #[command(after_help = "Example:\n  pravo state retire-tfstate")]
     RetireTfstate {
-        /// Do so even if that state or its backend has changed since the import
+        /// Stop even if Terraform's state or its backend has changed since the import
         #[arg(long)]
         force: bool,
     },
-    /// Move the state of a Terraform project next to Terraform's, for the whole team
+    /// Move pravo's state into the backend that the .tf files name, so that a team can share it
     #[command(after_help = "Example:\n  pravo state share")]
     Share {
-        /// Log in through the environment, although the backend has a login of its own
+        /// Log in with the environment's credentials, even if the backend block has its own
         #[arg(long)]
         use_environment: bool,
     },
@@ -195,7 +195,7 @@ enum Command {
         #[arg(long)]
         json: bool,
     },
-    /// Record the results that a run could only save locally
+    /// Record the results that a run saved locally because it could not write to the state
     #[command(after_help = "Example:\n  pravo state recover")]
     Recover {
         /// Discard results that can no longer be recorded
@@ -212,14 +212,14 @@ enum Command {
         #[arg(long)]
         decrypt: bool,
     },
-    /// Move the state and its history to another store
+    /// Move the state and its history to another backend
     #[command(
         after_help = "Example:\n  pravo state move-to 's3: {bucket: \"infra\", key: \
                       \"shop/prod\"}'"
     )]
     MoveTo {
         /// The destination, in the same form as `$settings.state`
-        #[arg(value_name = "STORE")]
+        #[arg(value_name = "BACKEND")]
         store: String,
     },
     /// Drop old history, or purge a leaked secret from it

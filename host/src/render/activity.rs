@@ -43,9 +43,9 @@ fn paragraph(activity: &ProviderActivity) -> String {
         ..
     } = activity;
     let sandbox = match provider.sandbox {
-        Sandbox::Component => "a component",
-        Sandbox::Gateway => "a binary behind the gateway",
-        Sandbox::Process => "a binary without the gateway",
+        Sandbox::Component => "a WebAssembly provider",
+        Sandbox::Gateway => "a Terraform provider behind the gateway",
+        Sandbox::Process => "a Terraform provider without the gateway",
     };
     let instances = Vec::from_iter(instances.iter().map(String::as_str)).join(", ");
     let mut lines = vec![

@@ -228,7 +228,7 @@ fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
     let tags = if tags.is_empty() {
         String::new()
     } else {
-        format!(". Tags: {}", tags.join(", "))
+        format!(". Variables: {}", tags.join(", "))
     };
     format!("State: {}{tags}\n", code(state))
 }

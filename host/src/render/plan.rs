@@ -183,7 +183,7 @@ pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<Str
     match tags.as_slice() {
         [] => (state != pravo_workspace::DEFAULT_STATE).then_some(state_line),
         tags => Some(format!(
-            "{state_line}\nTags: {}",
+            "{state_line}\nVariables: {}",
             plain_line(&tags.join(", "))
         )),
     }

@@ -98,7 +98,8 @@ pub(super) fn instead_of_option(name: &str) -> &'static str {
         "dry-run" => "state list ADDRESS shows what an address selects",
         "net-mirror" => "name the mirror in a provider_installation block of the CLI configuration",
         "state" | "state-out" => {
-            "the backend block says where the state is; pravo state mv --to-root moves records to another project"
+            "the backend block says where the state is; pravo state mv --to-root moves records to \
+             another root"
         }
         "backup" => "the state keeps its history, and pravo state backup FILE copies it",
         "from-module" => "let Terraform itself write the files",

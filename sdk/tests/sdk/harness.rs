@@ -161,9 +161,12 @@ fn requests_follow_the_manifest() -> Result<()> {
     for (url, message) in [
         (
             "https://b.example/v1/search?q=1",
-            "b.example:443 is not granted",
+            "b.example:443 is not allowed for this provider",
         ),
-        ("https://api.a.example:8443/v1/search?q=1", "is not granted"),
+        (
+            "https://api.a.example:8443/v1/search?q=1",
+            "is not allowed for this provider",
+        ),
         ("http://127.0.0.1/v1/search?q=1", "is a private address"),
         (
             "https://api.a.example/v1/search?q=1&delete=1",
@@ -183,7 +186,7 @@ fn requests_follow_the_manifest() -> Result<()> {
     lab.allow(r#"{"net": ["b.example"]}"#)?;
     assert_fails(
         post(&lab, "https://api.a.example/v1/search?q=1"),
-        "is not granted",
+        "is not allowed for this provider",
     );
     post(&lab, "https://b.example/v1/search?q=1").map(drop)
 }

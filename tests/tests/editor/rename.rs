@@ -264,12 +264,12 @@ fn what_could_change_an_object_is_refused() {
         (
             "g: ‸a: #Pet\nif stage == \"prod\" {g: [=~\"^a\"]: length: 5}",
             "b",
-            "with the tags stage=prod, g.a depends on its name",
+            "with the variables stage=prod, g.a depends on its name",
         ),
         (
             "g: ‸a: #Pet\nfor n in [if stage == \"prod\" {\"a\"}] {g: (n): length: 5}",
             "b",
-            "with the tags stage=prod",
+            "with the variables stage=prod",
         ),
         (
             "g: {$from: \"old\", a: #Pet}\n‸c: #Pet",

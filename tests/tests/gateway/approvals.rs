@@ -77,7 +77,7 @@ fn running_without_the_gateway_is_an_approval_of_its_own() {
     prints(&init, "The gateway is enforced by");
     assert!(
         !init.stdout.contains(DEFAULTS)
-            && !init.stdout.contains("binary providers are confined in"),
+            && !init.stdout.contains("Terraform providers are confined in"),
         "{}",
         init.stdout
     );
@@ -166,8 +166,8 @@ fn a_credential_that_was_ignored_needs_a_new_approval_and_then_survives_an_upgra
     declare(&root, &format!("{grant}, {GATEWAY}"), "");
     prints(
         &root.pravo("init").exits(1),
-        "needs net *.example.com with a bearer token from the variable TOKEN behind the gateway \
-         (not approved yet)",
+        "needs net *.example.com with a bearer token from the environment variable TOKEN behind \
+         the gateway (not approved yet)",
     );
     root.pravo("init --approve").exits(0);
     let approved = lock(&root);

@@ -483,7 +483,7 @@ fn no_grant_reaches_a_credential() {
         };
         refused
             .exits(1)
-            .says(&[&format!("cannot be granted {path}"), secret]);
+            .says(&[&format!("cannot be allowed {path}"), secret]);
         let _ = std::fs::remove_file(root.path().join("pravo.lock"));
     }
     hostile.init(&with_token(root, &server, file)).exits(0);

@@ -127,7 +127,7 @@ fn parallel_creates_that_ignore_a_refusal_are_tainted() {
     project
         .pravo(APPLY)
         .exits(1)
-        .says(&[r#"/readers" to requests"#]);
+        .says(&[r#"/readers" to the host's requests"#]);
     let (created, shown) = (
         project.server.take().len(),
         project.pravo("show").exits(0).stdout,

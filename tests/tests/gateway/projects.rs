@@ -220,7 +220,7 @@ fn configurations_with_different_credentials_do_not_get_the_same_one() {
     rename("renamed", "staging");
     root.pravo("apply --auto-approve --relocate $provider.vault.staging")
         .exits(0)
-        .says(&["vault.staging logs in with the credential that is granted to vault"]);
+        .says(&["vault.staging logs in with the credential that $allow gives to vault"]);
     // From now on they have one login, which may change for both.
     grant(&[("vault", "STAGING")]);
     root.pravo("plan").exits(0);

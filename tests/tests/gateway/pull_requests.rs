@@ -155,7 +155,7 @@ fn no_instance_runs_without_the_gateway() {
     let Some(request) = PullRequest::with(GATEWAY) else {
         return;
     };
-    let refusal = "does not run the binary provider test/framework without the gateway";
+    let refusal = "does not run the Terraform provider test/framework without the gateway";
     declare(
         &request.change,
         GATEWAY,

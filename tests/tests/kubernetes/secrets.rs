@@ -116,20 +116,20 @@ fn from_a_tag() {
             &project,
             "plan --out saved -t name=tagged -t password=hunter-tag",
             0,
-            &["the tag password may be part of a secret"],
+            &["the variable password may be part of a secret"],
         );
         assert_hidden(&saved(&project));
         run(
             &project,
             "apply saved",
             1,
-            &["does not include the tag password"],
+            &["does not include the variable password"],
         );
         run(
             &project,
             "apply saved -t password=other",
             1,
-            &["the tag password has another value"],
+            &["the variable password has another value"],
         );
         run(
             &project,
@@ -154,7 +154,7 @@ fn from_a_tag() {
         &project,
         "plan --out saved -t password=hunter-tag",
         0,
-        &["the tag password"],
+        &["the variable password"],
     );
     assert_hidden(&saved(&project));
 
@@ -178,7 +178,7 @@ fn from_a_tag() {
         &project,
         "plan --out saved -t login=app:hunter",
         0,
-        &["the tag login"],
+        &["the variable login"],
     );
     assert_hidden(&saved(&project));
 }

@@ -56,10 +56,10 @@ fn moto_verifies_signatures_for_each_service_and_region() {
     }
     plan("eu-west-1/sqs", "ListQueues", &secret)
         .exits(1)
-        .says(&[r#"the AWS service "sqs" in "eu-west-1" is not granted"#]);
+        .says(&[r#"the AWS service "sqs" in "eu-west-1" is not allowed for this provider"#]);
     plan("eu-west-2/sns", "ListTopics", &secret)
         .exits(1)
-        .says(&[r#"the AWS service "sns" in "eu-west-2" is not granted"#]);
+        .says(&[r#"the AWS service "sns" in "eu-west-2" is not allowed for this provider"#]);
     plan("us-east-1/sts", "GetSessionToken", &secret)
         .exits(1)
         .says(&["sts:GetSessionToken hands out credentials"]);

@@ -83,7 +83,7 @@ fn a_token_goes_over_plain_http_only_to_loopback_and_only_if_approved() {
     fetch(&project, &server.url, "");
     run(&project, "plan", &[])
         .exits(1)
-        .says(&["sent over https only, unless its grant has plain_http: true"]);
+        .says(&["sent over https only, unless its entry in $allow has plain_http: true"]);
     declare(
         &project,
         "http",
@@ -93,7 +93,7 @@ fn a_token_goes_over_plain_http_only_to_loopback_and_only_if_approved() {
         ),
     );
     run(&project, "plan", &[]).exits(1).says(&[
-        "from the variable API_TOKEN, also over plain HTTP",
+        "from the environment variable API_TOKEN, also over plain HTTP",
         "pravo init",
     ]);
     assert!(server.take().is_empty());
@@ -126,7 +126,7 @@ fn two_credentials_for_the_same_header_are_refused() {
     );
     run(&project, "init --approve", &[])
         .exits(1)
-        .says(&[r#"it is granted twice, and both credentials set the header "authorization""#]);
+        .says(&[r#"it is listed twice, and both credentials set the header "authorization""#]);
     assert_eq!(project.read("pravo.lock"), None);
 }
 

@@ -326,6 +326,6 @@ fn a_binary_is_not_even_fetched() {
     );
     request.refuses(
         "init --approve",
-        "does not run the binary provider hashicorp/other",
+        "does not run the Terraform provider hashicorp/other",
     );
 }

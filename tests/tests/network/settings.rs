@@ -57,7 +57,7 @@ fn objects_are_held_back_when_the_host_changes() {
         (
             "",
             [r#""a.invalid""#, r#""b.invalid""#],
-            r#"granted hosts: "a.invalid" -> "b.invalid""#,
+            r#"allowed hosts: "a.invalid" -> "b.invalid""#,
         ),
     ] {
         let project = applied(&format!("\"one.invalid\"{mark}"), before);
@@ -176,7 +176,7 @@ fn a_plan_accepts_what_init_has_accepted() {
     );
     run(&project, INIT, &[])
         .exits(1)
-        .says(&["it is granted twice"]);
+        .says(&["it is listed twice"]);
 }
 
 #[test]

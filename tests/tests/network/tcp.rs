@@ -170,7 +170,7 @@ fn a_database_is_managed_over_tls() {
     configure(&project, &app("https://*.invalid"));
     run(&project, "init --approve", &[])
         .exits(1)
-        .says(&["$pg: the setting host does not name a host that can be granted"]);
+        .says(&["$pg: the setting host does not name a host that can be allowed"]);
     assert_eq!(project.read("target.lock"), project.read("pravo.lock"));
 }
 

@@ -9,7 +9,9 @@ fn a_refusal_is_reported_once_whatever_the_provider_does_with_it() {
     let other = Server::service("http");
     let steps = format!(r#"["GET {0}/collect", "GET {0}/collect"]"#, other.url);
     let mentions = |ran: Ran| {
-        let is_report = |line: &&str| line.contains("/collect") && line.contains("is not granted");
+        let is_report = |line: &&str| {
+            line.contains("/collect") && line.contains("is not allowed for this provider")
+        };
         ran.stderr.lines().filter(is_report).count()
     };
     let probe = Probe::new(&format!("a: LOOK & {{strict: true, steps: {steps}}}"));
@@ -75,7 +77,8 @@ fn an_apply_stores_what_its_providers_did_without_secrets() {
             &format!("apply write b POST {url}/items/(sensitive value) 200"),
             "apply write b write out.txt ok",
             "apply read b read missing no such file or directory",
-            "apply refused b read .git/config permission denied: it belongs to Git, and no grant includes that",
+            "apply refused b read .git/config permission denied: it belongs to Git, and no \
+             permission includes that",
         ]
     );
 }

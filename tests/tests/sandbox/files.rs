@@ -41,7 +41,7 @@ fn a_grant_for_the_root_includes_neither_git_nor_hidden_entries() {
     let refused = probe
         .run(APPLY)
         .exits(0)
-        .says(&["it belongs to Git", "only if a grant names it"]);
+        .says(&["it belongs to Git", "only if $allow names it"]);
     let written =
         || ["out.txt", ".git/hooks/pre-commit", ".envrc"].map(|name| probe.read(name).is_some());
     assert_eq!(written(), [true, false, false]);
@@ -95,7 +95,7 @@ fn the_states_key_is_withheld_and_a_variable_file_needs_its_own_grant() {
     probe
         .run("plan")
         .exits(1)
-        .says(&["it belongs to a state, and no grant includes that"]);
+        .says(&["it belongs to a state, and no permission includes that"]);
     probe.declare(&look("stages/prod.tfvars"));
     probe.follow(&probe.run("plan").exits(1).stderr);
     probe.run("plan").exits(0);

@@ -17,7 +17,7 @@ fn a_create_that_ignores_a_refusal_fails_and_is_replaced() {
     let refused = probe
         .run(APPLY)
         .exits(1)
-        .says(&[r#"add "POST /users" to requests"#]);
+        .says(&[r#"add "POST /users" to the host's requests"#]);
     assert!(!probe.service.take().concat().contains("/users"));
     probe.run("show").exits(0).prints(&["tainted"]);
 

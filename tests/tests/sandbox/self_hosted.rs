@@ -14,7 +14,7 @@ fn a_user_name_can_come_from_a_variable() {
     probe
         .run(INIT)
         .exits(0)
-        .prints(&["the user name from the variable NAME"]);
+        .prints(&["the user name from the environment variable NAME"]);
     probe
         .run_with("plan", &[("NAME", "ann"), ("WORD", "pw")])
         .exits(0);
@@ -22,7 +22,7 @@ fn a_user_name_can_come_from_a_variable() {
     probe
         .run_with("plan", &[("WORD", "pw")])
         .exits(1)
-        .says(&["cannot get the user name from the variable NAME"]);
+        .says(&["cannot get the user name from the environment variable NAME"]);
 }
 
 #[test]

@@ -28,7 +28,7 @@ fn a_mark_reaches_the_value_and_its_tag() {
         sandbox
             .pravo("eval -t word=lantern")
             .exits(1)
-            .says(&["a tag sets a sensitive field"]);
+            .says(&["a variable sets a sensitive field"]);
     }
 }
 

@@ -155,7 +155,7 @@ fn nothing_runs_without_an_approval(client: &str) {
     let served = &rest[rest.find("[served").unwrap()..];
     for (text, problem) in [
         (format!("{start}{served}"), "not approved"),
-        (start.to_owned(), "is not approved for this project"),
+        (start.to_owned(), "is not approved for this root"),
     ] {
         project.sandbox.write("pravo.lock", text);
         project

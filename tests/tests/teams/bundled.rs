@@ -138,7 +138,7 @@ fn another_version_or_other_needs_take_an_init() {
             "3.8.0",
             "pravo.lock has version 3.8.0, this pravo bundles 3.9.0",
         ),
-        ("clock = true\n", "", "needs different capabilities"),
+        ("clock = true\n", "", "needs different permissions"),
     ] {
         let sandbox = Sandbox::initialised(MAIN);
         edit_lock(&sandbox, from, to);

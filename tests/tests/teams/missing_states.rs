@@ -372,7 +372,7 @@ fn the_stage_of_a_second_root_is_never_chosen_by_default() {
         sandbox.write("data/state.cue", settings);
         let before = sandbox.files();
         mv("--to-tag words=1").exits(1).says(&[&format!(
-            "the state of the root data depends on the tag {tag}, which --to-tag does not give"
+            "the state of the root data depends on the variable {tag}, which --to-tag does not give"
         )]);
         assert_eq!(sandbox.files(), before);
     }

@@ -147,7 +147,7 @@ fn a_plan_is_stale_once_something_else_was_published() {
     root.pravo("apply --auto-approve -t port=3").exits(0);
     root.pravo("apply saved")
         .exits(1)
-        .says(&["the plan is stale: the published values changed"]);
+        .says(&["the plan is stale: the outputs in $publish changed"]);
 }
 
 #[test]
@@ -207,7 +207,7 @@ fn a_reader_is_destroyed_with_the_values_that_it_read() {
     first
         .pravo("plan")
         .exits(1)
-        .says(&["the root data has published nothing"]);
+        .says(&["the root data has no outputs"]);
     assert_eq!(first.pravo("state list").exits(0).stdout, "all.a\nall.b\n");
     assert!(
         first
@@ -346,7 +346,7 @@ fn a_value_that_is_no_longer_published_is_named() {
     strict
         .pravo("plan")
         .exits(1)
-        .says(&["Error: the root net does not publish id\n"]);
+        .says(&["Error: the root net has no output id\n"]);
     lenient.pravo("plan").exits(0).says(&[
         "Warning: the root net no longer publishes size, so the default in $roots is used\n",
     ]);

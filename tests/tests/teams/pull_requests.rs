@@ -314,7 +314,7 @@ fn components_kubeconfigs_and_keys_outside_are_not_read() {
             "import \"pravo.dev/providers/acme/own\"\n$own: own.#Provider & {{$source: \
              \"file:{path}\"}}"
         ));
-        runner.refuses("init --approve", "does not read the component");
+        runner.refuses("init --approve", "does not read the WebAssembly provider");
     }
     runner.write(
         "home/cluster",

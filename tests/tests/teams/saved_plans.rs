@@ -152,7 +152,7 @@ fn other_tags_are_refused_from_every_source() {
     root.write("prod.tags", "stage=prod\n");
     root.pravo("plan -t stage=dev --out saved").exits(0);
     let stale = [
-        "the plan is stale: the tag stage has another value",
+        "the plan is stale: the variable stage has another value",
         "It affects a.",
     ];
     refuses(&root, &[], "apply saved -t stage=prod", &stale);
@@ -163,7 +163,7 @@ fn other_tags_are_refused_from_every_source() {
         &[("PRAVO_TAG_NOTE", "x")],
         "apply saved",
         &[
-            "the tag note has another value",
+            "the variable note has another value",
             "It supplies no credentials.",
         ],
     );
@@ -173,7 +173,7 @@ fn other_tags_are_refused_from_every_source() {
         &root,
         &[("PRAVO_TAG_STAGE", "prod")],
         "apply short",
-        &["the tag dev has another value"],
+        &["the variable dev has another value"],
     );
     with(
         &root,
@@ -198,7 +198,7 @@ fn a_plan_names_its_state_and_only_the_tags_that_are_no_secrets() {
     let tags =
         "-t stage=prod -t marked=hunter1 -t pin=hunter2 -t used=hunter3 -t dbPassword=hunter4";
     root.pravo(&format!("{APPLY} {tags}")).exits(0);
-    let heading = "State: prod.state\nTags: stage=prod\n";
+    let heading = "State: prod.state\nVariables: stage=prod\n";
     assert!(
         root.pravo(&format!("plan {tags}"))
             .exits(0)
@@ -213,7 +213,7 @@ fn a_plan_names_its_state_and_only_the_tags_that_are_no_secrets() {
     assert!(text.starts_with(heading), "{text}");
     let markdown = root.pravo("show saved --markdown").exits(0).stdout;
     assert!(
-        markdown.contains("\nState: `prod.state`. Tags: `stage=prod`\n")
+        markdown.contains("\nState: `prod.state`. Variables: `stage=prod`\n")
             && !markdown.contains("hunter"),
         "{markdown}"
     );
@@ -396,7 +396,8 @@ fn a_plan_of_format_2_is_applied_once() {
     );
     let markdown = root.pravo("show saved.plan --markdown").exits(0).stdout;
     assert!(
-        markdown.contains("Tags: `stage=prod`") && markdown.contains("- publish `$publish.stage`"),
+        markdown.contains("Variables: `stage=prod`")
+            && markdown.contains("- publish `$publish.stage`"),
         "{markdown}"
     );
     root.pravo("apply saved.plan").exits(0);

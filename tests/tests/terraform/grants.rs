@@ -151,7 +151,7 @@ fn protected_files_and_those_outside_the_repository_are_not_proposed() {
         .exits(0)
         .stderr;
     assert_eq!(
-        notes.matches("no grant is proposed").count(),
+        notes.matches("no permission is proposed").count(),
         paths.len(),
         "{notes}"
     );

@@ -244,3 +244,25 @@ output "texts" { value = terraform_data.all[*].output }
         checkout.ok(line);
     }
 }
+
+#[test]
+fn sharing_says_that_a_formerly_synced_state_is_already_in_the_backend() {
+    let checkout = Checkout::with(
+        "terraform {\nbackend \"local\" { path = \"shared.tfstate\" }\n}\n\
+         resource \"terraform_data\" \"a\" {}",
+    );
+    let script =
+        format!("export PRAVO_SYNC_TFSTATE=true && bin/terraform init && bin/terraform {APPLY}");
+    checkout.shell(&script).exits(0);
+    checkout.0.pravo("state sync-tfstate --off").exits(0);
+
+    checkout.0.pravo("state share").exits(1).says(&[
+        "pravo's state is already next to Terraform's in the backend",
+        "pravo state retire-tfstate",
+    ]);
+    assert_eq!(checkout.0.read("state.cue"), None);
+
+    // The advice works, and the state keeps its records.
+    checkout.0.pravo("state retire-tfstate").exits(0);
+    checkout.ok(IS_CURRENT);
+}

@@ -65,7 +65,7 @@ fn a_terraform_project_gets_variables_and_reads_no_remote_state() {
     root.pravo("init").exits(0);
     root.pravo("test")
         .exits(1)
-        .prints(&["ok   a_test.cue: a", "the project has no variable zone"]);
+        .prints(&["ok   a_test.cue: a", "the root has no variable zone"]);
 }
 
 #[test]

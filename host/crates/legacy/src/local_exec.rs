@@ -76,7 +76,7 @@ impl LocalExec {
         if policy.confines_files() && !policy.permits(&directory, Access::Read) {
             return Err(Diagnostic::error(
                 FAILED,
-                "its provisioner is not granted its `working_dir`",
+                "its provisioner has no permission for its `working_dir`",
             )
             .with_help(format!(
                 "write {GRANTS}: fs: [{{path: \"DIRECTORY\", access: \"write\"}}] and run pravo \

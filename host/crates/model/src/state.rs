@@ -402,7 +402,7 @@ pub trait StateWriter: Send + Sync {
     ) -> Result<(), StateError> {
         Err(StateError {
             kind: StateErrorKind::System,
-            message: "this store does not support annotations".to_owned(),
+            message: "this backend does not support annotations".to_owned(),
             help: String::new(),
         })
     }

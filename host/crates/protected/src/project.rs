@@ -42,8 +42,8 @@ pub struct Refusal {
 impl fmt::Display for Refusal {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let rule = match self.remedy {
-            Some(_) => "a grant for a directory above it does not include that",
-            None => "no grant includes that",
+            Some(_) => "a permission for a directory above it does not include that",
+            None => "no permission includes that",
         };
         write!(f, "it {}, and {rule}", self.kind.description())
     }

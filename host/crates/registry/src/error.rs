@@ -44,7 +44,7 @@ pub enum Error {
         source: std::io::Error,
     },
     /// A component file is missing or cannot be read.
-    #[error("provider {package}: cannot read the component {}: {}", path.display(), reason(error))]
+    #[error("provider {package}: cannot read the .wasm file {}: {}", path.display(), reason(error))]
     Component {
         /// The package.
         package: Package,
@@ -179,7 +179,7 @@ pub enum Error {
     },
     /// A component does not have the hash that the lock file pins.
     #[error(
-        "provider {package}: the component from {from} is not the one that pravo.lock pins: its \
+        "provider {package}: the .wasm file from {from} is not the one that pravo.lock pins: its \
          hash is {found}, pravo.lock says {locked}"
     )]
     Tampered {
@@ -210,8 +210,8 @@ pub enum Error {
         /// The published file.
         path: PathBuf,
     },
-    /// A provider asks for capabilities that were not approved.
-    #[error("provider {package} asks for capabilities that were not approved: {beyond}")]
+    /// A provider asks for permissions that were not approved.
+    #[error("provider {package} asks for permissions that were not approved: {beyond}")]
     NotApproved {
         /// The package.
         package: Package,
@@ -400,7 +400,7 @@ impl Error {
                 .to_owned(),
             Error::Manifest { error, .. } => error.help().to_owned(),
             Error::Component { .. } => {
-                "Check $source, or build the component. Paths are relative to the root.".to_owned()
+                "Check $source, or build the provider. Paths are relative to the root.".to_owned()
             }
             Error::Mismatch { from, .. } if from.starts_with(RepositoryName::SCHEME) => {
                 "Check the import path and the repository's name. If both are right, report this \
@@ -411,7 +411,7 @@ impl Error {
             Error::Tampered { from, .. } if Cache::is_component_path(from.as_ref()) => {
                 "The copy in .pravo is damaged. Run pravo init to replace it.".to_owned()
             }
-            Error::Tampered { .. } => "The component was modified or rebuilt. If that is \
+            Error::Tampered { .. } => "The provider was modified or rebuilt. If that is \
                                        intended, run pravo init --upgrade to pin the new one."
                 .to_owned(),
             Error::Published { .. } => "A published version cannot be changed. Publish this \

@@ -414,7 +414,7 @@ fn check_bundled(locked: &LockedComponent) -> Result<(), Error> {
     if manifest.needs != *needs {
         return Err(Error::not_initialised(
             package,
-            "the component that this pravo bundles needs different capabilities than pravo.lock \
+            "the version that this pravo bundles needs different permissions than pravo.lock \
              records",
         ));
     }
@@ -433,7 +433,7 @@ fn read_component(locked: &LockedComponent, inventory: &Inventory) -> Result<Com
         Err(Error::Component { .. }) if file.is_none() => {
             return Err(Error::not_initialised(
                 package,
-                format!("its component is not in {}", cache.directory().display()),
+                format!("its .wasm file is not in {}", cache.directory().display()),
             ));
         }
         read => read?,

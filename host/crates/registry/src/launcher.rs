@@ -299,11 +299,11 @@ impl Launcher {
             let Some((locked, hash)) = locked.zip(hash) else {
                 return Err(Diagnostic::error(
                     "provider.serve",
-                    format!("the project already uses another provider named {address}"),
+                    format!("the root already uses another provider named {address}"),
                 )
                 .with_help(format!(
-                    "if the component is meant to take over its resources, delete its block from \
-                     {TERRAFORM_LOCK}, and run this command again"
+                    "if the WebAssembly provider is meant to take over its resources, delete its \
+                     block from {TERRAFORM_LOCK}, and run this command again"
                 )));
             };
             let quoted = |launcher: &Self| format!("\"{}\"", launcher.version);

@@ -41,7 +41,7 @@ pub struct Manifest {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum ManifestError {
     /// It exceeds the size limit.
-    #[error("it exceeds the size limit for components: it has at least {size} bytes")]
+    #[error("it exceeds the size limit for WebAssembly providers: it has at least {size} bytes")]
     TooLarge {
         /// The number of bytes that were read.
         size: u64,
@@ -89,7 +89,7 @@ impl ManifestError {
                  that world."
             }
             ManifestError::Foreign | ManifestError::Broken { .. } => {
-                "Fetch or build the component again."
+                "Fetch or build the provider again."
             }
             ManifestError::TooLarge { .. } => {
                 "The default limit is 64MiB. Set PRAVO_LIMIT_COMPONENT to raise it."

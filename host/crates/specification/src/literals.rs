@@ -204,7 +204,7 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
                     let summary = format!("$allow lists {name} twice");
                     return Err(Diagnostic::error("specification.allow", summary)
                         .at(field.span, "")
-                        .with_help("write each capability once"));
+                        .with_help("write each permission once"));
                 }
             }
             Ok(Value::Object(fields))

@@ -102,7 +102,7 @@ impl Failure {
             Failure::BeforeHistory(_) | Failure::LostVersion(_) => state_error(
                 StateErrorKind::System,
                 format!("the state {shown} does not go back that far: {self}"),
-                "Earlier history was pruned, or the store has lost it. Choose a later \
+                "Earlier history was pruned, or the backend has lost it. Choose a later \
                  transaction, or use a backup.",
             ),
             Failure::Newer { .. } => StateError {
@@ -182,7 +182,7 @@ pub(crate) fn no_locks(path: &Path) -> StateError {
     state_error(
         StateErrorKind::System,
         message,
-        "The state is unharmed. Keep it on a local disk or in a remote store ($settings.state).",
+        "The state is unharmed. Keep it on a local disk or in a remote backend ($settings.state).",
     )
 }
 

@@ -108,7 +108,7 @@ pub(crate) enum Fault {
     /// The object is in a storage class that cannot be read.
     #[error("{0} is archived")]
     Archived(String),
-    #[error("the store is full: {0}")]
+    #[error("the backend is full: {0}")]
     Full(String),
     #[error("{0}")]
     Refused(String),

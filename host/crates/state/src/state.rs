@@ -308,7 +308,7 @@ impl State {
         let none = || {
             refused(
                 format!("there is no state at {self}"),
-                "Check $settings.state and the tags that it uses.",
+                "Check $settings.state and the variables that it uses.",
             )
         };
         view.last_transaction()?

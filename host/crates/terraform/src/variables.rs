@@ -242,7 +242,7 @@ fn undeclared(module: &Module, origin: &str, name: &str) -> Diagnostic {
         .unwrap_or_else(|| "add a variable block, or remove the option".to_owned());
     Diagnostic::error(
         CODE,
-        format!("{origin}: the project declares no variable `{name}`"),
+        format!("{origin}: the root declares no variable `{name}`"),
     )
     .with_help(help)
 }
@@ -268,7 +268,7 @@ fn unused(module: &Module, path: &str, attributes: &[Attribute]) -> Option<Diagn
     Some(
         Diagnostic::warning(
             CODE,
-            format!("{path} sets {names}{more}, which the project does not declare"),
+            format!("{path} sets {names}{more}, which the root does not declare"),
         )
         .at(first.span, "")
         .with_help(help),

@@ -125,7 +125,7 @@ impl StepRun<'_> {
         {
             Some(name) => Err(Error::message(
                 "test.variables",
-                format!("the project has no variable {name}"),
+                format!("the root has no variable {name}"),
             )),
             None => Ok(()),
         }

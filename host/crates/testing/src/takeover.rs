@@ -97,8 +97,8 @@ fn refusal(address: &Address, why: &str) -> Diagnostic {
     )
     .with_path(address.as_str())
     .with_help(
-        "a test destroys everything in its state; use a tag or a fixture to give it an object of \
-         its own, or use mocks",
+        "a test destroys everything in its state; use a variable or a fixture to give it an object \
+         of its own, or use mocks",
     )
 }
 

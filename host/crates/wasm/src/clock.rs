@@ -7,7 +7,7 @@
 use std::time::Duration;
 
 /// The hint for a call that reaches a time limit while it keeps reading the wall clock.
-pub(crate) const HINT: &str = "it keeps reading the clock, which is frozen unless it is granted; \
+pub(crate) const HINT: &str = "it keeps reading the clock, which is frozen without a permission; \
                                allow it with $allow: clock: true";
 
 /// The first reading of the monotonic clock, in nanoseconds. Go's runtime takes zero for a broken

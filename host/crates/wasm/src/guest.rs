@@ -170,7 +170,7 @@ pub(crate) struct Call {
 
 /// The guest needs a capability that it was not granted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
-#[error("it {what}, which it was not granted; allow it with {}", capability.allow_text())]
+#[error("it {what}, for which it has no permission; allow it with {}", capability.allow_text())]
 pub(crate) struct Denied {
     /// What the guest did.
     pub(crate) what: &'static str,

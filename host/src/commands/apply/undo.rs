@@ -24,10 +24,10 @@ pub struct Undo {
     /// Check the plan against this policy, a CUE file or package directory; repeatable
     #[arg(long = "policy", value_name = "PATH", value_hint = ValueHint::AnyPath)]
     policies: Vec<PathBuf>,
-    /// Leave this address or group as it is, and keep what it depends on; repeatable
+    /// Do not undo this address or group, and keep the resources that it depends on; repeatable
     #[arg(long = "exclude", value_name = "ADDR")]
     excludes: Vec<Address>,
-    /// Take over fields that another manager has set, for this run only
+    /// Take over Kubernetes fields that another tool manages, for this run only
     #[arg(long)]
     force_conflicts: bool,
     /// Only show the plan

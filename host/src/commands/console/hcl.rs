@@ -11,7 +11,7 @@ use crate::render::hcl::{expression, type_text};
 const MAXIMUM_BYTES: usize = 64 << 10;
 
 pub(super) const HELP: &str = "\
-Type an expression in HCL. It can use the project's variables, local values, modules and resources:
+Type an expression in HCL. It can use the root's variables, local values, modules and resources:
   aws_vpc.main.id
   cidrsubnet(var.range, 8, 1)
   type(local.names)

@@ -34,7 +34,7 @@ pub struct Init {
     /// Options of the evaluation.
     #[command(flatten)]
     pub evaluation: Evaluation,
-    /// Approve the capabilities that providers need without asking
+    /// Approve the providers' permissions without asking
     #[arg(long)]
     pub approve: bool,
     /// Select the newest matching versions instead of those in pravo.lock
@@ -43,19 +43,19 @@ pub struct Init {
     /// With --upgrade, upgrade only these providers, such as hashicorp/aws
     #[arg(value_name = "PROVIDER", requires = "upgrade", value_parser = |text: &str| text.parse().or_else(|_| Package::from_short(text)))]
     pub providers: Vec<Package>,
-    /// Install the providers in pravo.lock, and fail if that file lacks a pin or an approval
+    /// Install the providers in pravo.lock, and fail if the file lacks a pin or an approval
     #[arg(long, conflicts_with_all = ["approve", "upgrade"])]
     pub check: bool,
-    /// Remove the providers, modules and approvals from pravo.lock that this code does not ask for
+    /// Remove from pravo.lock the providers, modules and approvals that this code does not need
     #[arg(long, conflicts_with = "check")]
     prune: bool,
-    /// Look for components and Terraform providers in this directory first; repeatable
+    /// Look for providers in this directory first; repeatable
     #[arg(long = "provider-dir", alias = "plugin-dir", value_name = "DIR", value_hint = ValueHint::DirPath)]
     pub provider_dirs: Vec<PathBuf>,
     /// Also lock Terraform providers for this platform, such as darwin_arm64; repeatable
     #[arg(long = "platform", value_name = "OS_ARCH")]
     pub platforms: Vec<Platform>,
-    /// Where the .tftest.hcl files are whose modules and providers are installed too
+    /// Also install the modules and providers of the .tftest.hcl files in this directory
     #[arg(long, hide = true, default_value = DEFAULT_DIRECTORY)]
     test_directory: PathBuf,
     /// Use neither a backend nor a workspace
@@ -231,8 +231,8 @@ async fn install_unapproved(
 ) -> Outcome {
     installation.install_unapproved(loader).await?;
     context.terminal.line(
-        "\nNothing was approved. The providers can validate the code and be mocked in tests, with no access to \
-         files, variables or the network.",
+        "\nNothing was approved. The providers can validate the code and be mocked in tests, with \
+         no access to files, environment variables or the network.",
     );
     Ok(Done::Success)
 }
@@ -303,7 +303,7 @@ async fn approve_inputs(
     {
         let refusal = Failure::message(
             "init.not_approved",
-            "these grants were not approved, and pravo.lock does not have them",
+            "these permissions were not approved, and pravo.lock does not have them",
         );
         return if is_required { Err(refusal) } else { Ok(false) };
     }

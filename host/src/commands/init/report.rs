@@ -17,8 +17,8 @@ use crate::exit::Failure;
 pub(super) const OUTDATED: &str = "pravo.lock is out of date";
 
 pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs, and a pull \
-                                 request could use it. Unless it is for other tags or an upcoming \
-                                 change, remove it with pravo init --prune.";
+                                 request could use it. Unless it is for other stages or an \
+                                 upcoming change, remove it with pravo init --prune.";
 
 /// Something that a provider needs, and whether it is approved.
 pub(crate) struct Need {
@@ -151,7 +151,7 @@ fn root_access(provider: &ResolvedProvider) -> Option<String> {
     let writes_root = grants.any(|grant| grant.access == Access::Write && grant.includes_root());
     (!is_bundled && writes_root).then(|| {
         "can change the scripts and build files in the root, which later run outside the sandbox; \
-         grant a subdirectory in $allow: fs if that is enough"
+         allow only a subdirectory in $allow: fs if that is enough"
             .to_owned()
     })
 }

@@ -18,10 +18,10 @@ use crate::render::text::plain_line;
 #[derive(Clone, Debug, Args)]
 #[command(after_help = "Examples:\n  pravo new app\n  pravo new worker --template aws")]
 pub(crate) struct New {
-    /// Where to create the project: a new or empty directory
+    /// Where to create the root: a new or empty directory
     #[arg(value_name = "DIRECTORY", value_hint = ValueHint::DirPath)]
     path: PathBuf,
-    /// What the project manages
+    /// What the root manages
     #[arg(long, value_name = "NAME", default_value = "local")]
     template: TemplateName,
 }
@@ -55,8 +55,10 @@ fn check_empty(directory: &Path) -> Result<(), Failure> {
                 name.display()
             );
             return Err(Failure::of(
-                Diagnostic::error("new.not_empty", summary)
-                    .with_help("name a new or empty directory, so that the project is not mixed with other files"),
+                Diagnostic::error("new.not_empty", summary).with_help(
+                    "name a new or empty directory, so that the new root is not mixed with \
+                         other files",
+                ),
             ));
         }
     }

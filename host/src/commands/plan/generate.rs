@@ -52,7 +52,7 @@ pub(super) async fn write(
     }
     let can_plan = is_cue || is_in_project(&loader, &path);
     if !can_plan && (arguments.out.is_some() || arguments.json) {
-        let help = "name a .tf file in the project's directory";
+        let help = "name a .tf file in the root's directory";
         return Err(refuse("the plan would not include that file", help));
     }
     let text = if is_cue {
@@ -65,7 +65,7 @@ pub(super) async fn write(
     let next = if can_plan {
         "Review it before you apply."
     } else {
-        "Review it, move it to a .tf file of the project, and then plan."
+        "Review it, move it to a .tf file of the root, and then plan."
     };
     context.terminal.note(&format!(
         "Wrote the code for {} to {}. {next}\n",

@@ -138,7 +138,7 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
     if provider.starts_with(pravo_registry::oci::RepositoryName::SCHEME) {
         // A login to the registry may run one of Docker's credential helpers.
         crate::context::trust(context.base.environment())
-            .require_review("download a component that pravo.lock does not pin")?;
+            .require_review("download a WebAssembly provider that pravo.lock does not pin")?;
         let inventory = inventory(&context.base)?;
         return tokio::task::block_in_place(|| inventory.fetch_component(provider))
             .map_err(Failure::of);
@@ -150,7 +150,7 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
     let unknown = || {
         let names: Vec<&str> = bundled::all().iter().map(|bundled| bundled.name).collect();
         let what = format!(
-            "{provider} is neither a component file nor a provider package that this root or this \
+            "{provider} is neither a .wasm file nor a provider package that this root or this \
              pravo has"
         );
         Failure::of(

@@ -47,7 +47,7 @@ pub enum Provider {
         #[arg(long)]
         force: bool,
     },
-    /// Build a provider's component and describe it
+    /// Build a provider's component (its .wasm file) and describe it
     #[command(after_help = "Example:\n  pravo provider build greeting")]
     Build {
         /// The directory of the project
@@ -84,9 +84,9 @@ pub enum Provider {
         #[arg(long, value_name = "DESTINATION", value_hint = ValueHint::DirPath)]
         to: PathBuf,
     },
-    /// Install a component for a project that Terraform or OpenTofu runs
+    /// Install a WebAssembly provider for a root that Terraform or OpenTofu runs
     Install(serve::Install),
-    /// Run a component as a plugin; Terraform and OpenTofu start this command themselves
+    /// Run a WebAssembly provider as a plugin; Terraform and OpenTofu start this command themselves
     Serve(serve::Serve),
     /// Write the WIT files of the provider world, for building a component with any toolchain
     #[command(after_help = "Example:\n  pravo provider wit wit --world 0.2")]
@@ -103,7 +103,7 @@ pub enum Provider {
         after_help = "Example:\n  pravo provider attach-manifest provider.wasm manifest.json"
     )]
     AttachManifest {
-        /// The component, which is changed in place unless there is an --output
+        /// The component, which is changed in place unless you pass --output
         #[arg(value_name = "COMPONENT", value_hint = ValueHint::FilePath)]
         component: PathBuf,
         /// A JSON file with the provider's world, name, version and needs
@@ -119,7 +119,7 @@ pub enum Provider {
                       hashicorp/aws aws_sqs_queue"
     )]
     Docs {
-        /// A provider package, a component file, or an oci:// address
+        /// A provider package, a .wasm file, or an oci:// address
         #[arg(value_name = "PACKAGE")]
         provider: String,
         /// A type, a function, TYPE.BLOCK for a nested block, or `provider` for the configuration
@@ -129,12 +129,12 @@ pub enum Provider {
         #[arg(long)]
         markdown: bool,
     },
-    /// Describe a provider, the capabilities that it needs and the types that it offers
+    /// Describe a provider, the permissions that it needs and the types that it offers
     #[command(after_help = "Examples:\n  pravo provider inspect \
                             pravo.dev/providers/hashicorp/random\n  pravo provider inspect \
                             ./provider.wasm --json")]
     Inspect {
-        /// A component file, an oci:// address, or a provider package
+        /// A .wasm file, an oci:// address, or a provider package
         #[arg(value_name = "PROVIDER")]
         provider: String,
         /// Print the result as JSON, including the whole schema

@@ -486,7 +486,7 @@ impl<'a> Scenario<'a> {
             arguments.join(" ")
         );
         let diagnostic = Diagnostic::error("provider.scenario", summary).with_detail(detail.trim());
-        if detail.contains("to requests in the host's grant") {
+        if detail.contains("to the host's requests in $allow") {
             return Failure::of(diagnostic.with_help(
                 "if the list is the provider's own, add the rule to its needs, so that users get it too",
             ));

@@ -22,11 +22,11 @@ use crate::exit::{Done, Failure, Outcome, registry_failure};
                   --upgrade"
 )]
 pub struct Install {
-    /// A component file, oci://HOST/NAME with an optional :VERSION, or a provider package; defaults
-    /// to all that pravo.lock has for Terraform
+    /// A .wasm file, oci://HOST/NAME with an optional :VERSION, or a provider package; defaults
+    /// to every provider that pravo.lock lists for Terraform
     #[arg(value_name = "PROVIDER", value_hint = ValueHint::FilePath)]
     provider: Option<String>,
-    /// Approve the capabilities that the provider needs without asking
+    /// Approve the provider's permissions without asking
     #[arg(long)]
     approve: bool,
     /// Select the newest version instead of the one in pravo.lock
@@ -35,10 +35,11 @@ pub struct Install {
     /// Approve the host that this setting of the provider will name; repeatable
     #[arg(long = "setting", value_name = "NAME=VALUE", requires = "provider", value_parser = setting)]
     settings: Vec<(String, String)>,
-    /// Replace grants with these fields of an $allow, such as 'net: ["example.com"]'
+    /// Replace permissions with these fields of an $allow, such as 'net: ["example.com"]'
     #[arg(long, value_name = "FIELDS", requires = "provider")]
     allow: Option<String>,
-    /// Also install it under this registry host, if the code that names it is not here yet; repeatable
+    /// Also install the provider under this registry host, for code that is not here yet;
+    /// repeatable
     #[arg(long = "host", value_name = "HOST")]
     hosts: Vec<String>,
     /// Write the plugin to this filesystem mirror instead of terraform.d/plugins
@@ -56,7 +57,7 @@ pub struct Serve {
     /// The version that Terraform has selected, which must be the one in pravo.lock
     #[arg(value_name = "VERSION", id = "selected")]
     version: String,
-    /// The script that runs this command, which the provider may then not change
+    /// The script that runs this command; the provider is not allowed to change it
     #[arg(long, value_name = "FILE", value_hint = ValueHint::FilePath)]
     launcher: Option<PathBuf>,
 }
@@ -71,7 +72,7 @@ pub(super) async fn serve(context: &CommandContext, arguments: &Serve) -> Outcom
         let summary = format!("cannot serve {}: {reason}", arguments.package.short());
         Failure::of(
             Diagnostic::error("provider.serve", summary)
-                .with_help("run pravo provider install in the project, and then terraform init"),
+                .with_help("run pravo provider install in the root, and then terraform init"),
         )
     })?;
     let provider = ServedProvider::new(

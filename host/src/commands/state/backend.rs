@@ -17,7 +17,7 @@ pub(super) async fn share(
         ));
     }
     context.terminal.line(&format!(
-        "Commit {SETTINGS_FILE}, so that every checkout uses that store."
+        "Commit {SETTINGS_FILE}, so that every checkout uses that backend."
     ));
     Ok(Done::Success)
 }

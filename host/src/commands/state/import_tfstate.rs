@@ -77,8 +77,8 @@ pub(super) async fn run(
     }
     if workspace.could_sync_tfstate()? {
         context.terminal.note(
-            "To keep Terraform's state current for colleagues and for projects that read it, run pravo \
-             state sync-tfstate.",
+            "To keep Terraform's state current for colleagues and for roots that read it, run \
+             pravo state sync-tfstate.",
         );
     }
     Ok(Done::Success)

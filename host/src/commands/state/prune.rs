@@ -158,7 +158,7 @@ fn warnings(pruned: &Pruned) -> Vec<Diagnostic> {
     }
     if !pruned.unknown_objects.is_empty() {
         let text = format!(
-            "{} could not be verified as this state's, and stayed in the store",
+            "{} could not be verified as this state's, and stayed in the backend",
             some_of(&pruned.unknown_objects, NAMED)
         );
         warnings.push(Diagnostic::warning("state.prune", text).with_help(

@@ -114,7 +114,7 @@ pub(super) async fn move_to(context: &CommandContext, state: &RootState, store: 
     say(
         context,
         &format!(
-            "The state has moved to {target}, with its history. Name that store in \
+            "The state has moved to {target}, with its history. Name that backend in \
              $settings.state now.\n{copy}"
         ),
     )

@@ -161,7 +161,7 @@ fn check_list(mode: Mode) {
         .root
         .pravo(APPLY)
         .exits(1)
-        .says(&["PUT /v1/acl/token", "to requests"]);
+        .says(&["PUT /v1/acl/token", "to the host's requests"]);
     assert!(!get(&project.consul, "acl/tokens").1.contains("backdoor"));
 
     // A refused read is not a deletion.

@@ -92,6 +92,9 @@ data "tls_certificate" "a" { url = "tls://HOST" }"#,
         "root/grants.cue",
         "package p\n$terraform: $allow: http: net: []",
     );
-    let refused = machine.pravo("plan").exits(1).says(&["is not granted"]);
+    let refused = machine
+        .pravo("plan")
+        .exits(1)
+        .says(&["is not allowed for this provider"]);
     assert!(!refused.stderr.contains("no $allow is needed"));
 }

@@ -147,7 +147,7 @@ fn a_project_at_the_place_of_a_moved_state_leaves_its_objects_alone() {
     ] {
         team.ours(command)
             .exits(1)
-            .says(&["belong to another project"]);
+            .says(&["belong to another root"]);
     }
     team.ours("state sync-tfstate").exits(0);
     team.ours("plan").exits(0).prints(&["will be destroyed"]);

@@ -162,7 +162,7 @@ fn hcl_block(keyword: &str) -> Option<&'static str> {
              name.#Provider & {…}`"
         }
         "variable" => {
-            "this is HCL; in pravo, a variable is a field with a tag: `name: string @tag(name)`"
+            "this is HCL; in pravo, a variable is a field with @tag: `name: string @tag(name)`"
         }
         "output" | "locals" => {
             "this is HCL; in pravo, outputs and local values are plain fields: `name: value`"

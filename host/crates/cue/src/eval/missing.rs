@@ -301,7 +301,7 @@ impl Evaluator {
     pub(crate) fn describe_input(&mut self, input: Node) -> Diagnostic {
         let tag = self.missing.tags.get(&input);
         if let Some((at, name)) = tag.and_then(|tag| self.missing.unset_tags.get(*tag)) {
-            let summary = format!("the tag {name} is required, because it has no default");
+            let summary = format!("the variable {name} is required, because it has no default");
             let error = Diagnostic::error("cue.incomplete", summary).at(*at, "");
             return error.with_path(paths::path(&self.graph, input));
         }

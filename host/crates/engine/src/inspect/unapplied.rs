@@ -87,7 +87,8 @@ impl<'a> Configured<'a> {
             let summary = format!("the specification differs from the state in {}", some_of(&unapplied));
             Diagnostic::warning("output.unapplied", summary)
                 .with_detail("The result follows the specification, so it may not describe the real objects.")
-                .with_help("pass the tags of the last apply, or see the recorded values with pravo show")
+                .with_help("pass the variables of the last apply, or see the recorded values with \
+                            pravo show")
         }))
     }
 

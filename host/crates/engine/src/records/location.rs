@@ -437,7 +437,7 @@ fn server_differences(recorded: &Servers, current: &Servers) -> Vec<String> {
         beyond(current, recorded),
     );
     if lines.is_empty() && !removed.is_empty() && !added.is_empty() {
-        lines.push(format!("granted hosts: {removed:?} -> {added:?}"));
+        lines.push(format!("allowed hosts: {removed:?} -> {added:?}"));
     }
     lines
 }
@@ -681,7 +681,7 @@ mod tests {
         );
         assert_eq!(
             verdict(&then, &component("x", "x w")),
-            r#"granted hosts: "*.y.z" -> "w""#
+            r#"allowed hosts: "*.y.z" -> "w""#
         );
         for now in [
             component("x", "x"),

@@ -83,7 +83,7 @@ impl Run<'_> {
                     "it is not supported, because only OpenTofu has it",
                 )),
                 None if self.evaluator.may_hide_function() => Err(Failure::unsupported(
-                    "pravo has no such function, but the newer version that the project follows \
+                    "pravo has no such function, but the newer version that the root follows \
                      may have it",
                 )),
                 None => return self.report(|| no_such_function(call)),

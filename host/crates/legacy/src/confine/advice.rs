@@ -7,7 +7,7 @@ use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use super::{Support, UNCONFINED, is_revoked, support};
 
 const NO_MOVES: &str = "Before Linux 5.19, a confined program cannot move or link a file into \
-                        another directory, whatever it is granted. Upgrade the kernel";
+                        another directory, whatever its permissions are. Upgrade the kernel";
 
 /// Advice for an error of a provider.
 pub(crate) fn hint(error: &str) -> Option<String> {
@@ -18,11 +18,11 @@ pub(crate) fn hint(error: &str) -> Option<String> {
     } else if !is_denial(error) || support() == Support::None {
         return None;
     } else if error.contains("dial tcp") {
-        "To grant a port, write $allow: net: [\"HOST:PORT\"]".to_owned()
+        "To allow a port, write $allow: net: [\"HOST:PORT\"]".to_owned()
     } else if let Some((cause, grant)) = shared_directory(error) {
-        format!("{cause} To grant it, write $allow: {grant}")
+        format!("{cause} To allow it, write $allow: {grant}")
     } else {
-        "To grant a path, write $allow: fs: [{path: \"DIRECTORY\", access: \"read\" or \"write\"}]"
+        "To allow a path, write $allow: fs: [{path: \"DIRECTORY\", access: \"read\" or \"write\"}]"
             .to_owned()
     };
     Some(format!(
@@ -53,11 +53,11 @@ pub(crate) fn command_help(output: &str, grants: &str) -> String {
     let advice = if is_forbidden_move(output, support()) {
         format!("{NO_MOVES}, copy the file instead, or set {UNCONFINED}={LOCAL_EXEC}")
     } else if let Some((cause, grant)) = shared_directory(output) {
-        format!("{cause} To grant it, write {grants}: {grant} and run pravo init")
+        format!("{cause} To allow it, write {grants}: {grant} and run pravo init")
     } else {
         format!(
-            "If it lacks a path, a port or a variable, add fs, net or env to {grants} and run \
-             pravo init. {UNCONFINED}={LOCAL_EXEC} runs it without confinement"
+            "If it lacks a path, a port or an environment variable, add fs, net or env to {grants} \
+             and run pravo init. {UNCONFINED}={LOCAL_EXEC} runs it without confinement"
         )
     };
     format!("pravo confines the command. {advice}")

@@ -333,5 +333,5 @@ pub(super) fn names_a_file(variable: &str) -> bool {
 }
 
 pub(super) fn refused(grant: &FileGrant, reason: &str) -> Error {
-    Error::unavailable(format!("cannot be granted {}: {reason}", grant.path))
+    Error::unavailable(format!("cannot be allowed {}: {reason}", grant.path))
 }

@@ -174,7 +174,7 @@ fn drop_within_writable(grants: &mut Vec<(PathBuf, Access)>) {
 
 fn check(grant: &FileGrant, path: &Path, secrets: &Secrets, places: &Places) -> Result<()> {
     if let Some(protected) = secrets.exposed_by(path, grant.access) {
-        let advice = "Grant a path that does not overlap with it, or move it";
+        let advice = "Allow a path that does not overlap with it, or move it";
         return Err(refused(
             grant,
             &format!("behind the gateway it {}. {advice}", protected.rule(places)),

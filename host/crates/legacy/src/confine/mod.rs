@@ -113,7 +113,7 @@ pub fn confinement_in(environment: &Environment) -> String {
         .map(|names| format!(" {UNCONFINED} exempts {names}."))
         .unwrap_or_default();
     format!(
-        "On this system ({system}) binary providers are confined in {confined}, but not in \
+        "On this system ({system}) Terraform providers are confined in {confined}, but not in \
          {open}.{exempt}"
     )
 }

@@ -61,7 +61,7 @@ impl Narrowed {
         }
         format!(
             "Behind the gateway it {rule}. Landlock cannot leave one file out of a directory, so \
-             the directories above that file are granted entry by entry, and only existing files \
+             the directories above that file are allowed entry by entry, and only existing files \
              and subdirectories keep their access. Move {file} out of {directory}."
         )
     }

@@ -27,7 +27,7 @@ pub(super) fn readable(
     for granted in grants.iter().map(|(path, _)| real(path)) {
         let too_large = || {
             Error::unavailable(format!(
-                "cannot be granted {}: it is too large to be searched for .git",
+                "cannot be allowed {}: it is too large to be searched for .git",
                 granted.display()
             ))
         };

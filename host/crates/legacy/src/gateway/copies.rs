@@ -95,9 +95,9 @@ impl Credentials {
         })?;
         *config = self.concealed(config);
         Some(format!(
-            "the setting {name} contains the credential from {origin}, which the provider must \
-             not see; remove it from the setting, or write \"placeholder\" in its place and let \
-             the grant's credential add the header"
+            "the setting {name} contains the credential from {origin}, which the provider must not \
+             see; remove it from the setting, or write \"placeholder\" in its place and let the \
+             host's credential in $allow add the header"
         ))
     }
 

@@ -95,7 +95,7 @@ pub(crate) fn check(
         diagnostics.extend(arguments::unreadable(config, policy).iter().map(|real| {
             let path = policy.places.spell(real, "..");
             let detail = format!(
-                "It could take that for empty. To grant it,\n{}",
+                "It could take that for empty. To allow it,\n{}",
                 grant(&path, Access::Read)
             );
             diagnostic(
@@ -169,7 +169,7 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
         let detail = match policy.why_withheld(&real, Access::Read) {
             Some(reason) => format!("{reason} Unset {variable}."),
             None => format!(
-                "It could fall back to other credentials. Unset {variable}, or grant the file:\n{}",
+                "It could fall back to other credentials. Unset {variable}, or allow the file:\n{}",
                 grant(&path, Access::Read)
             ),
         };
@@ -211,7 +211,7 @@ fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagn
     };
     let detail = policy
         .why_withheld(&lack.real, lack.access)
-        .unwrap_or_else(|| format!("{reason} To grant it,\n{}", grant(&path, lack.access)));
+        .unwrap_or_else(|| format!("{reason} To allow it,\n{}", grant(&path, lack.access)));
     diagnostic(
         lack.is_sure,
         &format!("pravo does not let this provider {verb} {subject}"),

@@ -46,7 +46,7 @@ impl Reserved {
                 };
                 created.map_err(|error| {
                     Error::unavailable(format!(
-                        "cannot be granted {grant}: {}",
+                        "cannot be allowed {grant}: {}",
                         pravo_diag::reason(&error)
                     ))
                 })?;

@@ -485,7 +485,8 @@ impl Proposals {
                 }
                 Err(_) if lack.is_sure && lack.part == Part::Entry => {
                     let note = format!(
-                        "no grant is proposed for {}, because it may hold secrets. Exclude it from {}, or move it out of {}.",
+                        "no permission is proposed for {}, because it may hold secrets. Exclude it \
+                         from {}, or move it out of {}.",
                         one.inputs.places.spell(&lack.real, &one.text),
                         one.named_by,
                         one.text
@@ -494,8 +495,8 @@ impl Proposals {
                 }
                 Err(reason) if lack.is_sure => {
                     let note = format!(
-                        "no grant is proposed for {}, which {} names: {reason}. Only $allow can \
-                         grant it.",
+                        "no permission is proposed for {}, which {} names: {reason}. You can allow \
+                         it only in $allow.",
                         one.text, one.named_by
                     );
                     notes.insert(one_line(&note, MAX_SUMMARY));
@@ -516,8 +517,8 @@ impl Proposals {
                 });
             } else {
                 let note = format!(
-                    "no grant is proposed for {host}, which {named_by} names: link-local, \
-                     multicast and metadata addresses cannot be granted."
+                    "no permission is proposed for {host}, which {named_by} names: link-local, \
+                     multicast and metadata addresses cannot be allowed."
                 );
                 notes.insert(one_line(&note, MAX_SUMMARY));
             }

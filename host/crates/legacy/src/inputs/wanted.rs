@@ -47,7 +47,7 @@ impl Wanted {
             .parse()
             .ok()
             .filter(|_| leads_there)
-            .ok_or("its name cannot be written in a grant")
+            .ok_or("its name cannot be written in a permission")
     }
 }
 

@@ -46,10 +46,11 @@ pub(crate) fn explain<T>(
             if advice.is_empty() && policy.confines_files() {
                 advice.extend(denials.iter().cloned());
                 advice.push(format!(
-                    "This login program runs in the provider's confinement, without a terminal, your \
-                     other files or your other variables. To grant them, write $allow: fs: [{{path: \
-                     \"DIRECTORY\", access: \"read\"}}] or $allow: env: [\"NAME\"] {WHERE}. pravo runs a \
-                     program itself if your own kubeconfig or AWS profile names it, and behind the gateway."
+                    "This login program runs in the provider's confinement, without a terminal, \
+                     your other files or your other environment variables. To allow them, write \
+                     $allow: fs: [{{path: \"DIRECTORY\", access: \"read\"}}] or $allow: env: \
+                     [\"NAME\"] {WHERE}. pravo runs a program itself if your own kubeconfig or AWS \
+                     profile names it, and behind the gateway."
                 ));
             }
         } else if !mentions(&NO_LOGIN) {

@@ -12,7 +12,7 @@ import (
 	$terraform?: terraform.#Module
 	// The values that other roots can read.
 	$publish?: {...}
-	// The values that this root expects other roots to publish, by their names in `$settings.roots`.
+	// The outputs that this root expects from other roots, by their names in `$settings.roots`.
 	$roots?: {...}
 }
 
@@ -71,7 +71,7 @@ import (
 	$version?: string
 	// Where to get the provider: "bundled", "file:…", "oci://…" or "terraform://…". Must be a literal.
 	$source?: "bundled" | string
-	// The capabilities of this instance. They replace those that the provider requests, and must be approved. Must be a literal.
+	// The permissions of this instance. They replace those that the provider requests, and must be approved. Must be a literal.
 	$allow?: {
 		// The files and directories that it may use.
 		fs?: [...{path!: string, access!: "read" | "write", during_plan?: bool}]

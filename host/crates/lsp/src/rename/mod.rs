@@ -311,7 +311,7 @@ impl<'v> Rename<'v> {
                 String::new()
             } else {
                 format!(
-                    "with the tags {}, ",
+                    "with the variables {}, ",
                     shown_tags(preview, self.view.preview.as_ref())
                 )
             };
@@ -340,8 +340,8 @@ impl<'v> Rename<'v> {
             .map_err(|error| self.refusal(&describe(&error)))?;
         if others.len() > MOST_STAGES {
             return Err(self.refusal(&format!(
-                "the root mentions more than {MOST_STAGES} values of tags, which are too many to \
-                 check; {BY_HAND}"
+                "the root mentions more than {MOST_STAGES} values of variables, which are too many \
+                 to check; {BY_HAND}"
             )));
         }
         let others = others.into_iter().filter_map(|other| {
@@ -367,8 +367,8 @@ impl<'v> Rename<'v> {
             return Ok(true);
         }
         if is_body || below.next().is_none() {
-            let why = "it has no resources with the tags that were tried, but may have some under \
-                       its conditions; rename it by hand";
+            let why = "it has no resources with the variables that were tried, but may have some \
+                       under its conditions; rename it by hand";
             return if !is_body && fields.is_conditional()
                 || self
                     .view

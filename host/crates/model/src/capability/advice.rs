@@ -171,7 +171,7 @@ impl Grants {
             grant.with_terms(terms)
         };
         Some(format!(
-            "a grant takes its host from {setting}, which is not set. If it is meant for this \
+            "a permission takes its host from {setting}, which is not set. If it is meant for this \
              server, {source}{}",
             example(&self.written_hosts().into_iter().map(repair).collect())
         ))
@@ -193,8 +193,8 @@ impl Grants {
         }
         hosts.insert(listed);
         format!(
-            "if a granted service has moved there, correct the host in its grant. Otherwise add \
-             a grant that also lists its requests{}",
+            "if an allowed service has moved there, correct its host in $allow. Otherwise add a \
+             permission that also lists its requests{}",
             example(&hosts)
         )
     }

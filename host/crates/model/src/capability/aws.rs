@@ -129,8 +129,8 @@ impl AwsAccess {
             return Ok(scope);
         }
         Err(Denial::AwsScope(format!(
-            "{scope} is not granted to this provider; add it to the services and regions of the \
-             aws credential"
+            "{scope} is not allowed for this provider; add it to the services and regions of the \
+             aws credential in $allow"
         )))
     }
 }
@@ -470,7 +470,7 @@ mod tests {
             assert!(
                 scope(access, host, asked)
                     .unwrap_err()
-                    .contains("is not granted"),
+                    .contains("is not allowed for this provider"),
                 "{host}"
             );
         }

@@ -124,7 +124,7 @@ pub struct Cluster {
 impl fmt::Display for SecretSource {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
-            Self::Env(name) => write!(f, "the variable {name}"),
+            Self::Env(name) => write!(f, "the environment variable {name}"),
             Self::File(path) => write!(f, "the file {path:?}"),
             Self::Command(words) => write!(f, "the command {words:?}"),
         }

@@ -47,7 +47,7 @@ impl ExtendedCredential {
             [(kind, fields)] => (kind.as_str(), fields),
             _ => {
                 return Err(
-                    "a credential has one kind; to send several, grant the host once for each"
+                    "a credential has one kind; to send several, list the host once for each"
                         .to_owned(),
                 );
             }

@@ -87,7 +87,7 @@ impl TryFrom<Written> for FileGrant {
             return Ok(grant.during_plan());
         };
         Err(CapabilityError::new(
-            "file grant",
+            "file permission",
             grant.path.as_str(),
             reason,
         ))

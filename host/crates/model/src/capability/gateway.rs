@@ -46,7 +46,7 @@ impl InstanceAllow {
             .any(|host| host.terms().provider_login().is_some())
         {
             return Err(invalid(
-                "pravo adds a provider's own credentials by itself; grant the host without a \
+                "pravo adds a provider's own credentials by itself; allow the host without a \
                  credential",
             ));
         }

@@ -145,15 +145,15 @@ impl Host {
         } else if self.is_template() {
             return Ok(());
         } else if terms.tcp && self.port.is_none() {
-            "a grant for TCP needs a port"
+            "a permission for TCP needs a port"
         } else if terms.plain_http && !self.is_loopback() {
             "a credential is sent over plain HTTP only to localhost or a loopback address; use \
              https"
         } else if token_url.is_some_and(|url| url.is_path() && self.is_wildcard()) {
             "for a wildcard, token_url must be a whole URL"
         } else if token_url.is_some_and(|url| is_token_exposed(url.server(self))) {
-            "token_url must use https, unless it is on the loopback interface and the grant has \
-             plain_http: true"
+            "token_url must use https, unless it is on the loopback interface and the permission \
+             has plain_http: true"
         } else {
             return Ok(());
         };
@@ -264,7 +264,7 @@ impl TryFrom<serde_json::Value> for Host {
             .into_iter()
             .find_map(|path| written.pointer(path)?.as_str())
             .unwrap_or_default();
-        let invalid = |reason| CapabilityError::new("host grant", shown, reason);
+        let invalid = |reason| CapabilityError::new("host permission", shown, reason);
         let host = host.with_terms(Terms::parse(fields).map_err(invalid)?);
         host.check_terms().map_err(invalid)?;
         Ok(host)

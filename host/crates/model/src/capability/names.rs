@@ -116,7 +116,7 @@ impl FromStr for GrantPath {
     type Err = CapabilityError;
 
     fn from_str(text: &str) -> Result<Self, CapabilityError> {
-        let error = |reason: &str| CapabilityError::new("grant path", text, reason);
+        let error = |reason: &str| CapabilityError::new("path in a permission", text, reason);
         if text.is_empty() || text.len() > MAX_TEXT || text.chars().any(is_misleading) {
             return Err(error(
                 "it is empty, too long or contains control characters",

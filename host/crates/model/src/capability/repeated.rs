@@ -16,7 +16,7 @@ fn conflict(grant: &Host, other: &Host) -> Option<String> {
         != (theirs.private, &theirs.authority, theirs.plain_http)
     {
         return Some(
-            "it is granted twice with different terms; give both credentials the same private, \
+            "it is listed twice with different terms; give both credentials the same private, \
              authority and plain_http"
                 .to_owned(),
         );
@@ -27,7 +27,7 @@ fn conflict(grant: &Host, other: &Host) -> Option<String> {
         .next()
         .cloned()?;
     Some(format!(
-        "it is granted twice, and both credentials set {part}; keep one of them"
+        "it is listed twice, and both credentials set {part}; keep one of them"
     ))
 }
 
@@ -69,7 +69,7 @@ impl Grants {
                 .find_map(|later| conflict(later, earlier))
             {
                 return Err(CapabilityError::new(
-                    "host grant",
+                    "host permission",
                     &earlier.to_string(),
                     reason,
                 ));

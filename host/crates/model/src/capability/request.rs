@@ -50,13 +50,13 @@ const OVERRIDE_PARAMETERS: [&str; 5] = [
 #[non_exhaustive]
 pub enum Denial {
     /// No grant includes this host and port.
-    #[error("{0} is not granted to this provider; allow it with $allow: net: [{grant}]", grant = super::to_cue(&suggested_grant(.0)))]
+    #[error("{0} is not allowed for this provider; allow it with $allow: net: [{grant}]", grant = super::to_cue(&suggested_grant(.0)))]
     NotGranted(Host),
     /// The grant lacks `private`.
     #[error("{1} is a private address; allow it with $allow: net: [{{host: \"{0}\", private: true{tcp}}}]", tcp = tcp_term(.0))]
     PrivateAddress(Host, IpAddr),
     /// No grant can allow this address.
-    #[error("{0} is a link-local, multicast or metadata address, which cannot be granted")]
+    #[error("{0} is a link-local, multicast or metadata address, which cannot be allowed")]
     ForbiddenAddress(IpAddr),
     /// No grant allows the method.
     #[error("this method is never allowed")]
@@ -100,12 +100,15 @@ pub enum Denial {
     /// A list of requests for this host lacks this rule.
     #[doc(hidden)]
     #[error(
-        "this request is not listed for {0}; to allow it, add {1:?} to requests in the host's grant"
+        "this request is not listed for {0}; to allow it, add {1:?} to the host's requests in \
+         $allow"
     )]
     Unlisted(Host, String),
     /// This would let a provider get around a list of requests.
     #[doc(hidden)]
-    #[error("this host may only get the requests that its grant lists, and {0} could hide another")]
+    #[error(
+        "this host may only get the requests that $allow lists for it, and {0} could hide another"
+    )]
     BypassesList(&'static str),
 }
 

@@ -81,7 +81,7 @@ pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Or
         type Value = BTreeSet<T>;
 
         fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-            f.write_str("a list of capabilities")
+            f.write_str("a list of permissions")
         }
 
         fn visit_seq<A: serde::de::SeqAccess<'de>>(
@@ -92,7 +92,7 @@ pub(super) fn bounded<'de, D: serde::Deserializer<'de>, T: Deserialize<'de> + Or
             while let Some(entry) = sequence.next_element()? {
                 if entries.len() >= MAX_ENTRIES {
                     return Err(serde::de::Error::custom(format!(
-                        "a list of capabilities can have at most {MAX_ENTRIES} entries"
+                        "a list of permissions can have at most {MAX_ENTRIES} entries"
                     )));
                 }
                 entries.insert(entry);

@@ -51,7 +51,7 @@ pub enum SettingError {
     #[error("the setting {0} is not known yet; apply what it depends on")]
     Unknown(String),
     /// The value is not quoted, because a URL may contain a password.
-    #[error("{0} does not name a host that can be granted: {1}")]
+    #[error("{0} does not name a host that can be allowed: {1}")]
     Invalid(String, String),
     /// The lock file lacks the pin.
     #[error("it needs {}, which was not approved; run pravo init", Capability::Net(.0.clone()).summary())]
@@ -118,7 +118,8 @@ impl HostSetting {
     pub(super) fn check(&self) -> Result<(), String> {
         if self.setting.is_none() && self.env.is_none() {
             return Err(
-                "name the setting or the variable that holds the host, with setting or env"
+                "name the setting or the environment variable that holds the host, with setting or \
+                 env"
                     .to_owned(),
             );
         }
@@ -292,7 +293,10 @@ impl fmt::Display for HostSetting {
             .setting
             .iter()
             .map(|name| format!("the setting {name}"));
-        let variable = self.env.iter().map(|name| format!("the variable {name}"));
+        let variable = self
+            .env
+            .iter()
+            .map(|name| format!("the environment variable {name}"));
         f.write_str(&Vec::from_iter(setting.chain(variable)).join(" or "))
     }
 }
@@ -468,7 +472,7 @@ mod tests {
             ("https://*.example.com".into(), "write a URL"),
             ("https://me:1/secret@git.example".into(), "percent-encode"),
             ("secret word".into(), "write a URL"),
-            ("https://224.0.0.1".into(), "cannot be granted"),
+            ("https://224.0.0.1".into(), "cannot be allowed"),
             (Value::integer(1), "not a string"),
             (Value::Unknown, "not known yet"),
         ] {

@@ -178,7 +178,7 @@ impl Installer {
                 MAX_COPIED >> 30
             );
             return Err(Diagnostic::error("module.limit", summary)
-                .with_help("split the project into several roots"));
+                .with_help("split the code into several roots"));
         }
         let opened = directory
             .take()

@@ -474,7 +474,9 @@ fn check_binding(
             return denied(reason);
         }
         return Err(ErrorCode::Denied
-            .because(format!("{reason}, unless its grant has plain_http: true"))
+            .because(format!(
+                "{reason}, unless its entry in $allow has plain_http: true"
+            ))
             .caused_by(Cause::PlainHttp(route.host.clone())));
     }
     if route.host.terms().tls_only && url.scheme() != "https" {
@@ -501,7 +503,7 @@ fn check_binding(
         let may_differ = !has_credential && named.is_some_and(|named| is_granted(&named));
         if !may_differ && value != url.authority() {
             return denied(
-                "the header Host must name a host that is granted with $allow: net, and must \
+                "the header Host must name a host that is listed in $allow: net, and must \
                  match the URL if that host has a credential",
             );
         }

@@ -121,12 +121,12 @@ impl Route {
                 || self.cluster.is_some()
                 || terms.authority.is_some() =>
             {
-                "check the authority of the grant or the kubeconfig"
+                "check the authority in $allow or in the kubeconfig"
             }
             Some(Service::Aws) => "check AWS_CA_BUNDLE or the setting custom_ca_bundle",
             Some(Service::Vault) => "check VAULT_CACERT or the setting ca_cert_file",
             _ => {
-                "add the authority to the system's, or grant this host in $allow: net with \
+                "add the authority to the system's, or list this host in $allow: net with \
                  authority: file: \"ca.pem\""
             }
         }

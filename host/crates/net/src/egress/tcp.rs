@@ -87,7 +87,7 @@ impl Sender<'_> {
         );
         if route.authenticator.is_some() || route.host.terms().authority.is_some() {
             let reason = "the provider sets up TLS on this connection itself, so pravo cannot use \
-                          the grant's credential or authority; remove it";
+                          the host's credential or authority in $allow; remove it";
             egress.log_refusal(&shown, reason);
             egress.record_refusal(&self.caller, &shown, reason);
             return Err(ErrorCode::Denied.because(reason).about(&shown));

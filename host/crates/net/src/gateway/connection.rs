@@ -31,10 +31,10 @@ const TLS_HANDSHAKE: u8 = 0x16;
 const NOT_HTTP: &str = "the provider does not speak HTTP on this connection";
 const ONLY_HTTP2: &str =
     "the provider insists on HTTP/2, as gRPC does, but the gateway speaks HTTP/1.1";
-const OWN_AUTHORITY: &str = "If a setting or variable gives it a certificate authority of its \
-                             own, remove that, and put the file into the grant with authority: \
-                             file: \"ca.pem\". If that is not possible, pravo cannot add \
-                             credentials or hold plans read-only";
+const OWN_AUTHORITY: &str = "If a setting or an environment variable gives it a certificate \
+                             authority of its own, remove that, and add the file to the host's \
+                             entry in $allow, as authority: file: \"ca.pem\". If that is not \
+                             possible, pravo cannot add credentials or hold plans read-only";
 
 pub(super) type Client = BufReader<TcpStream>;
 

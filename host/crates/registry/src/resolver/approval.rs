@@ -219,16 +219,16 @@ impl Carrier<'_> {
         let asked = self.wanted.allowed.clone().unwrap_or_default();
         if let Some(template) = asked.net.iter().find(|host| host.is_template()) {
             return Err(CapabilityError {
-                what: "grant for a Terraform provider",
+                what: "permission for a Terraform provider",
                 text: format!("net {template}"),
-                reason: "only a component can take its host from a setting; list the host \
-                         instead, or add gateway: true"
+                reason: "only a WebAssembly provider can take its host from a setting; list the \
+                         host instead, or add gateway: true"
                     .to_owned(),
             });
         }
         if let Some(host) = asked.net.iter().find(|host| host.lists_requests()) {
             return Err(CapabilityError {
-                what: "grant for a Terraform provider",
+                what: "permission for a Terraform provider",
                 text: format!("net {host}"),
                 reason: "only the gateway can enforce requests; add gateway: true".to_owned(),
             });
@@ -362,7 +362,7 @@ fn dropped_credentials(allow: &Allow, needs: &Needs) -> Vec<String> {
             &replaced.with_terms(terms),
         ));
         Some(format!(
-            "Warning: $allow replaces the provider's own grant, so its credential is not sent \
+            "Warning: $allow replaces the provider's own permission, so its credential is not sent \
              ({credential}); to keep it, write {advice}"
         ))
     };

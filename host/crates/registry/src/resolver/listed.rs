@@ -42,8 +42,8 @@ pub(super) fn dropped(allow: &Allow, needs: &Needs) -> Vec<String> {
             .iter()
             .find(|host| !host.lists_requests() && replaces(host, need, &asked, needs))?;
         Some(format!(
-            "Warning: $allow replaces the provider's own grant, so net {host} allows any request; \
-             to keep its list, add requests: {rules}"
+            "Warning: $allow replaces the provider's own permission, so net {host} allows any \
+             request; to keep its list, add requests: {rules}"
         ))
     };
     needs.net.iter().filter_map(warning).collect()

@@ -119,7 +119,10 @@ pub enum OciError {
     Registry(#[from] oci::Error),
     #[error("{repository} does not exist, or has no tag that is a version")]
     NoVersions { repository: String },
-    #[error("{from} is not a component: it must have one layer of type {LAYER}, but has {found}")]
+    #[error(
+        "{from} is not a WebAssembly provider: it must have one layer of type {LAYER}, but has \
+         {found}"
+    )]
     NotComponent { from: String, found: String },
     #[error("the tag {from} was moved: it points to {found}, pravo.lock says {locked}")]
     MovedTag {
@@ -146,9 +149,11 @@ impl OciError {
             Self::NoVersions { .. } => "Check $source, or oci.namespaces in pravo's config.toml. \
                                         A version's tag looks like 1.2.3."
                 .to_owned(),
-            Self::NotComponent { .. } => "Check the repository's name. Components are published \
-                                          with pravo provider publish."
-                .to_owned(),
+            Self::NotComponent { .. } => {
+                "Check the repository's name. WebAssembly providers are published with pravo \
+                 provider publish."
+                    .to_owned()
+            }
             Self::MovedTag { name, .. } => {
                 format!(
                     "A published version should never change. Ask its publisher, and if the \

@@ -150,7 +150,7 @@ fn a_file_is_pinned_and_loaded() {
     );
     fails(
         store(&[resolved], root.path()),
-        "asks for capabilities that were not approved: env TOKEN",
+        "asks for permissions that were not approved: env TOKEN",
     );
     assert!(!root.path().join("pravo.lock").exists());
     root.init(&from_file()).unwrap();
@@ -215,7 +215,7 @@ fn a_cache_that_was_tampered_with_is_refused_and_a_missing_one_asks_for_init() {
     .unwrap();
     root.refuses(&thing(), "is not the one that pravo.lock pins");
     fs::remove_file(cache.component_path(hash)).unwrap();
-    root.refuses(&thing(), "its component is not in ");
+    root.refuses(&thing(), "its .wasm file is not in ");
     fs::remove_dir_all(cache.directory()).unwrap();
     fails(root.load(&thing()), "its schema is not in ");
 }

@@ -296,7 +296,7 @@ fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         .find(|word| matches!(*word, "int" | "number" | "bool"))
         .filter(|_| words(declared).all(|word| word != "string"))?;
     Some(format!(
-        "a tag is a string unless it has a type: write @tag({name},type={kind})"
+        "a variable is a string unless it has a type: write @tag({name},type={kind})"
     ))
 }
 
@@ -376,13 +376,13 @@ fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
             // Other users can see a command line.
             let means = if outline.is_sensitive_tag(name) {
                 format!(
-                    "the variable PRAVO_TAG_{} or --tag-file",
+                    "the environment variable PRAVO_TAG_{} or --tag-file",
                     name.to_uppercase()
                 )
             } else {
                 format!("-t {name}=…")
             };
-            format!("the tag {name} is not set: set it with {means}")
+            format!("the variable {name} is not set: set it with {means}")
         })
         .collect();
     (!lines.is_empty()).then(|| lines.join("\n"))

@@ -17,7 +17,8 @@ pub(super) fn conflict(error: &Diagnostic, outline: &Outline<'_>) -> Option<Stri
         if outline.is_tag(other) {
             let (name, kind) = fixed(&one)?;
             return Some(format!(
-                "a tag cannot override a value; make the value a default: `{name}: *VALUE | {kind}`"
+                "a variable cannot override a value; make the value a default: `{name}: *VALUE | \
+                 {kind}`"
             ));
         }
         let other = outline.site(other).filter(|_| outline.has_providers())?;

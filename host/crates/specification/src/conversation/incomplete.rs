@@ -97,7 +97,7 @@ impl Incomplete {
             if failure.is_swallowed {
                 found.extend(self.blame(session, &[id], "A test for existence or a disjunction"));
             } else {
-                let detail = "No resource, setting or published value depends on this.";
+                let detail = "No resource, setting or output depends on this.";
                 found.push(warning(failure.error).with_detail(detail));
             }
         }

@@ -41,10 +41,10 @@ impl Missing {
         found.extend(session.required_tags().into_iter().map(|(at, name)| {
             Diagnostic::warning(
                 "cue.tag",
-                format!("the tag {name} has no value and no default"),
+                format!("the variable {name} has no value and no default"),
             )
             .at(at, "")
-            .with_help("set the tag, or give its field a default")
+            .with_help("set the variable, or give its field a default")
         }));
         found.sort_by_key(|one| {
             one.labels

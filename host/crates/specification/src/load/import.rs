@@ -275,7 +275,7 @@ fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<
         "if it is in a registry, run {first}pravo mod tidy and pravo init; provider packages \
          start with pravo.dev/providers/"
     );
-    let own = "run pravo mod init example.com/NAME at the top of the project, and import \
+    let own = "run pravo mod init example.com/NAME at the top of the repository, and import \
                \"example.com/NAME/DIRECTORY\"";
     let help = match (import_path.starts_with('.'), is_in_module) {
         (true, true) => {

@@ -142,7 +142,7 @@ impl TagUsage {
                 );
             } else if value.is_none() {
                 errors.push(
-                    Diagnostic::error("cue.tag", format!("the tag {name} needs a value"))
+                    Diagnostic::error("cue.tag", format!("the variable {name} needs a value"))
                         .with_help(format!("set it with -t {name}=VALUE")),
                 );
             }
@@ -254,8 +254,7 @@ impl Injector {
             .collect();
         for attribute in tags {
             if let Some(place) = refused(around) {
-                let help =
-                    "put the tag on a regular field outside of them, and refer to that field";
+                let help = "put @tag on a regular field outside of them, and refer to that field";
                 let error =
                     Diagnostic::error("cue.tag", format!("@tag is not allowed within {place}"));
                 self.errors
@@ -298,13 +297,13 @@ impl Injector {
                             format!("{text:?}")
                         };
                         let summary = format!(
-                            "the tag {} expects a value of type {}, not {shown}",
+                            "the variable {} expects a value of type {}, not {shown}",
                             request.name, request.kind
                         );
                         self.errors.push(
                             Diagnostic::error("cue.tag", summary)
-                                .at(attribute.span, "the tag")
-                                .with_help("change -t or the type of the tag"),
+                                .at(attribute.span, "the variable")
+                                .with_help("change -t or the type in @tag"),
                         );
                     }
                 }

@@ -132,7 +132,7 @@ fn tags_set_fields_and_choose_files() {
     );
     assert_eq!(
         root(&files, &["n=x"]).unwrap_err(),
-        ["the tag n expects a value of type int, not \"x\""]
+        ["the variable n expects a value of type int, not \"x\""]
     );
 }
 
@@ -143,7 +143,7 @@ fn tags_are_found_in_operands_and_lets_and_refused_in_lists() {
     assert!(root(&[("a.cue", text)], &["x=1", "y=2"]).is_ok());
     assert_eq!(
         root(&[("a.cue", text)], &["x"]).unwrap_err(),
-        ["the tag x needs a value"]
+        ["the variable x needs a value"]
     );
     assert_eq!(
         root(&[("a.cue", "package a\na: [{x: string @tag(x)}]")], &[]).unwrap_err(),

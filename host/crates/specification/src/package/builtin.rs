@@ -22,7 +22,7 @@ package settings
 	parallelism: *10 | int & >=1
 	// Where the state is stored.
 	state: #State
-	// The states of other roots, whose published values are in $roots.
+	// The states of other roots, whose outputs are in $roots.
 	roots?: [string]: #State
 	// Policies that every plan must satisfy: files or package directories.
 	policies?: [...string]
@@ -38,7 +38,7 @@ package settings
 	pravo?: string
 }
 
-// A local file, unless one of the other stores is set.
+// A local file, unless one of the other backends is set.
 #State: {
 	redb: path: *"pravo.state" | string
 	s3?: {bucket!: string, key!: string, region?: string, endpoint?: string, profile?: string, server_side_encryption?: string, kms_key_id?: string}
@@ -47,9 +47,9 @@ package settings
 	postgres?: {name!: string, url?: string, schema?: string}
 	// How long the lock on a remote state lasts after its holder stops renewing it.
 	lease?: string
-	// How long to keep trying if a remote store does not respond.
+	// How long to keep trying if a remote backend does not respond.
 	timeout?: string
-	// Log in to the store with the settings of the Terraform project's backend.
+	// Log in with the settings of the `backend` block in the .tf files.
 	login?: "backend"
 	// Any one of the keys decrypts the state and saved plans.
 	encryption?: keys!: [...{passphrase_env?: string, file?: string, command?: [...string]}]
@@ -77,7 +77,7 @@ package policy
 	summary:   #Summary
 	// The provider actions that will run.
 	invocations: [...#Invocation]
-	// The values of $publish that change, by name.
+	// The outputs in $publish that change, by name.
 	published: [string]: #Published
 }
 

@@ -60,7 +60,7 @@ pub(crate) fn project_package(project: &Project) -> String {
     writer.doc("Where to get each provider. Must be literals.");
     writer.line("$source?: [string]: string");
     writer.doc(
-        "The capabilities of the project's own configurations, by provider. Must be literals.",
+        "The permissions of the configurations in the .tf files, by provider. Must be literals.",
     );
     writer.open("$allow?: {");
     writer.line("[string]: #Allow");

@@ -66,7 +66,7 @@ pub(crate) fn provider_package_with(
     writer.line("$version?: string");
     writer.doc("Where to get the provider. Must be a literal.");
     writer.line("$source?: string");
-    writer.doc("The capabilities to grant. Must be a literal.");
+    writer.doc("The provider's permissions. Must be a literal.");
     writer.line("$allow?: #Allow");
     if writer.conventions.has_lenient_configuration {
         lenient_configuration(&mut writer, &schema.provider);
@@ -120,7 +120,7 @@ fn lifecycle(writer: &mut Writer) {
 
 pub(super) fn allow(writer: &mut Writer) {
     writer.doc(
-        "The capabilities of an instance. They replace those that the provider's manifest \
+        "The permissions of an instance. They replace those that the provider's manifest \
          requests, and must have been approved.",
     );
     writer.open("#Allow: {");
@@ -135,8 +135,8 @@ pub(super) fn allow(writer: &mut Writer) {
     writer.line("clock?: bool");
     writer.line("random?: bool");
     writer.doc(
-        "Runs a Terraform provider behind the gateway. A component gets the same guarantees \
-         without it.",
+        "Runs a Terraform provider behind the gateway. A WebAssembly provider gets the same \
+         guarantees without it.",
     );
     writer.line("gateway?: bool");
     writer.close("}");

@@ -17,7 +17,7 @@ pub(super) fn misspelt(reader: &Reader) -> impl Iterator<Item = Diagnostic> {
     usage.unset.iter().filter_map(move |(name, span)| {
         let given = reader.tags().values.iter().map(|(tag, _)| tag.as_str());
         let meant = nearest(name, given.filter(|tag| !usage.is_known(tag)))?;
-        let summary = format!("the policy's tag {name} is not set, but {meant} is");
+        let summary = format!("the policy's variable {name} is not set, but {meant} is");
         Some(
             Diagnostic::warning(CODE, summary)
                 .at(*span, "")
@@ -41,7 +41,7 @@ pub(super) fn unset(evaluator: &RootEvaluator, planned: Node) -> Option<Diagnost
         );
         (is_open && session.default_choice(origin.target).is_none()).then(|| {
             let path = session.path(planned);
-            let summary = format!("{path}: the rule needs the tag {name}, which is not set");
+            let summary = format!("{path}: the rule needs the variable {name}, which is not set");
             Diagnostic::error(CODE, summary)
                 .with_path(path)
                 .at(origin.at, "")

@@ -214,7 +214,7 @@ impl Published {
         }
         let hidden = Diagnostic::error(
             error.code,
-            "a published (sensitive value) does not match $roots",
+            "an output with a (sensitive value) does not match $roots",
         );
         error
             .labels
@@ -287,7 +287,7 @@ fn is_incomplete(tree: &Tree) -> bool {
 fn conflict(root: &str, name: &str, cause: Diagnostic) -> Diagnostic {
     let error = Diagnostic::error(
         "specification.roots",
-        format!("the value that root {root} publishes as {name} does not match {ROOTS}"),
+        format!("the output {name} of the root {root} does not match {ROOTS}"),
     )
     .with_detail([cause.summary, cause.detail].join("\n").trim_end())
     .with_help(format!(
@@ -305,16 +305,16 @@ fn not_published(root: &str, name: &str, published: &[String]) -> Diagnostic {
         _ if published.is_empty() => "add $publish to that root and apply it".to_owned(),
         near if near.is_empty() && published.len() > MOST_LISTED => {
             format!(
-                "it publishes {}, …",
+                "its outputs are {}, …",
                 published.get(..MOST_LISTED).unwrap_or_default().join(", ")
             )
         }
-        near if near.is_empty() => format!("it publishes {}", published.join(", ")),
+        near if near.is_empty() => format!("its outputs are {}", published.join(", ")),
         near => near,
     };
     Diagnostic::error(
         "specification.roots",
-        format!("the root {root} does not publish {name}"),
+        format!("the root {root} has no output {name}"),
     )
     .with_help(help)
 }

@@ -68,7 +68,7 @@ fn set_too_late(evaluator: &mut RootEvaluator, name: &str) -> Option<Diagnostic>
             evaluator.describe_question(question)
         );
         let error = Diagnostic::error("specification.settings", summary).at(at, "");
-        Some(error.with_help("decide this with a tag or an embedded file instead"))
+        Some(error.with_help("decide this with a variable or an embedded file instead"))
     })
 }
 

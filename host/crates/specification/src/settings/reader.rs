@@ -49,7 +49,7 @@ impl SettingsReader<'_> {
             Data::Unknown | Data::UnknownMembers => (
                 "but its value is unknown".to_owned(),
                 "settings cannot depend on a resource: write the value in the specification, or \
-                 set it with a tag (-t NAME=VALUE)",
+                 set it with a variable (-t NAME=VALUE)",
             ),
             Data::Null | Data::Invalid(_) => ("but has no value".to_owned(), ""),
             _ => (format!("not a {}", tree.kind()), ""),

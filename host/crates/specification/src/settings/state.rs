@@ -42,11 +42,11 @@ impl SettingsReader<'_> {
             }
         }
         if let [(one, _), (other, _), ..] = stores.as_slice() {
-            let help =
-                "keep only one; to move a state from one store to another, use pravo state move-to";
+            let help = "keep only one; to move a state from one backend to another, use pravo \
+                        state move-to";
             self.error_at_label(
                 &below(path, other),
-                format!("{} configures two stores, {one} and {other}", name(path)),
+                format!("{} configures two backends, {one} and {other}", name(path)),
                 help.to_owned(),
             );
         }

@@ -66,7 +66,7 @@ impl Grants {
             let slot = grantees.get(&name).ok_or_else(|| {
                 Diagnostic::error(
                     "specification.provider",
-                    format!("the project has no provider {name}"),
+                    format!("the .tf files have no provider {name}"),
                 )
                 .at(literal.span, "")
                 .with_help(suggestion(&name, grantees.keys().map(String::as_str)))
@@ -122,7 +122,7 @@ impl Project {
             .filter_map(|(name, slot)| {
                 let entry = entries.get(&default_slot(&slot.package))?;
                 let summary = format!(
-                    "{name} logs in with the credential that is granted to {}",
+                    "{name} logs in with the credential that $allow gives to {}",
                     entry.name
                 );
                 Some(

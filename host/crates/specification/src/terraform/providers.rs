@@ -202,7 +202,7 @@ impl Project {
                 let help = suggestion(name, packages.keys().map(String::as_str));
                 Diagnostic::error(
                     "specification.provider",
-                    format!("the project has no provider {name}"),
+                    format!("the .tf files have no provider {name}"),
                 )
                 .at(span, "")
                 .with_help(help)
@@ -231,7 +231,7 @@ impl Project {
         for (slot, entry) in entries {
             if !own.contains(&slot.package) {
                 let summary = format!(
-                    "this $allow has no effect, because $providers replaces the project's \
+                    "this $allow has no effect, because $providers replaces the .tf files' \
                      configuration of {}",
                     entry.name
                 );

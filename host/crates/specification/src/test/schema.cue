@@ -40,11 +40,11 @@ package test
 
 // It is not closed, so embedding it means the same in every language version.
 _inputs: {
-	// Tags, as with -t.
+	// Variables, as with -t.
 	tags?: [string]: string | number | bool
 	// The variables of a Terraform project.
 	variables?: [string]: _
-	// What the roots in $settings.roots publish.
+	// The outputs of the roots in $settings.roots.
 	roots?: [string]: {...}
 	// Policies in addition to those in $settings, relative to the root.
 	policies?: [...string]
@@ -68,7 +68,7 @@ _inputs: {
 	summary?: _
 	// Whether the plan is empty.
 	no_changes?: _
-	// The values of $publish.
+	// The outputs in $publish.
 	published?: _
 	// The addresses of the provider actions that run.
 	invocations?: _

@@ -235,7 +235,7 @@ fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Resu
         KeySource::Passphrase(name) => Zeroizing::new(
             environment
                 .text(name)
-                .ok_or_else(|| io::Error::other("the variable is not set"))?
+                .ok_or_else(|| io::Error::other("the environment variable is not set"))?
                 .into(),
         ),
         KeySource::File(path) => {

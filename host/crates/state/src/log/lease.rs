@@ -154,11 +154,11 @@ impl Leases {
                 // Such a store would not let the lease be released either.
                 let _ = self.client.delete(LEASE.to_owned());
                 let message = format!(
-                    "the store of the state {} rejects conditions: it refused a write that If-Match \
-                     allows",
+                    "the backend of the state {} rejects conditions: it refused a write that \
+                     If-Match allows",
                     self.client.state
                 );
-                let help = "The state could be written only once there. Use a store with \
+                let help = "The state could be written only once there. Use a backend with \
                             conditional writes, and no proxy that changes ETags.";
                 Err(state_error(StateErrorKind::System, message, help))
             }
@@ -179,12 +179,12 @@ impl Leases {
                 .is_some()
             {
                 let message = format!(
-                    "the store of the state {} ignores conditions: it accepted a write that \
+                    "the backend of the state {} ignores conditions: it accepted a write that \
                      {condition} forbids",
                     self.client.state
                 );
-                let help = "Two runs could overwrite each other's changes there. Use a store with \
-                            conditional writes, and no proxy that drops these headers.";
+                let help = "Two runs could overwrite each other's changes there. Use a backend \
+                            with conditional writes, and no proxy that drops these headers.";
                 return Err(state_error(StateErrorKind::System, message, help));
             }
         }
@@ -315,7 +315,7 @@ impl Validity {
             state_error(
                 StateErrorKind::Locked,
                 message,
-                "Run the command again. $settings.state.lease sets how long the store may be \
+                "Run the command again. $settings.state.lease sets how long the backend may be \
                  unreachable.",
             )
         })

@@ -84,7 +84,7 @@ impl Log {
     fn warn_of_cached_end(&self) {
         self.warn(Warning {
             code: "state.replaced",
-            message: "the backup includes changes that the store no longer has".to_owned(),
+            message: "the backup includes changes that the backend no longer has".to_owned(),
             help: "They come from this checkout's cache. To get them back, restore the \
                    backup to an empty location."
                 .to_owned(),

@@ -239,7 +239,7 @@ impl<Store: ?Sized> Client<Store> {
         let (begun, mut pause, mut attempts) = (Instant::now(), FIRST_PAUSE, 0);
         loop {
             attempts += 1;
-            tracing::debug!(request, name, attempts, "asking the store");
+            tracing::debug!(request, name, attempts, "asking the backend");
             // The first attempt may hang on a connection that was dropped silently.
             let limit = if attempts == 1 {
                 self.timeout / 3
@@ -248,7 +248,7 @@ impl<Store: ?Sized> Client<Store> {
             };
             let silent = || {
                 Err(Fault::Unavailable(format!(
-                    "the store did not respond within {}",
+                    "the backend did not respond within {}",
                     humantime::format_duration(self.timeout)
                 )))
             };
@@ -324,7 +324,7 @@ impl<Store: ?Sized> Client<Store> {
             };
             if let Some(operator) = waiting() {
                 operator.note(&format!(
-                    "Waiting for the state {state}: its store or its login has not answered yet."
+                    "Waiting for the state {state}: its backend or its login has not answered yet."
                 ));
             }
             while let Some(operator) = waiting() {
@@ -344,11 +344,11 @@ impl<Store: ?Sized> Client<Store> {
             Fault::Explained { help, .. } | Fault::Forbidden { help, .. } => help,
             Fault::Misconfigured { help, .. } => self.backend_advice.unwrap_or(help),
             Fault::Checksum(_) => {
-                "pravo sends SHA-256 checksums to a store that asks for them. Check \
+                "pravo sends SHA-256 checksums to a backend that asks for them. Check \
                  AWS_CHECKSUM_ALGORITHM if it is set."
             }
             Fault::Unavailable(_) => self.backend_advice.unwrap_or(
-                "Check the address of the store, the network, and any proxy in HTTPS_PROXY. \
+                "Check the address of the backend, the network, and any proxy in HTTPS_PROXY. \
                  $settings.state.timeout sets how long pravo keeps trying.",
             ),
             Fault::Denied(_) => self.backend_advice.unwrap_or(

@@ -20,7 +20,7 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
     Some(match (refusal.status.as_u16(), code) {
         (_, "RequestTimeTooSkewed") => Fault::explained(
             format!(
-                "the clock of this machine is wrong, so the store rejects its signature ({said})"
+                "the clock of this machine is wrong, so the backend rejects its signature ({said})"
             ),
             "Set the clock.",
         ),
@@ -72,7 +72,7 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
         (403, _) => Fault::Denied(said),
         (400, _) if is_about_checksums => Fault::Checksum(said),
         (501, _) => Fault::Refused(format!(
-            "the store lacks a feature that pravo needs, probably conditional writes ({said})"
+            "the backend lacks a feature that pravo needs, probably conditional writes ({said})"
         )),
         _ if refusal.is_transient() || code.contains("Throttling") => Fault::Unavailable(said),
         _ => Fault::misconfigured(said, "Check $settings.state."),

@@ -55,7 +55,7 @@ impl Frozen {
         match self {
             Self::Moved { to } => refused(
                 format!("the state {frozen} has moved to {to}"),
-                "Set $settings.state to that store. If pravo state move-to was interrupted, run \
+                "Set $settings.state to that backend. If pravo state move-to was interrupted, run \
                  it again first.",
             ),
             Self::Giving {

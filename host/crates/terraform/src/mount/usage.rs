@@ -25,7 +25,7 @@ pub(super) fn too_many() -> Diagnostic {
         "terraform.limit",
         format!("there would be more than {MAXIMUM_INSTANCES} instances of resources and modules"),
     )
-    .with_help("split the project into several roots")
+    .with_help("split the code into several roots")
 }
 
 impl Mount {

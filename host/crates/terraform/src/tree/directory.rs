@@ -101,7 +101,7 @@ impl TreeReader<'_> {
                 ),
             );
             return Err(error.with_help(
-                "to read .tofu files, run pravo through a link named tofu, or set \
+                "to read .tofu files, run pravo in Terraform mode under the name tofu, or set \
                  PRAVO_TOFU_FILES=true",
             ));
         }

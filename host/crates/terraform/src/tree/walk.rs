@@ -126,7 +126,7 @@ impl<'r, 'a> Walk<'r, 'a> {
     fn exceed<T>(&mut self, what: String, span: Option<Span>) -> Option<T> {
         self.report([Diagnostic::error("terraform.limit", what)
             .at_known(span)
-            .with_help("split the project into several roots")]);
+            .with_help("split the code into several roots")]);
         self.is_stopped = true;
         None
     }

@@ -123,7 +123,7 @@ fn an_undeclared_name_is_an_error_only_on_the_command_line() {
     let (variables, shown) = read(&[file("lisst = []")]);
     assert!(
         variables.is_some()
-            && shown.contains("a.tfvars sets `lisst`, which the project does not declare"),
+            && shown.contains("a.tfvars sets `lisst`, which the root does not declare"),
         "{shown}"
     );
 }

@@ -218,7 +218,7 @@ impl CallFiles {
                 }) =>
             {
                 (
-                    "a hidden file or directory may be written only if a grant names it",
+                    "a hidden file or directory may be written only if $allow names it",
                     wanted,
                 )
             }
@@ -276,7 +276,9 @@ impl CallFiles {
             .iter()
             .any(|grant| grant.spellings.contains(&target) && grant.path.is_dir())
         {
-            return Err(Step::denied(verb, "it is a granted directory itself").about(path));
+            return Err(
+                Step::denied(verb, "it is itself one of the allowed directories").about(path),
+            );
         }
         self.entry(verb, path, Last::Itself)
     }

@@ -194,7 +194,7 @@ impl Guard {
             }
         };
         if steps(&self.pinned).iter().any(|step| is_entry(step)) {
-            let text = "permission denied: it leads to pravo's own files or to a granted \
+            let text = "permission denied: it leads to pravo's own files or to an allowed \
                         directory, and no provider may move it";
             return Err(Step::host(verb, ErrorCode::Denied, text));
         }

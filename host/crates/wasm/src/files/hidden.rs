@@ -10,7 +10,7 @@ use pravo_model::reserved::fold;
 use super::entry::Entry;
 use super::error::{During, Step};
 
-pub(super) const GIT: &str = "it belongs to Git, and no grant includes that";
+pub(super) const GIT: &str = "it belongs to Git, and no permission includes that";
 
 pub(super) const NEW_REPOSITORY: &str =
     "Git would then take its directory for a repository, whose settings can name programs";

@@ -265,7 +265,7 @@ impl Files {
                 || grant.open(access),
                 |copy| open_granted(&copy).map(Arc::new),
             )
-            .during("open the granted directory")
+            .during("open the allowed directory")
             .map_err(failed)?;
         Ok(GrantedPath {
             directory,

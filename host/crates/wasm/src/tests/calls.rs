@@ -163,7 +163,7 @@ async fn without_the_clock_a_sleep_reaches_its_deadline_and_a_spin_is_refused() 
         .unwrap();
     assert_eq!(
         call(&waiting("")).await.unwrap_err().message,
-        "the provider test/guest failed to call f: it keeps waiting for the clock, which it was \
-         not granted; allow it with $allow: clock: true"
+        "the provider test/guest failed to call f: it keeps waiting for the clock, for which it \
+         has no permission; allow it with $allow: clock: true"
     );
 }

@@ -156,7 +156,7 @@ fn manifests_are_checked() {
         ),
         (
             r#"{"world":"0.1","name":"a/b","version":"1.0.0","needs":{"fs":[{"path":"/../x","access":"read"}]}}"#,
-            "grant path",
+            "path in a permission",
         ),
     ] {
         let refused = refusal(&GuestText::default().manifest(text).component());

@@ -41,8 +41,8 @@ async fn randomness_needs_a_grant() {
     assert_eq!(failure.kind, FailureKind::Denied);
     assert_eq!(
         failure.message,
-        "the provider test/guest failed to call f: it asked for randomness, which it was not \
-         granted; allow it with $allow: random: true"
+        "the provider test/guest failed to call f: it asked for randomness, for which it has no \
+         permission; allow it with $allow: random: true"
     );
     assert!(told(&guest, r#"{"random":true}"#).await);
 }

@@ -127,7 +127,7 @@ pub(crate) fn warnings<'a>(
         )
         .with_detail(others.join("\n"))
         .with_help(
-            "the provider did not report this; grant it only if you expect it of this provider",
+            "the provider did not report this; allow it only if you expect it of this provider",
         )
     };
     groups.into_iter().map(warning).collect()

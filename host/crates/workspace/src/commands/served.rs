@@ -96,7 +96,7 @@ impl ServedProvider {
         let lock = LockFile::read(root)?.unwrap_or_default();
         let (Some(entry), Some(served)) = (lock.component(package), lock.served().get(package))
         else {
-            let summary = format!("{} is not approved for this project", package.short());
+            let summary = format!("{} is not approved for this root", package.short());
             return Err(Error::of(
                 Diagnostic::error("init.not_approved", summary).with_help(format!(
                     "Run pravo provider install in {}, with the provider's file or oci:// address.",
@@ -227,8 +227,8 @@ impl Hosted for ServedProvider {
         let names_grants = |text: &str| text.contains("$allow") || text.contains("reads: [");
         if names_grants(&diagnostic.summary) || names_grants(&diagnostic.detail) {
             let advice = format!(
-                "This provider runs in pravo's sandbox. To change its grants, pass the fields of \
-                 $allow to this command: {command} --allow 'FIELDS'"
+                "This provider runs in pravo's sandbox. To change its permissions, pass the fields \
+                 of $allow to this command: {command} --allow 'FIELDS'"
             );
             diagnostic.detail = format!("{}\n\n{advice}", diagnostic.detail)
                 .trim()

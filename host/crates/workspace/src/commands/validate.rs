@@ -82,9 +82,9 @@ impl Loader {
             }
             if !unset.is_empty() {
                 let (tags, are) = if unset.len() == 1 {
-                    ("tag", "is")
+                    ("variable", "is")
                 } else {
-                    ("tags", "are")
+                    ("variables", "are")
                 };
                 self.reporter.note(&format!(
                     "Note: the {tags} {} {are} not set, so what depends on that is not checked.",

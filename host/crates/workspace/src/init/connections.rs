@@ -252,7 +252,7 @@ pub(super) fn note_unused_lists(
     {
         loader.reporter.note(&format!(
             "Note: {}: {setting} is not set, so its list of requests applies to no host. Set it, \
-             or name the provider's variable with env in the grant's host.",
+             or name the provider's environment variable with env in the permission's host.",
             instance.address
         ));
     }
@@ -292,7 +292,7 @@ fn check_settings(entry: &LockedComponent, asked: &Grants, schema: &Block) -> Re
             Err(Error::message(
                 "init.host",
                 format!(
-                    "a grant of {} takes its host from {name}, but the provider has no such \
+                    "a permission of {} takes its host from {name}, but the provider has no such \
                      setting",
                     entry.package.short()
                 ),
@@ -392,7 +392,11 @@ fn pin_hosts(
                     .and_then(HostSetting::variable)
                     && instance.origin == Origin::Specification
                 {
-                    loader.reporter.note(&format!("{}: the variable {name} is not set, so its host cannot be approved; set it, and run pravo init again", instance.address));
+                    loader.reporter.note(&format!(
+                        "{}: the environment variable {name} is not set, so its host cannot be \
+                         approved; set it, and run pravo init again",
+                        instance.address
+                    ));
                     usage.is_partial = true;
                 }
             }

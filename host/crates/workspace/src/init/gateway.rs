@@ -246,8 +246,9 @@ impl Usage {
                 &instance.sensitive,
             ) {
                 loader.reporter.note(&format!(
-                    "Note: {} gets the sensitive value of {path}. To hide a credential, give that setting \
-                     a placeholder in the grant. If the provider may have it, do not mark it as sensitive.",
+                    "Note: {} gets the sensitive value of {path}. To hide a credential, give that \
+                     setting a placeholder in $allow. If the provider may have it, do not mark it \
+                     as sensitive.",
                     instance.address
                 ));
             }

@@ -62,8 +62,8 @@ pub fn propose(loader: &Loader, resolution: &Resolution) -> Vec<Proposal> {
     let found = search::run(loader, &lock);
     if found.is_partial && lock.binaries().next().is_some() {
         loader.reporter.note(
-            "Note: the specification cannot be evaluated in full, so input files may lack grants. \
-             pravo validate says why.",
+            "Note: the specification cannot be evaluated in full, so input files may lack \
+             permissions. pravo validate says why.",
         );
     }
     for note in found.notes {

@@ -97,7 +97,7 @@ pub(super) fn keep_terraform_in_step(
     } else if options.upgrade || !options.upgraded.is_empty() {
         loader.reporter.note(
             "Note: .terraform.lock.hcl keeps its versions. If Terraform shares a state of this \
-             project, upgrade there too, or it may be unable to read that state.",
+             root, upgrade there too, or it may be unable to read that state.",
         );
     }
     Ok(())

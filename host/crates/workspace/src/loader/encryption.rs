@@ -30,7 +30,7 @@ impl Loader {
                  plan in plain text"
             ),
             help: format!(
-                "use OpenTofu itself for this project, or unset {VARIABLE} if plain text is \
+                "use OpenTofu itself for this root, or unset {VARIABLE} if plain text is \
                  acceptable; a state that is not synced can also be encrypted with \
                  $settings.state.encryption"
             ),

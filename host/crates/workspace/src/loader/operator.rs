@@ -129,7 +129,7 @@ fn diagnostic(notice: Notice) -> Diagnostic {
                 Ok(file) => {
                     format!(
                         "It is saved in {}. To record it, apply again or run pravo state recover \
-                         --wait 5m in this directory, with the same tags and workspace.",
+                         --wait 5m in this directory, with the same variables and workspace.",
                         file.display()
                     )
                 }

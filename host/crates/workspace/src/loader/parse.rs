@@ -75,7 +75,7 @@ impl Loader {
                 .into_iter()
                 .find_map(variable),
         ) {
-            ([Some(name)], _) => select(name, "the tag workspace", true),
+            ([Some(name)], _) => select(name, "the variable workspace", true),
             ([], Some((name, variable))) => select(
                 &name.to_string_lossy(),
                 variable,
@@ -85,7 +85,7 @@ impl Loader {
                 .map(|selection| unless_unreviewed(self, selection))
                 .transpose(),
             _ => Err(error(
-                "the tag workspace needs exactly one value".to_owned(),
+                "the variable workspace needs exactly one value".to_owned(),
             )),
         }
     }
@@ -188,7 +188,7 @@ fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, E
             Ok(DEFAULT.to_owned())
         }
         (None, None) if is_cloud || setting("prefix").is_some() => Err(error(
-            "no workspace is selected, and the project's backend has no default".to_owned(),
+            "no workspace is selected, and the root's backend has no default".to_owned(),
         )),
         (None, None) => Ok(DEFAULT.to_owned()),
     }

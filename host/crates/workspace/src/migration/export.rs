@@ -110,7 +110,7 @@ impl Loader {
         if has_outputs && syncer.is_none() {
             self.reporter.note(
                 "Note: once Terraform applies, the outputs in pravo's state are out of date. \
-                 Switch any project that reads them with backend = \"pravo\" back to Terraform's \
+                 Switch any root that reads them with backend = \"pravo\" back to Terraform's \
                  state.",
             );
         }

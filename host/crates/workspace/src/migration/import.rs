@@ -263,7 +263,7 @@ fn require_complete(result: &Imported) -> Result<(), Error> {
     }
     let error = Diagnostic::error(
         "tfstate.incomplete",
-        "nothing was imported, because a project needs all of its objects",
+        "nothing was imported, because a root needs all of its objects",
     );
     Err(Error::new(
         result.diagnostics.iter().cloned().chain([error]).collect(),
@@ -277,7 +277,7 @@ fn require_complete(result: &Imported) -> Result<(), Error> {
 fn without_resource(names: &[String], inventory: &Inventory) -> Option<Diagnostic> {
     let warning = Diagnostic::warning(
         "tfstate.undeclared",
-        "the project does not declare these objects, so the next plan may destroy them",
+        "the root does not declare these objects, so the next plan may destroy them",
     );
     let help = "if you do not expect that, check the variables and the workspace; for a block \
                 that has moved to CUE, check its $from";

@@ -103,7 +103,7 @@ impl ProjectState {
             _ => {
                 let error = Diagnostic::error(
                     "output.unknown",
-                    "the state does not have the project's outputs with their types yet",
+                    "the state does not have the root's outputs with their types yet",
                 );
                 Err(Error::of(error.with_help(
                     "the next complete apply stores them, even if it changes nothing",

@@ -61,7 +61,14 @@ impl Workspace {
             loader.directory().join(SETTINGS_FILE),
         );
         if own.location != StateSettings::default().location {
-            return Err(refusal("$settings.state already names a store"));
+            // In Terraform mode, `init` has chosen this location, and the user has set nothing.
+            let is_already_shared = loader
+                .followed_backend()?
+                .is_some_and(|backend| backend.holds(&own, loader.environment()));
+            if is_already_shared {
+                return Err(already_shared());
+            }
+            return Err(refusal("$settings.state already names a backend"));
         }
         if backend::declared(root).is_none() {
             return Err(refusal("this root has no backend block"));
@@ -96,7 +103,7 @@ impl Workspace {
                 .map_err(|mut error| {
                     error.help += &format!(
                         "\nTo use a state that is already there, set $settings.state to {store}. \
-                         pravo state move-to takes any other store."
+                         pravo state move-to takes any other backend."
                     );
                     error
                 })?;
@@ -188,7 +195,7 @@ impl Workspace {
             }
             kind => {
                 return Err(format!(
-                    "pravo has no store that matches this backend {}",
+                    "pravo cannot keep its state in this backend {}",
                     kind.name()
                 ));
             }
@@ -232,12 +239,24 @@ fn package_clause(root: &Root) -> String {
     }
 }
 
+fn already_shared() -> Error {
+    let error = Diagnostic::error(
+        "tfstate.share",
+        "there is nothing to move: pravo's state is already next to Terraform's in the backend",
+    );
+    Error::of(error.with_help(
+        "everybody else finds it by running terraform init in Terraform mode. To finish a \
+         migration, stop syncing, and run pravo state retire-tfstate once nobody needs \
+         Terraform's state. See \"Stop syncing\" in the manual (docs/guides/terraform.md)",
+    ))
+}
+
 fn refusal(why: &str) -> Error {
     let error = Diagnostic::error(
         "tfstate.share",
         format!("cannot put the state next to Terraform's: {why}"),
     );
     Error::of(error.with_help(
-        "choose a store yourself with pravo state move-to, and name it in $settings.state",
+        "choose a backend yourself with pravo state move-to, and name it in $settings.state",
     ))
 }

@@ -181,12 +181,7 @@ pub(super) fn begin(
     intent: Intent,
 ) -> Result<(Box<dyn StateLock>, Session), Error> {
     let (lock, session) = Session::begin(syncer, state, command, intent)?;
-    let other = || {
-        refusal(
-            "the project names another backend",
-            "check the backend block",
-        )
-    };
+    let other = || refusal("the root names another backend", "check the backend block");
     Ok((lock, session.ok_or_else(other)?))
 }
 

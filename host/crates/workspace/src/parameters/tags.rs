@@ -47,7 +47,7 @@ impl TagFile {
             &environment.working_directory().join(&self.path),
             MAXIMUM_BYTES,
         )
-        .map_err(|error| Error::file("read the tags in", &self.path, &error))?;
+        .map_err(|error| Error::file("read the variables in", &self.path, &error))?;
         let tags = match Encoding::of(&self.path) {
             Some(Encoding::Data(format @ (Format::Json | Format::Yaml | Format::Toml))) => {
                 from_data(format, &text)
@@ -57,7 +57,7 @@ impl TagFile {
                 None => from_lines(&text),
             },
         };
-        let help = "a file of tags has NAME=VALUE on each line, or is JSON, YAML or TOML with \
+        let help = "a file of variables has NAME=VALUE on each line, or is JSON, YAML or TOML with \
                     strings, numbers and booleans";
         tags.map_err(|why| {
             Error::of(
@@ -150,7 +150,7 @@ fn from_lines(text: &str) -> Result<Tags, String> {
                 .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-' | '.' | '$'))
         {
             return Err(format!(
-                "line {number} does not start with the name of a tag"
+                "line {number} does not start with the name of a variable"
             ));
         }
         let value = value

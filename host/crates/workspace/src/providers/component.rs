@@ -313,7 +313,7 @@ impl ComponentPackage {
         let beyond = locked.unapproved(&allow.requested(&locked.needs));
         if !beyond.is_empty() && !sandbox.loader.trust().is_reviewed() {
             return Err(unavailable(format!(
-                "provider {name} asks for capabilities that were not approved: {beyond}; review and \
+                "provider {name} asks for permissions that were not approved: {beyond}; review and \
                  merge their approval in pravo.lock first"
             )));
         }

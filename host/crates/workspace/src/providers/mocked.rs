@@ -46,8 +46,8 @@ pub(crate) fn check_unmocked(
             Access::Nothing if component.is_none_or(|locked| !is_contained(&locked.approved)) => {
                 let help = "remove it from the list real, or give the test providers: \"real\"";
                 return refusal(
-                    "cannot run next to mocks: only a component that is granted nothing but the \
-                     clock and random numbers can",
+                    "cannot run next to mocks: only a WebAssembly provider that is allowed nothing \
+                     but the clock and random numbers can",
                     help,
                 );
             }

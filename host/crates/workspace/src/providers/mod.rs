@@ -121,8 +121,8 @@ fn cassette_from_environment(loader: &Loader) -> Result<Option<Cassette>, Error>
     let playing = replay.map(play).transpose()?;
     if playing.is_some() {
         loader.reporter.note(&format!(
-            "Warning: {REPLAY} is set, so components and providers behind the gateway send no \
-             HTTP requests. Applying their changes alters the state, but no real object."
+            "Warning: {REPLAY} is set, so WebAssembly providers and providers behind the gateway \
+             send no HTTP requests. Applying their changes alters the state, but no real object."
         ));
     }
     let Some(path) = record.filter(|path| replay != Some(path)) else {
@@ -282,7 +282,7 @@ fn parse_allow(name: &str, allow: &str) -> Result<InstanceAllow, ProviderFailure
 
 fn not_approved(name: &str, beyond: &Grants) -> ProviderFailure {
     unavailable(format!(
-        "provider {name} asks for capabilities that were not approved: {beyond}; run pravo init \
+        "provider {name} asks for permissions that were not approved: {beyond}; run pravo init \
          to approve them"
     ))
 }

@@ -17,7 +17,7 @@ pub(crate) fn read(state: &dyn StateView) -> Result<Option<Output>, Error> {
 
 pub(crate) fn decode(bytes: &[u8]) -> Result<Output, Error> {
     let object: Object = serde_json::from_slice(bytes)
-        .map_err(|_| Error::message("state.damaged", "the published values cannot be read"))?;
+        .map_err(|_| Error::message("state.damaged", "the outputs in $publish cannot be read"))?;
     Ok(Output {
         value: attributes(&object),
         sensitive: object.sensitive,

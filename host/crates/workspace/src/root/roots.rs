@@ -199,7 +199,7 @@ impl Roots {
         values.ok_or_else(|| {
             let error = Diagnostic::error(
                 "specification.roots",
-                format!("the root {name} has published nothing in the state {state}"),
+                format!("the root {name} has no outputs in the state {state}"),
             );
             Error::of(error.with_help(format!(
                 "apply that root with a $publish first, or check $settings.roots.{name}"

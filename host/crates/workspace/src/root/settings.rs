@@ -104,8 +104,8 @@ pub(crate) fn check_former_workspace(
         let error = Diagnostic::error(
             CODE,
             format!(
-                "{by} selects the workspace {name}, but this root has no .tf files and takes \
-                 it from a tag"
+                "{by} selects the workspace {name}, but this root has no .tf files and takes it \
+                 from a variable"
             ),
         );
         return Err(Error::of(
@@ -132,7 +132,7 @@ pub(crate) fn check_former_workspace(
     .with_detail("Only a root that reads .tf files has workspaces.")
     .with_help(
         "add $terraform: {} while there are .tf files; after that, name the state in \
-         $settings.state, with a tag for the stage",
+         $settings.state, with a variable for the stage",
     );
     Err(Error::of(error))
 }
@@ -162,7 +162,7 @@ fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, St
         return Err(error);
     }
     if is_project && !has_selection && reader.may_select_workspace() {
-        let summary = "pravo cannot tell which workspace the project selects while it has errors";
+        let summary = "pravo cannot tell which workspace the root selects while it has errors";
         error
             .diagnostics
             .extend(workspaces::error(summary.to_owned()).diagnostics);

@@ -84,7 +84,7 @@ pub(super) fn check_replacements(
     let advice = |rules: &BTreeSet<String>| {
         let rules = Vec::from_iter(rules.iter().map(|rule| to_cue(&journal.shown_rule(rule))));
         format!(
-            "add {} to requests in the host's grant, and run pravo init",
+            "add {} to the host's requests in $allow, and run pravo init",
             rules.join(", ")
         )
     };
@@ -93,16 +93,28 @@ pub(super) fn check_replacements(
         let summary = |verb| step.summary(&some_of(&addresses, 10), verb);
         match forecast {
             Forecast::Allowed => {}
-            Forecast::Refused(rules) => errors.push(Diagnostic::error(CODE, summary("would")).with_help(advice(&rules))),
+            Forecast::Refused(rules) => {
+                errors.push(Diagnostic::error(CODE, summary("would")).with_help(advice(&rules)))
+            }
             Forecast::Doubtful(rules) => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
-                    .with_detail("Some values are not known yet, or this step may not need these requests.")
-                    .with_help(format!("{}; a * may stand for an unknown name, which you should write out", advice(&rules))),
+                    .with_detail(
+                        "Some values are not known yet, or this step may not need these requests.",
+                    )
+                    .with_help(format!(
+                        "{}; a * may stand for an unknown name, which you should write out",
+                        advice(&rules)
+                    )),
             ),
             Forecast::NoRecord => warnings.push(
                 Diagnostic::warning(CODE, summary("may"))
-                    .with_detail("The state has no record of the requests for such a change to this type.")
-                    .with_help("remove requests from the grant for this apply, and then run pravo grants --requests; or set create_before_destroy"),
+                    .with_detail(
+                        "The state has no record of the requests for such a change to this type.",
+                    )
+                    .with_help(
+                        "remove requests from $allow for this apply, and then run pravo grants \
+                         --requests; or set create_before_destroy",
+                    ),
             ),
         }
     }

@@ -11,8 +11,9 @@ use crate::loader::backend::binding::OtherBackend;
 
 const START_EMPTY: &str = "to start with an empty state, run pravo state create";
 const NOT_TRUSTED: &str = "Plans read every object until an apply has stored what they find.";
-const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a tag, or, \
-                         only if this directory is a copy, move its pravo.state and .pravo away";
+const OWN_STATE: &str = "another stage needs its own state: select $settings.state with a \
+                         variable, or, only if this directory is a copy, move its pravo.state and \
+                         .pravo away";
 const MIGRATE: &str = "to work on Terraform's state itself, set PRAVO_SYNC_TFSTATE=true and run init, which \
                        needs the backend local, s3 or pg\nto replace Terraform, import it with init -migrate-state";
 
@@ -24,7 +25,7 @@ impl Finding {
             Self::OtherBackend(other) => other_backend(state, other),
             Self::StillInTerraform(place) => Diagnostic::error(
                 "state.terraform",
-                format!("there is no state at {state}, and Terraform keeps this project's in {place}"),
+                format!("there is no state at {state}, and Terraform keeps this root's in {place}"),
             )
             .with_detail("An apply would create the objects of that state a second time.")
             .with_help(root.map(files::ways_to_start).unwrap_or_default()),
@@ -197,9 +198,9 @@ fn outdated_copy(place: &str, owner: &str, file: &str) -> Diagnostic {
         owner.escape_debug()
     );
     Diagnostic::error("tfstate.owner", summary).with_help(format!(
-        "to move that state here, run init -reconfigure with the old key in -backend-config, and then \
-         init -migrate-state with the new one\nif that state is abandoned, or another project's, delete \
-         {file}"
+        "to move that state here, run init -reconfigure with the old key in -backend-config, and \
+         then init -migrate-state with the new one\nif that state is abandoned, or another root's, \
+         delete {file}"
     ))
 }
 

@@ -232,7 +232,7 @@ fn own_results(files: &KeptFiles) -> Option<Diagnostic> {
                 files.own.join(", ")
             ),
         )
-        .with_help("run pravo state recover --wait 5m with the same tags, and plan again")
+        .with_help("run pravo state recover --wait 5m with the same variables, and plan again")
     })
 }
 
@@ -248,7 +248,7 @@ pub(crate) fn foreign_results(state: &State, files: &KeptFiles) -> Option<Diagno
         )
         .with_detail("Their objects may exist without a record.")
         .with_help(
-            "for another stage, run pravo state recover with its tags; if their state was \
+            "for another stage, run pravo state recover with its variables; if their state was \
              deleted, restore it first, or import the objects and delete the file",
         )
     })

@@ -266,7 +266,7 @@ impl StateCheck<'_> {
             Diagnostic::warning(
                 "tfstate.private",
                 format!(
-                    "the project has a shared backend, but {} is only in this checkout",
+                    "the root has a shared backend, but {} is only in this checkout",
                     self.state
                 ),
             )

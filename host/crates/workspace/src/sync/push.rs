@@ -145,7 +145,7 @@ impl Push<'_> {
             .and_then(|root| Some((root, root.project()?)))
         else {
             return Err(refusal(
-                "the project's .tf files cannot be read",
+                "the root's .tf files cannot be read",
                 &format!("correct them, and run pravo {COMMAND}"),
             ));
         };

@@ -198,7 +198,7 @@ impl Snapshot {
 
     pub(super) fn unusable(&self, why: &str) -> Error {
         let (why, help) = if why == ENCRYPTED {
-            let help = "use OpenTofu itself for this project; pravo can go on once OpenTofu has \
+            let help = "use OpenTofu itself for this root; pravo can go on once OpenTofu has \
                         written that state without encryption";
             ("it is encrypted", help.to_owned())
         } else {

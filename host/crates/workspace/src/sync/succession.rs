@@ -90,7 +90,8 @@ pub(super) fn refusal(found: Found, stored: Stored, place: &str, workspace: &str
             format!("to start afresh, run {command}")
         };
         Diagnostic::error(ABSENT, summary)
-            .with_detail("pravo has records of its objects. After a move or a copy, they belong to another project.")
+            .with_detail("pravo has records of its objects. After a move or a copy, they belong to \
+                          another root.")
             .with_help(format!("if the state was lost, restore it, or write it from those records with pravo {COMMAND}\n{afresh}"))
     };
     match found {

@@ -164,7 +164,7 @@ impl Guard {
                     .all(|entry| entry.source != source)
             {
                 return Err(needs_review(&format!(
-                    "read the component {:?}, which is outside the checkout",
+                    "read the WebAssembly provider {:?}, which is outside the checkout",
                     source.to_string()
                 )));
             }

@@ -21,7 +21,7 @@ pub(crate) fn without_gateway(package: &str) -> Error {
     let help = "add $allow: gateway: true to each of its instances, run pravo init, and merge \
                 that first; if an instance cannot use the gateway, move its resources to another root";
     refusal(
-        &format!("run the binary provider {package} without the gateway"),
+        &format!("run the Terraform provider {package} without the gateway"),
         help,
     )
 }
@@ -120,7 +120,7 @@ impl Guard {
         let unknown = || {
             refusal(
                 &format!(
-                    "run the binary provider {name}, which {} does not pin",
+                    "run the Terraform provider {name}, which {} does not pin",
                     self.lock_name().display()
                 ),
                 "review and merge the change of pravo.lock first",
@@ -181,7 +181,7 @@ impl Guard {
         let cache = Inventory::new(&self.root, &self.environment).binary_cache();
         if self.controls(&cache) {
             let what = format!(
-                "run a binary provider while its cache {cache:?} is in the checkout: the change \
+                "run a Terraform provider while its cache {cache:?} is in the checkout: the change \
                  may have put code there"
             );
             return Err(refusal(
@@ -228,7 +228,7 @@ impl Guard {
             self.reviewed(package, &trusted)?;
             if !resolver.keeps_source(package) {
                 return Err(needs_review(&format!(
-                    "install the binary provider {} from a source that pravo.lock does not pin",
+                    "install the Terraform provider {} from a source that pravo.lock does not pin",
                     package.short()
                 )));
             }
@@ -242,12 +242,12 @@ impl Guard {
         let (name, directory) = (binary.locked.package.short(), binary.directory());
         if binary.is_override() {
             return Err(needs_review(&format!(
-                "run the binary provider {name} from dev_overrides, where it is not verified"
+                "run the Terraform provider {name} from dev_overrides, where it is not verified"
             )));
         }
         if self.is_in_working_tree(directory) {
             let what = format!(
-                "run the binary provider {name} from {directory:?}, which is in the checkout"
+                "run the Terraform provider {name} from {directory:?}, which is in the checkout"
             );
             return Err(refusal(
                 &what,
@@ -271,8 +271,8 @@ fn check_read_only(name: &str, grants: &Grants) -> Result<(), Error> {
         .find(|host| host.terms().tcp)
         .map_or(Ok(()), |host| {
             Err(needs_review(&format!(
-                "run the binary provider {name} with a TCP connection to {host}, on which a plan \
-                 cannot be held read-only"
+                "run the Terraform provider {name} with a TCP connection to {host}, on which a \
+                 plan cannot be held read-only"
             )))
         })
 }

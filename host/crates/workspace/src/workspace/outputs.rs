@@ -82,7 +82,7 @@ impl Loader {
         // A script that reads a value has no use for the tags.
         if unset.is_empty() {
             self.reporter.note(&format!(
-                "Note: this is what the last apply has published, because the root cannot be \
+                "Note: these are the outputs of the last apply, because the root cannot be \
                  evaluated ({}).",
                 cause.code
             ));

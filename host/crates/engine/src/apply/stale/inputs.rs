@@ -54,8 +54,8 @@ pub(crate) fn check_code(content: &Content, lock: &str, inputs: &[Input]) -> Opt
         let missing = Diagnostic::error(
             "plan.tag",
             format!(
-                "the saved plan does not include the tag {tag}, because its value may be part of \
-                 a secret"
+                "the saved plan does not include the variable {tag}, because its value may be part \
+                 of a secret"
             ),
         );
         return Some(missing.with_help(format!(
@@ -120,7 +120,7 @@ fn changed_input(planned: &[Input], now: &[Input]) -> String {
         .or_else(|| now.iter().find(|input| differs(input, planned)));
     match changed.map(|input| input.name.as_str()) {
         Some(name) => match name.strip_prefix("tag:") {
-            Some(tag) => format!("the tag {tag} has another value"),
+            Some(tag) => format!("the variable {tag} has another value"),
             None => format!("{} changed", name.replace('\n', "/")),
         },
         None => "the order of the inputs changed".to_owned(),

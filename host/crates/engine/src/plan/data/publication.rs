@@ -139,7 +139,7 @@ impl Publication {
     /// Why the apply would overwrite values that another run has published, if it would.
     pub(crate) fn conflict(&self, state: &dyn StateView) -> Result<Option<String>, StateError> {
         let Some(ancestor) = &self.ancestor else {
-            return Ok(Some("the published values changed".to_owned()));
+            return Ok(Some("the outputs in $publish changed".to_owned()));
         };
         let stored = AnnotationKey::Published.read_json::<Object>(state)?;
         let stored = stored.and_then(|object| json::parse(&object.attributes).ok());
@@ -147,7 +147,7 @@ impl Publication {
         let mut names = self.changes.iter().map(|change| &change.name);
         Ok(names
             .find(|name| ancestor.conflicts_in(&state.key(), name, &stored))
-            .map(|name| format!("the published values changed, and it changes {name} too")))
+            .map(|name| format!("the outputs in $publish changed, and it changes {name} too")))
     }
 
     /// If other runs have published values since the plan, adds those to what is expected and to

@@ -62,12 +62,12 @@ pub(crate) fn check_adoption(
     }
     let help = match replace {
         Some(replace) => format!(
-            "if it is this project's, it may be only half set up: to destroy it and create it \
+            "if it is this root's, it may be only half set up: to destroy it and create it \
              again, run {replace}; to keep it, run pravo apply --adopt; if it is somebody else's, \
              run pravo state rm '{address}'"
         ),
         None => format!(
-            "if it is this project's, run pravo apply --adopt; if not, run pravo state rm '{address}'"
+            "if it is this root's, run pravo apply --adopt; if not, run pravo state rm '{address}'"
         ),
     };
     Err(Diagnostic {

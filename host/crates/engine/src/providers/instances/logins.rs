@@ -246,7 +246,7 @@ fn refusal(instance: &Instance, other: &Address, credential: &str) -> Diagnostic
          of the other."
     ))
     .with_help(format!(
-        "grant each its own credential; an alias takes one in $terraform: $allow: \
+        "give each its own credential; an alias takes one in $terraform: $allow: \
          \"NAME.ALIAS\". If this credential belongs to the account that has its objects, \
          confirm that with pravo apply --relocate '{address}'"
     ))

@@ -134,7 +134,7 @@ fn with_alternative(why: String, is_reviewed: bool) -> String {
     }
     format!(
         "{why}. Or set gateway: false in $settings or in the provider's $allow, and approve that \
-         with pravo init: the provider then holds the credentials of everybody who runs this project"
+         with pravo init: the provider then holds the credentials of everybody who runs this root"
     )
 }
 

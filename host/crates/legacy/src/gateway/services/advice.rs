@@ -13,8 +13,8 @@ const IRREPLACEABLE: &str =
 /// `source` is the setting or variable.
 pub(super) fn for_authority(instance: &Instance<'_>, source: &str, value: &str) -> String {
     format!(
-        "{source} gives the provider a certificate authority, but behind the gateway it is pravo that \
-         verifies the server; make the same file the grant's authority, as in {}",
+        "{source} gives the provider a certificate authority, but behind the gateway it is pravo \
+         that verifies the server; make the same file the host's authority, as in {}",
         with_term(instance, "authority", file(instance, value, "ca.pem"))
     )
 }
@@ -28,15 +28,16 @@ pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
     let remedy = match granted_credential(instance) {
         _ if value.is_none_or(|text| !instance.is_replaceable(&name, text)) => {
             format!(
-                "{IRREPLACEABLE}. If the service accepts a credential that a grant can have, use that instead. \
-                 Otherwise set $allow: gateway: false (for .tf files, in $terraform: $allow: PROVIDER), \
-                 and then no list of hosts or requests restricts the provider"
+                "{IRREPLACEABLE}. If the service accepts a kind of credential that $allow \
+                 supports, use that instead. Otherwise set $allow: gateway: false (for .tf files, \
+                 in $terraform: $allow: PROVIDER), and then no list of hosts or requests restricts \
+                 the provider"
             )
         }
         Some(granted) => format!(
-            "set it to \"placeholder\", since {granted}, or use it instead with {}. If that belongs to another \
-             account, first give this configuration a grant with its own credential, which for an alias is \
-             $terraform: $allow: \"NAME.ALIAS\"",
+            "set it to \"placeholder\", since {granted}, or use it instead with {}. If that \
+             belongs to another account, first give this configuration an $allow with its own \
+             credential, which for an alias is $terraform: $allow: \"NAME.ALIAS\"",
             binding(instance, "setting", &name)
         ),
         None => format!(
@@ -52,7 +53,7 @@ pub(super) fn for_variable(instance: &Instance<'_>, name: &str) -> String {
     let value = instance.settings.variable(&[name]).unwrap_or_default();
     let remedy = match granted_credential(instance) {
         _ if !instance.is_replaceable(name, &value) => {
-            format!("{IRREPLACEABLE}. Unset it and give the host's grant a credential")
+            format!("{IRREPLACEABLE}. Unset it and give the host a credential in $allow")
         }
         Some(granted) => format!(
             "unset it, since {granted}. To use this one instead, write {}",
@@ -64,8 +65,8 @@ pub(super) fn for_variable(instance: &Instance<'_>, name: &str) -> String {
         ),
     };
     format!(
-        "the variable {name} holds a credential, which the provider must not see; {remedy}. If the provider may \
-         have it, pass it on with $allow: env: [{name:?}]"
+        "the environment variable {name} holds a credential, which the provider must not see; \
+         {remedy}. If the provider may have it, pass it on with $allow: env: [{name:?}]"
     )
 }
 
@@ -95,7 +96,7 @@ fn subject<'a>(instance: &Instance<'a>) -> Option<&'a Host> {
 fn granted_credential(instance: &Instance<'_>) -> Option<String> {
     subject(instance)
         .filter(|host| host.terms().has_credential() && host.terms().secret_places().is_none())
-        .map(|host| format!("pravo adds the credential of the grant for {host}"))
+        .map(|host| format!("pravo adds the credential that $allow has for {host}"))
 }
 
 /// A value that names no file may be the secret itself, and is not shown.

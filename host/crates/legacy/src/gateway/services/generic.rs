@@ -20,7 +20,7 @@ pub(crate) enum Generic {
 }
 
 const GOOGLE: &str = "pravo cannot take over Google's logins yet. Set access_token: \
-                      \"placeholder\", and grant the hosts with a credential, as in $allow: net: \
+                      \"placeholder\", and allow the hosts with a credential, as in $allow: net: \
                       [{host: \"*.googleapis.com\", credential: bearer: command: [\"gcloud\", \
                       \"auth\", \"print-access-token\"]}]";
 
@@ -146,7 +146,7 @@ impl Generic {
         let settings = settings.map(|(path, value)| (path.to_string(), value.to_owned()));
         let variables = instance.authority_variables().filter_map(|name| {
             Some((
-                format!("the variable {name}"),
+                format!("the environment variable {name}"),
                 instance.settings.variable(&[name])?,
             ))
         });

@@ -245,7 +245,7 @@ fn check_helm(settings: &Settings<'_>) -> Result<(), String> {
     {
         return Err(
             "registry_config_path or repository_config_path names a file of logins, which the \
-             provider must not see; remove the setting, and grant the repositories with their \
+             provider must not see; remove the setting, and allow the repositories with their \
              credentials in $allow: net"
                 .to_owned(),
         );

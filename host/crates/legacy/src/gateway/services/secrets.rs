@@ -144,7 +144,7 @@ impl Instance<'_> {
         self.secret_settings(config).first().map_or(Ok(()), |path| {
             Err(format!(
                 "{path} holds a credential that pravo cannot use on the provider's behalf; remove \
-                 it, or set it to \"placeholder\" and grant its host with a credential in $allow: \
+                 it, or set it to \"placeholder\" and allow its host with a credential in $allow: \
                  net"
             ))
         })

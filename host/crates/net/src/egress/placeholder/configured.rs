@@ -33,9 +33,10 @@ pub(in crate::egress) fn check(headers: &HeaderMap, credential: &Resolved) -> Re
     }) {
         None => Ok(()),
         Some(name) => Err(ErrorCode::Denied.because(format!(
-            "the provider sends its own {name} header, but the grant for this host has a \
+            "the provider sends its own {name} header, but the permission for this host has a \
              credential too, which may belong to another account; set the provider's secret to \
-             \"placeholder\" to use the grant's, or grant the host without a credential in $allow"
+             \"placeholder\" to use that credential, or allow the host without a credential in \
+             $allow"
         ))),
     }
 }

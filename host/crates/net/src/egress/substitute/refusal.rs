@@ -46,8 +46,9 @@ pub(super) fn check(
             );
             match grant.and_then(|grant| advised(all, grant, wanted(search)?, is_plain)) {
                 Some(net) => format!(
-                    "{problem}, which is not approved. The provider chose that place, and could read back what \
-                     the service stores. If the service expects its credential there, grant $allow: net: {}",
+                    "{problem}, which is not approved. The provider chose that place, and could \
+                     read back what the service stores. If the service expects its credential \
+                     there, write $allow: net: {}",
                     to_cue(&net)
                 ),
                 None => format!(
@@ -71,12 +72,12 @@ pub(super) fn derived(input: &SecretInput, status: u16) -> Error {
 pub(super) fn way_out(input: &SecretInput) -> String {
     let how = match input.as_variable() {
         Some(name) => {
-            format!("remove credential from the host's grant, and add $allow: env: [{name:?}]")
+            format!("remove credential from the host's permission, and add $allow: env: [{name:?}]")
         }
         None => {
-            "remove credential from the host's grant. A binary also needs $allow: gateway: false, \
-                 and then no list of hosts or requests restricts it. If it is no \
-                 credential, leave it out of the grant, or do not mark its value as sensitive"
+            "remove credential from the host's permission. A Terraform provider also needs $allow: \
+             gateway: false, and then no list of hosts or requests restricts it. If it is no \
+             credential, leave it out of the permission, or do not mark its value as sensitive"
                 .to_owned()
         }
     };

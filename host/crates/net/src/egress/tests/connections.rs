@@ -66,7 +66,7 @@ async fn a_components_proxy_must_be_approved_and_leads_only_to_granted_hosts() {
     assert_fails(
         fetch(vec![proxy.host()], "https://other.invalid").await,
         ErrorCode::Denied,
-        "not granted",
+        "not allowed for this provider",
     );
     assert_eq!(proxy.connections(), 0);
     assert_eq!(

@@ -392,7 +392,7 @@ async fn a_credential_follows_the_configuration_only_to_a_pinned_host() {
     assert_fails(
         client.plan(pinned.get()).await,
         ErrorCode::Denied,
-        "is not granted",
+        "is not allowed for this provider",
     );
     client.egress.select_hosts(&config(&pinned)).unwrap();
     client.plan(pinned.get()).await.unwrap();
@@ -408,7 +408,7 @@ async fn a_credential_follows_the_configuration_only_to_a_pinned_host() {
         assert_fails(
             client.plan(server.get()).await,
             ErrorCode::Denied,
-            "is not granted",
+            "is not allowed for this provider",
         );
     }
     assert!(pinned.requests()[0].contains(SECRET) && other.connections() == 0);

@@ -26,7 +26,11 @@ fn names_are_judged_as_the_client_reads_them() {
         "https://cdn.example",
         "https://api.example:8443",
     ] {
-        assert_fails(check(url), ErrorCode::Denied, "is not granted");
+        assert_fails(
+            check(url),
+            ErrorCode::Denied,
+            "is not allowed for this provider",
+        );
     }
     assert_fails(
         check("https://other.example/"),

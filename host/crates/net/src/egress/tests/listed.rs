@@ -42,7 +42,7 @@ async fn a_redirect_does_not_lead_out_of_a_list() {
     assert_fails(
         client.apply(server.request("GET", "/users")).await,
         ErrorCode::Denied,
-        r#"add "GET /users" to requests"#,
+        r#"add "GET /users" to the host's requests"#,
     );
     assert_eq!(server.requests().len(), 1);
 }

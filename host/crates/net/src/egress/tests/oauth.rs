@@ -78,7 +78,7 @@ async fn one_token_serves_all_requests_and_the_guest_sees_none_of_it() {
     assert_fails(
         client.apply(issuer.request("POST", "/token")).await,
         ErrorCode::Denied,
-        "is not granted",
+        "is not allowed for this provider",
     );
     let [asked] = &issuer.requests()[..] else {
         panic!("{:?}", issuer.requests())

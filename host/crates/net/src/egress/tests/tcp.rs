@@ -32,7 +32,7 @@ async fn only_a_grant_for_tcp_opens_a_connection_and_it_allows_no_requests() {
     assert_fails(
         client(&server, json!({})).plan(server.get()).await,
         ErrorCode::Denied,
-        "is not granted",
+        "is not allowed for this provider",
     );
 
     let by_name =

@@ -103,7 +103,7 @@ async fn a_tunnel_does_not_ignore_the_authority_of_its_grant() {
         json!({"tcp": true, "authority": {"file": "ca"}}),
     );
     raw(process.connect(local(server.port)).await, "").await;
-    process.assert_refused("pravo cannot use the grant's credential or authority");
+    process.assert_refused("pravo cannot use the host's credential or authority in $allow");
     assert_eq!(server.connections(), 0);
 }
 
@@ -177,7 +177,7 @@ async fn a_spare_connection_is_no_refusal_but_a_probe_of_another_host_is() {
         stream.shutdown().await.unwrap();
         stream.read_to_end(&mut Vec::new()).await.unwrap();
     }
-    process.assert_refused(r#"TCP b.invalid:443: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["a.invalid", "b.invalid"]"#);
+    process.assert_refused(r#"TCP b.invalid:443: b.invalid:443 is not allowed for this provider; allow it with $allow: net: ["a.invalid", "b.invalid"]"#);
     assert_eq!(process.gateway.ports(), [80, 443].into());
 }
 

@@ -66,7 +66,7 @@ async fn a_host_that_is_not_granted_is_refused_with_its_request() {
         )
         .await;
     let answer = raw(stream, &get("b.invalid", "/path?key=secret")).await;
-    let message = r#"GET https://b.invalid/path?key=*: b.invalid:443 is not granted to this provider; allow it with $allow: net: ["a.invalid", "b.invalid"]"#;
+    let message = r#"GET https://b.invalid/path?key=*: b.invalid:443 is not allowed for this provider; allow it with $allow: net: ["a.invalid", "b.invalid"]"#;
     assert!(
         answer.starts_with("HTTP/1.1 400") && answer.contains(message),
         "{answer}"
@@ -261,7 +261,7 @@ async fn a_server_that_is_not_trusted_is_a_refusal() {
             .starts_with("HTTP/1.1 400")
     );
     process
-        .assert_refused("unknown authority; add the authority to the system's, or grant this host");
+        .assert_refused("unknown authority; add the authority to the system's, or list this host");
 }
 
 #[tokio::test]

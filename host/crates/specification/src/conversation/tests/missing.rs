@@ -88,7 +88,7 @@ pub(super) fn is_quiet(result: &Result<Transcript, String>) -> bool {
 
 #[test]
 fn an_unset_tag_decides_nothing() {
-    let refused = fails_with("the tag t is required");
+    let refused = fails_with("the variable t is required");
     let numbers = r#"
         p: #Pool & {size: _t}
         _p: #Pool & {size: _t}
@@ -174,7 +174,7 @@ fn a_tag_that_decides_nothing_gets_a_warning() {
         #M: {note: *"" | string, p: #Pet}, m: #M & {note: t}
         if false {s: #Site & {domain: t}}
     "#;
-    check("t: string @tag(t)", lines, warns_of("the tag t "));
+    check("t: string @tag(t)", lines, warns_of("the variable t "));
 }
 
 #[test]

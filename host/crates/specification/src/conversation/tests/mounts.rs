@@ -528,7 +528,7 @@ fn mistakes_in_a_project_are_explained() {
         (
             "$terraform: $allow: randon: gateway: true",
             &[
-                "the project has no provider randon",
+                "the .tf files have no provider randon",
                 "did you mean \"random\"",
             ],
         ),

@@ -150,7 +150,7 @@ impl Preview {
         for (tag, at) in assumed.into_iter().filter(|(tag, _)| missing.contains(tag)) {
             let warning = Diagnostic::warning(
                 "lsp.tag",
-                format!("the tag {tag} is not set, so what depends on it is not checked"),
+                format!("the variable {tag} is not set, so what depends on it is not checked"),
             );
             let help = format!(
                 "add \"{tag}=…\" to the language server's setting `tags`, or start it with -t \

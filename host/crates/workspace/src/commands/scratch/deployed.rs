@@ -254,7 +254,7 @@ impl Places {
             None => {
                 let why = Error::message(
                     "test.state",
-                    "this checkout has used it, but $settings does not lead to its store",
+                    "this checkout has used it, but $settings does not lead to its backend",
                 );
                 self.unreadable
                     .push(unreadable(&format!("the state {name}"), &why));

@@ -86,7 +86,7 @@ fn check_names(grants: &Grants, settings: &[(String, String)]) -> Result<(), Err
         return Ok(());
     };
     let help = if known.is_empty() {
-        "none of its settings does; to grant a host, use --allow".to_owned()
+        "none of its settings does; to allow a host, use --allow".to_owned()
     } else {
         format!("the settings that do are: {}", known.join(", "))
     };

@@ -147,7 +147,7 @@ impl ServedInstallation {
             Some(provider) if let Artifact::Component(component) = &provider.artifact => {
                 (provider.clone(), component.clone())
             }
-            _ => return Err(not_served(package, "it is not a component")),
+            _ => return Err(not_served(package, "it is not a WebAssembly provider")),
         };
         if component.locked.needs.kubeconfig {
             let schema = component_schema(loader, &wasm_host(loader)?, &component).await?;

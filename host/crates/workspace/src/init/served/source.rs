@@ -51,7 +51,7 @@ impl Source {
             _ => Err(Error::of(
                 Diagnostic::error(
                     "provider.unknown",
-                    format!("{text} is neither a file nor a component in pravo.lock"),
+                    format!("{text} is neither a file nor a WebAssembly provider in pravo.lock"),
                 )
                 .with_help("name a .wasm file, or a repository as oci://HOST/NAME"),
             )),

@@ -53,7 +53,7 @@ impl Backend {
                 .unwrap_or("states")
                 .to_owned()),
             kind => Err(format!(
-                "pravo has no store that matches this backend {}",
+                "pravo cannot keep its state in this backend {}",
                 kind.name().escape_debug()
             )),
         }
@@ -177,7 +177,7 @@ impl Loader {
             return Ok(backend);
         }
         let summary = format!(
-            r#"the state {} has login: "backend", but the project's backend does not name that store"#,
+            r#"the state {} has login: "backend", but the backend block does not name that location"#,
             State::name_of(&state.location)
         );
         Err(Error::of(Diagnostic::error("tfstate.backend", summary).with_help(
@@ -189,9 +189,8 @@ impl Loader {
 
 pub(crate) fn needs_init(summary: &str) -> Error {
     Error::of(
-        Diagnostic::error("init.needed", summary).with_help(
-            "run terraform init through the link to pravo, with the usual -backend-config",
-        ),
+        Diagnostic::error("init.needed", summary)
+            .with_help("run terraform init in Terraform mode, with the usual -backend-config"),
     )
 }
 
@@ -212,7 +211,7 @@ fn next_to(
     backend.locate(state, loader.environment()).map_err(|why| {
         let summary = format!("cannot keep the state next to Terraform's: {why}");
         Error::of(Diagnostic::error("tfstate.backend", summary).with_help(
-            "complete the backend with init -backend-config, or name another store in \
+            "complete the backend with init -backend-config, or name another backend in \
              $settings.state",
         ))
     })

@@ -170,7 +170,8 @@ fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
         source.place()
     );
     let help = format!(
-        "allow reading {}; if that project uses Terraform, or keeps this state current, set {WARN}=false",
+        "allow reading {}; if that root uses Terraform, or keeps this state current, set \
+         {WARN}=false",
         source.owner_name()
     );
     (!is_off).then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
@@ -244,7 +245,7 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
     let state = loader.store(settings)?.without_warnings();
     let unpublished = || {
         invalid(
-            format!("the root {name} has published nothing in the state {state}"),
+            format!("the root {name} has no outputs in the state {state}"),
             "apply that root with a $publish first",
         )
     };

@@ -209,7 +209,7 @@ impl RootState {
         let store = self.writable()?;
         let wanted = Root::state_settings(self.loader.directory(), destination).map_err(|mut rejected| {
             for error in rejected.diagnostics.iter_mut().filter(|error| error.help.is_empty()) {
-                error.help = r#"a store is written in CUE: 's3: {bucket: "infra", key: "shop"}', 'redb: path: "pravo.state"'"#.to_owned();
+                error.help = r#"a backend is written in CUE: 's3: {bucket: "infra", key: "shop"}', 'redb: path: "pravo.state"'"#.to_owned();
             }
             rejected
         })?;

@@ -74,7 +74,7 @@ fn check_chosen(
             .to_owned(),
     };
     let summary = format!(
-        "the state of the root {} depends on the tag {}, which --to-tag does not give",
+        "the state of the root {} depends on the variable {}, which --to-tag does not give",
         directory.display(),
         names.join(" or ")
     );

@@ -63,7 +63,7 @@ pub(super) async fn run(
         if !actual.is_empty() && !review.approve_publication(actual).await {
             let error = Diagnostic::error(
                 "apply.incomplete",
-                "the values of $publish are not those that were planned, and were not published",
+                "the outputs in $publish are not those that were planned, and were not published",
             );
             return Err(Error::of(error.with_help(
                 "all other changes are recorded; plan and apply again to publish them",
@@ -100,5 +100,5 @@ async fn outdated(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
         )
     };
     Ok((!names.is_empty())
-        .then(|| warning().with_help("only an apply of the whole specification publishes values")))
+        .then(|| warning().with_help("only an apply of the whole specification publishes outputs")))
 }

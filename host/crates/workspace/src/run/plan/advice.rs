@@ -8,7 +8,7 @@ use pravo_specification::Root;
 use crate::Loader;
 use crate::init::inputs;
 
-const WHERE_TO_GRANT: &str = "for a provider of the .tf files, write the grant in a .cue file \
+const WHERE_TO_GRANT: &str = "for a provider of the .tf files, write the permission in a .cue file \
                               next to them, as $terraform: $allow: PROVIDER: {…}";
 
 /// Advises `init` for the errors of the bodies that it has a grant to propose for, and for no
@@ -33,7 +33,7 @@ pub(crate) fn offer_init(diagnostics: &mut [Diagnostic], loader: &Loader) {
             .find(|one| one.is_required && is_about(&one.named_by))
         {
             error.help = format!(
-                "no $allow is needed for {}: run pravo init with the same tags and variables, and \
+                "no $allow is needed for {}: run pravo init with the same variables, and \
                  approve it",
                 if proposal.is_input_directory {
                     "this input".to_owned()
@@ -53,7 +53,7 @@ pub(crate) fn explain_denials<'a>(
     for diagnostic in diagnostics.into_iter().filter(|_| root.project().is_some()) {
         // A failed login stops a provider too, but no grant helps with that.
         let mentions = |word| diagnostic.summary.contains(word) || diagnostic.detail.contains(word);
-        let advises_grant = ["$allow", "grant", "reads: ["].into_iter().any(mentions);
+        let advises_grant = ["$allow", "reads: ["].into_iter().any(mentions);
         if diagnostic.code == pravo_engine::DENIED && diagnostic.help.is_empty() && advises_grant {
             diagnostic.help = WHERE_TO_GRANT.to_owned();
         }

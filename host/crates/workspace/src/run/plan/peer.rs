@@ -17,7 +17,7 @@ fn unknown_version(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
     }
     let (program, (major, minor)) = (peer.program, peer.last_known());
     let summary = format!(
-        "this plan destroys objects, and the project follows {peer}, which pravo does not know"
+        "this plan destroys objects, and the root follows {peer}, which pravo does not know"
     );
     let warning = Diagnostic::warning("terraform.version", summary)
         .with_detail(format!(

@@ -68,7 +68,7 @@ pub(crate) fn decode(tags: &[String]) -> Result<(Vec<String>, SavedVariables), E
 pub(super) fn describe(name: &str) -> String {
     match name.split_once(' ') {
         Some((_, variable)) => format!("var.{variable}"),
-        None => format!("the tag {name}"),
+        None => format!("the variable {name}"),
     }
 }
 

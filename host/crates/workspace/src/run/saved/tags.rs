@@ -176,9 +176,9 @@ impl Parameter {
     fn refusal(&self, detail: &str) -> Error {
         let (why, help) = match self {
             Self::Tag(name) => (
-                format!("the tag {name} has another value"),
-                "only tags that supply credentials may differ; check -t, --tag-file and the \
-                 PRAVO_TAG_ variables, or create a new plan",
+                format!("the variable {name} has another value"),
+                "only variables that supply credentials may differ; check -t, --tag-file and the \
+                 PRAVO_TAG_ environment variables, or create a new plan",
             ),
             Self::Variable(name) => (
                 format!("var.{name} changed"),
@@ -236,7 +236,7 @@ impl Comparison<'_> {
                         .map(|error| error.path)
                         .find(|path| !path.is_empty());
                     Difference::At(
-                        path.unwrap_or_else(|| "the resources or the published values".to_owned()),
+                        path.unwrap_or_else(|| "the resources or the outputs".to_owned()),
                     )
                 }
             };

@@ -71,7 +71,7 @@ impl Owner {
     /// What a reader of the outputs has to know.
     pub(crate) fn warning(&self, source: &Source, origin: &Origin) -> Option<Diagnostic> {
         let summary = format!(
-            "the outputs in {} may be out of date: that project has moved to pravo, with its \
+            "the outputs in {} may be out of date: that root has moved to pravo, with its \
              state at {}",
             source.place(),
             self.place.escape_debug()

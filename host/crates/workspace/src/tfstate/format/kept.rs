@@ -44,7 +44,7 @@ impl Tfstate {
         );
         if !forgotten.is_empty() {
             let summary = "these objects are kept but no longer managed, because they have skip_destroy and \
-                           the project does not declare them";
+                 the root does not declare them";
             migration.diagnostics.push(
                 Diagnostic::warning("tfstate.kept", summary).with_detail(forgotten.join("\n")),
             );
@@ -58,7 +58,7 @@ fn refusal(name: &str, knows_instances: bool) -> Diagnostic {
         "replace `destroy = false` with `prevent_destroy = true` and run tofu apply, or remove its \
          block to stop managing it"
     } else {
-        "set all variables, so that pravo can tell whether the project still declares it"
+        "set all variables, so that pravo can tell whether the root still declares it"
     };
     Diagnostic::error(
         "tfstate.kept",

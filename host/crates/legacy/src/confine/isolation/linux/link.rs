@@ -95,7 +95,7 @@ impl Delivery {
             |destination| format!("UDP {destination}"),
         );
         self.gateway.gate().refuse(format!(
-            "{request}: the gateway answers DNS queries, and no grant allows other uses of UDP"
+            "{request}: the gateway answers DNS queries, and no permission allows other uses of UDP"
         ));
     }
 

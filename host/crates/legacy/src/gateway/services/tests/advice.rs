@@ -25,8 +25,8 @@ fn assert_advises(case: &Case, advice: &str) {
 fn an_authority_of_the_providers_own_belongs_into_the_grant() {
     let example = |file| {
         format!(
-            "make the same file the grant's authority, as in $allow: net: [{{{TERMS}, rate: 5, \
-             authority: file: \"{file}\"}}]"
+            "make the same file the host's authority, as in $allow: net: [{{{TERMS}, \
+             rate: 5, authority: file: \"{file}\"}}]"
         )
     };
     let rate = json!({"rate": 5});
@@ -86,7 +86,7 @@ fn an_authority_of_the_providers_own_belongs_into_the_grant() {
 fn a_secret_is_proposed_for_the_server_in_the_settings_or_in_the_grant() {
     let token = [("CONSUL_HTTP_TOKEN", "s3cret")];
     let named = |config: Json| Case::new("hashicorp/consul", &config, &token);
-    let place = r#"with the variable CONSUL_HTTP_TOKEN in the header "Authorization""#;
+    let place = r#"with the environment variable CONSUL_HTTP_TOKEN in the header "Authorization""#;
     for case in [
         named(json!({"address": "https://consul.internal:8501/v1"})),
         named(json!({"address": "consul.internal:8501"})),
@@ -130,7 +130,7 @@ fn the_advice_for_a_further_secret_keeps_the_grants_terms() {
     let added = with(token, json!({"bearer": {"env": "OTHER"}}));
     assert_advises(
         &added,
-        "unset it, since pravo adds the credential of the grant for consul.internal:8501",
+        "unset it, since pravo adds the credential that $allow has for consul.internal:8501",
     );
     let bound = with(
         token,
