@@ -28,6 +28,8 @@ pub(crate) enum Cause {
     Unverified,
     /// Its fingerprint differs, and releases up to 0.5 have stored nothing that tells why.
     EarlierRelease,
+    /// A change uses its values. That counts as part of the edit, so no plan lists this cause.
+    Input,
 }
 
 /// The objects that were read for one reason.
@@ -52,6 +54,7 @@ impl std::fmt::Display for ExtraReads {
             Cause::Schema => "the provider's schema changed",
             Cause::Unread => "no apply has recorded a read yet",
             Cause::Unverified => "a restore or an earlier apply left records unchecked",
+            Cause::Input => "a change uses the values",
             Cause::EarlierRelease => {
                 "the login, settings or code changed since an older pravo applied"
             }

@@ -224,7 +224,8 @@ pub(crate) fn note_other_accounts(
     if instances.is_empty() {
         return Ok(false);
     }
-    let (mut accounts, known) = (recorded_accounts(draft)?, dispatcher.elsewhere.len());
+    let mut accounts = recorded_accounts(draft)?;
+    let mut has_found_new = false;
     for (instance, provider) in BTreeMap::from_iter(dispatcher.instances.started(&dispatcher.pool))
     {
         let Ok(Some(current)) = provider.site.account() else {
@@ -237,10 +238,10 @@ pub(crate) fn note_other_accounts(
         };
         if let Some(recorded) = recorded.filter(|recorded| recorded != current) {
             let mismatch = Mismatch::of_accounts(&recorded, current);
-            dispatcher.elsewhere.insert(instance, mismatch);
+            has_found_new |= dispatcher.reads.add_other_account(instance, mismatch);
         }
     }
-    Ok(dispatcher.elsewhere.len() > known)
+    Ok(has_found_new)
 }
 
 /// For each instance, the account of its first record that has one.

@@ -20,8 +20,6 @@ use crate::records::fingerprint::Match;
 
 #[derive(Default)]
 pub(crate) struct Inputs {
-    /// The resources that an earlier pass should have refreshed.
-    pub(crate) due: HashSet<Address>,
     /// Unchanged resources that can change outside of pravo, and are older than their refresh age.
     aged: HashSet<NodeId>,
     /// Those of them that have answered a question.

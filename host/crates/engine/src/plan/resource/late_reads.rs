@@ -3,18 +3,17 @@
 //! Otherwise an object could be made from a result that the same apply outdates, and the next plan
 //! would replace it. Deletions are known only after all reads, so the plan starts over.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::BTreeMap;
 
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
 
+use super::reads::Reads;
 use crate::bodies::Body;
 use crate::plan::graph::dependencies::Graph;
 
 #[derive(Default)]
 pub(crate) struct LateReads {
-    /// The data sources that wait for a deletion.
-    pub(crate) due: HashSet<Address>,
     /// The data sources of this pass, with the blocks that can defer them.
     readers: Vec<(Address, Dependencies)>,
 }
@@ -72,18 +71,13 @@ impl LateReads {
             .collect()
     }
 
-    /// Notes the data sources that have to wait. Returns whether this pass has read one too early.
-    pub(crate) fn extend(&mut self, graph: &Graph) -> bool {
-        let mut is_early = false;
-        for reader in self
-            .shrinking(graph)
-            .into_iter()
-            .flat_map(|block| block.readers)
-        {
+    /// Defers the data sources that have to wait. Every node must be decided.
+    pub(crate) fn defer(&self, graph: &Graph, reads: &mut Reads) {
+        let blocks = self.shrinking(graph);
+        for reader in blocks.into_iter().flat_map(|block| block.readers) {
             let action = graph.find(&reader).map(|id| graph.node(id).action());
-            is_early |= self.due.insert(reader) && action != Some(Action::Read);
+            reads.defer(reader, action != Some(Action::Read));
         }
-        is_early
     }
 }
 

@@ -7,7 +7,8 @@
 //!
 //! | Question | Module |
 //! |---|---|
-//! | Why is an unchanged resource refreshed? | `inputs` |
+//! | What is read although no edit reaches it, and when does a pass start over? | `reads` |
+//! | Which unchanged resources supply values to a change? | `inputs` |
 //! | When is a data source answered from its record? | `reuse` |
 //! | When does its read wait for a deletion? | `late_reads` |
 //! | Why is a resource replaced along with another? | `triggers` |
@@ -26,5 +27,6 @@ pub(super) mod integrate;
 pub(super) mod interrupted;
 pub(super) mod jobs;
 pub(super) mod late_reads;
+pub(super) mod reads;
 pub(super) mod reuse;
 pub(super) mod triggers;

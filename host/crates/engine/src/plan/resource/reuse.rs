@@ -15,7 +15,9 @@ use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Dependencies, JunctionId, RefreshAge};
 
 use super::decide::Rules;
+use super::reads::Reads;
 use crate::bodies::Body;
+use crate::plan::data::reads::Cause;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::prior::Prior;
 use crate::providers::instances::Instances;
@@ -34,10 +36,6 @@ pub(crate) enum Reused {
 }
 
 pub(crate) struct Reuse {
-    /// Data sources that an earlier conversation answered from their records, but should have read.
-    pub(crate) due: HashSet<Address>,
-    /// Whether this conversation has added to `due`, and so has to start over.
-    pub(crate) grew: bool,
     reused: HashMap<Address, Reused>,
     /// What providers are configured from.
     inputs: Closure,
@@ -53,8 +51,6 @@ impl Reuse {
             Some(&prior.unclaimed.get(address)?.dependencies)
         });
         Self {
-            due: HashSet::new(),
-            grew: false,
             reused: HashMap::new(),
             inputs,
             purity: HashMap::new(),
@@ -73,12 +69,11 @@ impl Reuse {
         // A further round plans what had to wait for other changes, and those may affect the
         // result.
         let reads_all = rules.options.refresh == Refresh::All || !rules.mode.is_first_round();
-        let is_required =
-            self.due.contains(&body.address) || self.inputs.addresses.contains(&body.address);
+        let configures_provider = self.inputs.addresses.contains(&body.address);
         let is_expired = body.meta.refresh.is_some() && rules.is_due(body, head.last_read, false);
         let is_trusted = matches!(head.last_read, LastRead::At(_)) && body.ephemeral.is_empty();
         if reads_all
-            || is_required
+            || configures_provider
             || is_expired
             || !is_trusted
             || !has_lasting_settings(providers, instance)
@@ -113,31 +108,34 @@ impl Reuse {
 
     /// Notes that a provider is configured from these addresses, and so from all that they depend
     /// on.
-    pub(crate) fn add_inputs(&mut self, graph: &Graph, dependencies: &Dependencies) {
+    pub(crate) fn add_inputs(
+        &mut self,
+        graph: &Graph,
+        dependencies: &Dependencies,
+        reads: &mut Reads,
+    ) {
         let added = self
             .inputs
             .extend([dependencies], |address| dependencies_in(graph, address));
-        self.read_next_time(
-            added
-                .into_iter()
-                .filter(|address| self.reused.contains_key(*address))
-                .cloned()
-                .collect(),
-        );
+        for address in added {
+            if self.reused.contains_key(address) {
+                reads.require_in_new_pass(address, Cause::Input);
+            }
+        }
     }
 
     /// Notes the dependencies of a body, which may arrive after the configuration that reads it.
-    pub(crate) fn add_body(&mut self, graph: &Graph, address: &Address) {
+    pub(crate) fn add_body(&mut self, graph: &Graph, address: &Address, reads: &mut Reads) {
         if self.inputs.addresses.contains(address)
             && let Some(dependencies) = dependencies_in(graph, address)
         {
-            self.add_inputs(graph, dependencies);
+            self.add_inputs(graph, dependencies, reads);
         }
     }
 
     /// Makes sure that no change is based on an answer that may be out of date. Every node must be
     /// decided.
-    pub(crate) fn check_changes(&mut self, graph: &Graph) {
+    pub(crate) fn check_changes(&self, graph: &Graph, reads: &mut Reads) {
         let mut recent = Vec::from_iter(
             self.reused
                 .iter()
@@ -164,12 +162,9 @@ impl Reuse {
             });
             recent.retain(|address| used.addresses.contains(address));
         }
-        self.read_next_time(recent);
-    }
-
-    fn read_next_time(&mut self, addresses: Vec<Address>) {
-        self.grew |= !addresses.is_empty();
-        self.due.extend(addresses);
+        for address in &recent {
+            reads.require_in_new_pass(address, Cause::Input);
+        }
     }
 }
 

@@ -19,10 +19,9 @@ use pravo_diag::Diagnostic;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Location, Value};
 
-use super::planner::{Halt, Planner};
+use super::planner::{Halt, Planner, restart_if_outdated};
 use super::request::PlanRun;
 use crate::diagnostics::some_of;
-use crate::plan::data::reads::Cause;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{NodeId, Reading};
 use crate::plan::resource::dispatch::Dispatcher;
@@ -66,9 +65,7 @@ pub(super) async fn check(
         return Ok(compared);
     }
     let questions = questions(draft, dispatcher)?;
-    if dispatcher.must_restart() {
-        return Err(Halt::Restart);
-    }
+    restart_if_outdated(&dispatcher.reads)?;
     let pool = &*dispatcher.pool;
     let groups = by_login(pool, questions);
     let asking = Vec::from_iter(groups.iter().map(|group| ask(pool, group)));
@@ -97,21 +94,17 @@ pub(super) async fn check(
         }
     }
     draft.report.check()?;
-    let mut must_restart = false;
+
     for (id, node) in draft.graph.iter() {
         if node.reading == Reading::Skipped
             && node.matched == Match::OtherLogin
             && !settled.contains(&id)
         {
-            dispatcher.causes.insert(node.address.clone(), Cause::Login);
-            must_restart = true;
+            dispatcher.reads.distrust_login(&node.address);
         }
     }
-    if must_restart {
-        Err(Halt::Restart)
-    } else {
-        Ok(compared)
-    }
+    restart_if_outdated(&dispatcher.reads)?;
+    Ok(compared)
 }
 
 /// The nodes of a kind that have records, by their provider instances and in the order of their addresses.

@@ -11,7 +11,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::TransactionId;
 use pravo_model::{Address, Dependencies, Value};
 
-use super::planner::Halt;
+use super::skipped::DecidedPass;
 use crate::objects::effects::{touched_by_deletions, touched_by_update};
 use crate::objects::{Description, Index, Place, Side};
 use crate::plan::checks::referrers::{Members, held_name, names_of};
@@ -21,51 +21,54 @@ use crate::plan::data::scope::{Edges, dependents};
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeId, Reading};
 use crate::plan::resource::dispatch::Dispatcher;
+use crate::plan::resource::reads::ReadRequest;
 use crate::providers::subject::Subject;
 use crate::records::foreign_changes::ForeignChanges;
 use crate::records::{Handle, Load, Record};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
-/// Adds what Terraform may have affected to the skipped resources that are about to be read.
-pub(super) fn add_for_terraform(
-    draft: &mut Draft<'_>,
-    dispatcher: &mut Dispatcher<'_>,
-    to_read: &mut Vec<NodeId>,
-) -> Result<(), Halt> {
+/// A colleague's `terraform apply` may have changed objects whose entries have stayed the same.
+/// Finds those of them that the pass has not read.
+pub(super) fn affected_by_terraform(
+    pass: &DecidedPass<'_, '_>,
+) -> Result<Vec<ReadRequest>, Failure> {
+    let DecidedPass {
+        draft, dispatcher, ..
+    } = *pass;
     let rules = dispatcher.rules;
-    let changes = ForeignChanges::read(draft.prior.view).map_err(Failure::from)?;
+    let changes = ForeignChanges::read(draft.prior.view)?;
     if changes.is_empty() || rules.options.refresh == Refresh::Off {
-        return Ok(());
+        return Ok(Vec::new());
     }
-    let upcoming: HashSet<NodeId> = to_read.iter().copied().collect();
-    let unread = Vec::from_iter(draft.graph.iter().filter(|(id, node)| {
+
+    let unread = draft.graph.iter().filter(|(id, node)| {
         node.may_read
             && node.head.is_some()
             && node.reading != Reading::Read
             && node.hold().is_none()
-            && !upcoming.contains(id)
+            && !pass.queued.contains(id)
             && !rules.mode.has_planned(&node.address)
-    }));
-    let mut must_restart = false;
-    for (id, node) in affected_among(unread, draft, dispatcher, &changes)? {
-        if node.reading == Reading::Skipped {
-            dispatcher
-                .causes
-                .insert(node.address.clone(), Cause::Terraform);
-            to_read.push(id);
-        } else {
-            must_restart |= dispatcher.read_next_time(&node.address, Cause::Terraform);
-        }
+    });
+    let affected = affected_among(unread.collect(), draft, dispatcher, &changes)?;
+    let ids = affected.into_iter().map(|(id, _)| id);
+    Ok(ReadRequest::for_each(ids, Cause::Terraform))
+}
+
+/// Has the apply take Terraform's changes off the list, if [`affected_by_terraform`] has looked at
+/// the whole specification.
+pub(super) fn note_checked_changes(
+    draft: &mut Draft<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<(), Failure> {
+    let rules = dispatcher.rules;
+    if matches!(rules.mode, Mode::Change)
+        && dispatcher.scope.is_none()
+        && rules.options.refresh != Refresh::Off
+    {
+        draft.content.checked_changes = ForeignChanges::read(draft.prior.view)?;
     }
-    if matches!(rules.mode, Mode::Change) && dispatcher.scope.is_none() {
-        draft.content.checked_changes = changes;
-    }
-    if must_restart {
-        Err(Halt::Restart)
-    } else {
-        Ok(())
-    }
+    Ok(())
 }
 
 fn affected_among<'g>(
@@ -126,24 +129,30 @@ fn affected_among<'g>(
     Ok(affected)
 }
 
-/// Only locations relate the objects of two provider instances, for example to refuse a deletion that
-/// takes another object with it. So this has the records without one read if they may be related to a change.
-pub(super) fn locate_related(
-    draft: &Draft<'_>,
-    dispatcher: &mut Dispatcher<'_>,
-) -> Result<(), Halt> {
-    let nodes = || draft.graph.iter().map(|(_, node)| node);
-    let assumed = Vec::from_iter(nodes().filter(|node| node.is_assumed()));
-    let Some(first) = assumed.first() else {
-        return Ok(());
+/// Finds the records without a location that may be related to a change through another provider
+/// instance. Only locations relate the objects of two instances, for example to refuse a deletion
+/// that takes another object with it.
+pub(super) fn related_to_changes(pass: &DecidedPass<'_, '_>) -> Result<Vec<ReadRequest>, Failure> {
+    let DecidedPass {
+        draft, dispatcher, ..
+    } = *pass;
+    let mut candidates: Vec<_> = draft
+        .graph
+        .iter()
+        .filter(|(_, node)| node.is_assumed())
+        .collect();
+    let Some(&(_, first)) = candidates.first() else {
+        return Ok(Vec::new());
     };
     let objects = Objects {
         draft,
         dispatcher,
         instance: &first.address,
     };
-    let (mut changed, mut instances) = (Vec::new(), HashSet::new());
-    for node in nodes() {
+
+    let mut changed = Vec::new();
+    let mut instances = HashSet::new();
+    for (_, node) in draft.graph.iter() {
         let change = node
             .visited()
             .filter(|change| change.subject.has_declarations());
@@ -162,34 +171,29 @@ pub(super) fn locate_related(
             }
         }
     }
-    let is_elsewhere = |node: &&Node| {
+
+    candidates.retain(|(_, node)| {
         instances
             .iter()
-            .any(|one| node.instance.as_ref() != Some(*one))
-    };
-    let candidates = Vec::from_iter(assumed.iter().copied().filter(is_elsewhere));
+            .any(|instance| node.instance.as_ref() != Some(*instance))
+    });
     if candidates.is_empty() {
-        return Ok(());
+        return Ok(Vec::new());
     }
     let related = related(&objects.index()?, &changed);
-    let mut must_restart = false;
-    for node in candidates {
-        must_restart |= related.contains(node.stored_address())
-            && dispatcher.read_next_time(&node.address, Cause::Related);
-    }
-    if must_restart {
-        Err(Halt::Restart)
-    } else {
-        Ok(())
-    }
+    candidates.retain(|(_, node)| related.contains(node.stored_address()));
+    let ids = candidates.into_iter().map(|(id, _)| id);
+    Ok(ReadRequest::for_each(ids, Cause::Related))
 }
 
-/// Finds out whether a missing object has gone with its container, such as a namespace. One more object in
-/// there is read, and the container with all its contents if that one is gone too.
-pub(super) fn check_containers(
-    draft: &Draft<'_>,
-    dispatcher: &mut Dispatcher<'_>,
-) -> Result<(), Halt> {
+/// Finds out whether a missing object has gone with its container, such as a namespace. One more
+/// object in there is read, and the container with all its contents if that one is gone too.
+pub(super) fn in_missing_containers(
+    pass: &DecidedPass<'_, '_>,
+) -> Result<Vec<ReadRequest>, Failure> {
+    let DecidedPass {
+        draft, dispatcher, ..
+    } = *pass;
     let nodes = || draft.graph.iter().map(|(_, node)| node);
     let is_gone = |node: &Node| {
         node.head.is_some()
@@ -200,10 +204,10 @@ pub(super) fn check_containers(
     };
     let is_skipped = |node: &Node| node.reading == Reading::Skipped && node.may_read;
     let Some(first) = nodes().find(|node| is_gone(node)) else {
-        return Ok(());
+        return Ok(Vec::new());
     };
     if !dispatcher.rules.mode.is_first_round() || !nodes().any(is_skipped) {
-        return Ok(());
+        return Ok(Vec::new());
     }
     let objects = Objects {
         draft,
@@ -227,7 +231,8 @@ pub(super) fn check_containers(
             container.push(node);
         }
     }
-    let mut must_restart = false;
+
+    let mut to_read = Vec::new();
     for (contents, container) in groups.values() {
         let read = Vec::from_iter(contents.iter().filter(|node| node.reading == Reading::Read));
         if read.is_empty() || !read.iter().all(|node| is_gone(node)) {
@@ -239,14 +244,10 @@ pub(super) fn check_containers(
             .chain(container)
             .filter(|node| is_skipped(node));
         for node in skipped.take(count) {
-            must_restart |= dispatcher.read_next_time(&node.address, Cause::Related);
+            to_read.extend(draft.graph.find(&node.address));
         }
     }
-    if must_restart {
-        Err(Halt::Restart)
-    } else {
-        Ok(())
-    }
+    Ok(ReadRequest::for_each(to_read, Cause::Related))
 }
 
 /// The objects that may change if these are updated or deleted.

@@ -2,10 +2,10 @@
 
 use pravo_model::front_end::Conversation;
 
-use super::planner::{Halt, Planner};
+use super::planner::{Halt, Planner, restart_if_outdated};
 use super::request::PlanRun;
 use super::surveyed::Surveyed;
-use super::{accounts, refresh_inputs};
+use super::{accounts, skipped};
 use crate::front_end::conversation::Advanced;
 use crate::plan::checks::options;
 use crate::plan::data::scope::Scope;
@@ -64,16 +64,17 @@ pub(super) async fn decide_all(
         .dispatcher
         .plan_invocations(&mut planner.draft, specification.locator());
     // A deletion or an action may need an ephemeral. Its job must not be awaited without that.
-    if planner.dispatcher.must_restart() {
-        return Err(Halt::Restart);
-    }
+    restart_if_outdated(&planner.dispatcher.reads)?;
     planner.wait_for_all().await?;
 
     // Whether a recorded data source can be trusted depends on all changes, including deletions.
-    planner.dispatcher.reuse.check_changes(&planner.draft.graph);
-    if planner.dispatcher.must_restart() {
-        return Err(Halt::Restart);
-    }
+    let reads = &mut planner.dispatcher.reads;
+    planner
+        .dispatcher
+        .reuse
+        .check_changes(&planner.draft.graph, reads);
+    restart_if_outdated(reads)?;
+
     let (graph, report) = (&planner.draft.graph, &mut planner.draft.report);
     report.errors.extend(options::check_options(
         graph,
@@ -88,7 +89,7 @@ pub(super) async fn decide_all(
     }
     let parallelism = specification.settings().parallelism;
     let compared = Box::pin(accounts::check(request, planner, parallelism)).await?;
-    refresh_inputs::refresh(request, services, planner, parallelism, &compared).await?;
+    skipped::read_where_needed(request, services, planner, parallelism, &compared).await?;
     planner
         .draft
         .index_visited(planner.dispatcher.providers())

@@ -56,14 +56,14 @@ pub(super) fn explain(
     {
         let settings = node.instance.as_ref().and_then(|one| changed.get(one));
         let is_expected = node.has_action() || !rules.mode.is_first_round();
-        let key = match (settings, dispatcher.causes.get(&node.address)) {
-            (Some(names), _) if node.matched == Match::Different => (Cause::Settings, &names[..]),
+        let has_other_fingerprint = node.matched == Match::Different;
+        let key = match (settings, dispatcher.reads.cause(&node.address)) {
+            (Some(names), _) if has_other_fingerprint => (Cause::Settings, &names[..]),
+            (_, Some(Cause::Input)) => continue,
             (_, Some(Cause::Unread | Cause::Unverified) | None) if is_expected => continue,
-            (_, Some(cause)) => (*cause, &[][..]),
-            _ if node.matched == Match::Different && !has_settings => {
-                (Cause::EarlierRelease, &[][..])
-            }
-            _ => continue,
+            (_, Some(cause)) => (cause, &[][..]),
+            (_, None) if has_other_fingerprint && !has_settings => (Cause::EarlierRelease, &[][..]),
+            (_, None) => continue,
         };
         *counts.entry(key).or_default() += 1;
     }

@@ -3,7 +3,8 @@
 //! | Question | Module |
 //! |---|---|
 //! | What does a caller ask for? | `request` |
-//! | Why does a plan start over? | `passes`, `refresh_inputs` |
+//! | Why does a plan start over? | `passes` |
+//! | Which skipped objects are read after all? | `skipped` |
 //! | Are the skipped objects in the account of this login? | `accounts`, `samples` |
 //! | Which skipped objects may a change have affected in a synced state? | `affected` |
 //! | How do bodies become nodes? | `planner` |
@@ -27,8 +28,8 @@ mod extra_reads;
 mod finish;
 mod passes;
 mod planner;
-mod refresh_inputs;
 pub(super) mod request;
 mod samples;
+mod skipped;
 mod surveyed;
 mod warnings;

@@ -12,9 +12,10 @@
 //! - one address gains the object that another one loses, which is a move.
 //!
 //! Each restart adds an ephemeral, a record to read, an account, a deferred read or a matched
-//! resource, and none is added twice, so the passes come to an end.
+//! resource, and none is added twice, so the passes come to an end. [`Reads`] keeps all of those
+//! but the moves.
 
-use std::collections::{BTreeSet, HashMap, HashSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use pravo_model::Address;
@@ -32,26 +33,20 @@ use crate::front_end::conversation::{overlap, read_output};
 use crate::plan::data::mode::Mode;
 use crate::plan::data::plan::Plan;
 use crate::plan::data::publication::{PUBLISH, Publication};
-use crate::plan::data::reads::Cause;
 use crate::plan::data::scope::{Edges, Scope};
 use crate::plan::data::{outputs, withheld};
 use crate::plan::moves::implied::ImpliedMoves;
 use crate::plan::order::locations::note_other_accounts;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
+use crate::plan::resource::reads::Reads;
 use crate::providers::instances::{PassedInstances, logins, stored};
 use crate::providers::services::Services;
-use crate::records::location::Mismatch;
 use crate::run::failure::Failure;
 
 /// What one pass leaves to the next.
 #[derive(Default)]
 struct Learned {
-    ephemerals: BTreeSet<Address>,
-    data_sources: HashSet<Address>,
-    inputs: HashSet<Address>,
-    causes: HashMap<Address, Cause>,
-    elsewhere: HashMap<Address, Mismatch>,
-    late_reads: HashSet<Address>,
+    reads: Reads,
     moves: ImpliedMoves,
     scope: Option<Scope>,
 }
@@ -121,16 +116,11 @@ async fn plan(
         let settings = specification.settings();
         // The state is read while the first batch is evaluated.
         let is_whole = !request.options.is_limited() && !mode.is_destroy();
+        let reads = learned.reads;
         let (planner, ahead) = overlap(is_whole.then_some(specification.as_mut()), || {
-            Planner::new(request, mode, services, settings)
+            Planner::new(request, mode, services, settings, reads)
         });
         let mut planner = planner?;
-        planner.dispatcher.ephemerals.addresses = learned.ephemerals;
-        planner.dispatcher.reuse.due = learned.data_sources;
-        planner.dispatcher.inputs.due = learned.inputs;
-        planner.dispatcher.causes = learned.causes;
-        planner.dispatcher.elsewhere = learned.elsewhere;
-        planner.dispatcher.late_reads.due = learned.late_reads;
         planner.draft.prior.readdress(&learned.moves.origins);
         let has_values = request.publishes(mode) || settings.language == Language::Terraform;
         planner.secrets =
@@ -176,20 +166,21 @@ async fn plan(
                         settings.language,
                     )
                     .map_err(Failure::of)?;
-                if moved.is_empty() && !planner.dispatcher.late_reads.extend(&planner.draft.graph) {
-                    return complete(request, planner, invocations, specification);
+                // Until the moves are settled, a deletion may still turn out not to be one.
+                if moved.is_empty() {
+                    let dispatcher = &mut planner.dispatcher;
+                    let graph = &planner.draft.graph;
+                    dispatcher.late_reads.defer(graph, &mut dispatcher.reads);
+                    if !dispatcher.reads.needs_new_pass() {
+                        return complete(request, planner, invocations, specification);
+                    }
                 }
                 for address in &moved {
                     services.forget_read(address);
                 }
             }
         }
-        learned.ephemerals = planner.dispatcher.ephemerals.addresses;
-        learned.data_sources = planner.dispatcher.reuse.due;
-        learned.inputs = planner.dispatcher.inputs.due;
-        learned.causes = planner.dispatcher.causes;
-        learned.elsewhere = planner.dispatcher.elsewhere;
-        learned.late_reads = planner.dispatcher.late_reads.due;
+        learned.reads = planner.dispatcher.reads.for_next_pass();
     }
 }
 

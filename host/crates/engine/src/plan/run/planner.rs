@@ -24,7 +24,6 @@ use crate::plan::data::mode::Mode;
 use crate::plan::data::scope::Edges;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
-use crate::plan::graph::ephemerals::NeededEphemerals;
 use crate::plan::graph::node::{Hold, NodeId, NodeOutcome};
 use crate::plan::moves::declared::{Moves, move_with_instance};
 use crate::plan::resource::decide::Rules;
@@ -33,6 +32,7 @@ use crate::plan::resource::imports::{Import, warn_of_duplicates};
 use crate::plan::resource::integrate::Integrator;
 use crate::plan::resource::interrupted::check_adoption;
 use crate::plan::resource::jobs::{Finished, Job, JobResult, Jobs};
+use crate::plan::resource::reads::Reads;
 use crate::plan::resource::reuse::Reuse;
 use crate::providers::functions::Functions;
 use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
@@ -48,13 +48,22 @@ use crate::run::options::Refresh;
 /// Why a conversation ends without a plan.
 pub(super) enum Halt {
     Failed(Failure),
-    /// More ephemerals or data sources are needed, and the next conversation opens or reads them.
+    /// The pass has learned something too late, so the plan starts over.
     Restart,
 }
 
 impl From<Failure> for Halt {
     fn from(failure: Failure) -> Self {
         Self::Failed(failure)
+    }
+}
+
+/// Ends a pass that has decided an address without something that it has learned since.
+pub(super) fn restart_if_outdated(reads: &Reads) -> Result<(), Halt> {
+    if reads.needs_new_pass() {
+        Err(Halt::Restart)
+    } else {
+        Ok(())
     }
 }
 
@@ -152,9 +161,7 @@ impl Participant for Planner<'_> {
                 let dispatched = self.dispatcher.dispatch(&mut self.draft, id);
                 self.conclude(id, dispatched);
             }
-            if self.dispatcher.must_restart() {
-                return Err(Halt::Restart);
-            }
+            restart_if_outdated(&self.dispatcher.reads)?;
             let Some(finished) = self.dispatcher.jobs.try_next()? else {
                 return Ok(());
             };
@@ -183,6 +190,7 @@ impl<'a> Planner<'a> {
         mode: Mode<'a>,
         services: &Arc<Services>,
         settings: EngineSettings,
+        reads: Reads,
     ) -> Result<Self, Failure> {
         let key = request.state.key();
         let (draft, instances) = (Draft::new(request.state)?, Instances::new(request.state)?);
@@ -202,10 +210,8 @@ impl<'a> Planner<'a> {
             key,
             reuse: Reuse::new(&instances, &draft.prior),
             instances,
-            ephemerals: NeededEphemerals::default(),
+            reads,
             inputs: Default::default(),
-            causes: HashMap::new(),
-            elsewhere: HashMap::new(),
             late_reads: Default::default(),
             triggers: Default::default(),
             block_rules: Default::default(),
@@ -322,9 +328,8 @@ impl<'a> Planner<'a> {
     }
 
     pub(super) fn add_instance(&mut self, instance: Instance) {
-        self.dispatcher
-            .reuse
-            .add_inputs(&self.draft.graph, &instance.dependencies);
+        let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
+        reuse.add_inputs(&self.draft.graph, &instance.dependencies, reads);
         let providers = self.dispatcher.pool.providers();
         self.secrets
             .iter_mut()
@@ -408,9 +413,8 @@ impl<'a> Planner<'a> {
         }
         self.imports.extend(Import::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
-        self.dispatcher
-            .reuse
-            .add_body(&self.draft.graph, &body.address);
+        let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
+        reuse.add_body(&self.draft.graph, &body.address, reads);
         let node = self.draft.graph.node_mut(id);
         (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
         node.blocks = body.relations.deferring_blocks.clone();

@@ -6,41 +6,43 @@
 
 use std::collections::HashSet;
 
+use pravo_model::LocationOverride;
 use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
-use pravo_model::{Address, LocationOverride};
 
 use super::accounts::recorded;
-use super::planner::Halt;
+use super::skipped::DecidedPass;
 use crate::hints::origin;
 use crate::plan::data::reads::Cause;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeId, Reading};
 use crate::plan::order::locations::looks_missing;
 use crate::plan::order::named_account::other_account;
-use crate::plan::resource::dispatch::Dispatcher;
+use crate::plan::resource::reads::ReadRequest;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::Match;
 use crate::records::{LastRead, Load};
 use crate::run::failure::Failure;
 
-/// Adds the samples to the skipped resources that are about to be read.
-pub(super) fn add(
-    draft: &Draft<'_>,
-    dispatcher: &mut Dispatcher<'_>,
-    compared: &HashSet<Address>,
-    to_read: &mut Vec<NodeId>,
-) -> Result<(), Halt> {
+/// Chooses a sample for each provider instance whose account nothing else confirms, or all its
+/// objects if the provider seems to point somewhere else.
+pub(super) fn to_confirm_accounts(pass: &DecidedPass<'_, '_>) -> Result<Vec<ReadRequest>, Failure> {
+    let DecidedPass {
+        draft, dispatcher, ..
+    } = *pass;
     let assumed = draft
         .graph
         .iter()
         .filter(|(_, node)| node.is_assumed() && !dispatcher.rules.mode.has_planned(&node.address));
     let instances = assumed.filter_map(|(_, node)| node.instance.as_ref());
-    let instances: HashSet<_> = instances.filter(|one| !compared.contains(*one)).collect();
+    let instances: HashSet<_> = instances
+        .filter(|instance| !pass.compared_instances.contains(*instance))
+        .collect();
     if instances.is_empty() {
-        return Ok(());
+        return Ok(Vec::new());
     }
+
     let started = dispatcher.instances.started(&dispatcher.pool);
     let namesakes: HashSet<_> = draft
         .report
@@ -49,9 +51,9 @@ pub(super) fn add(
         .filter(|drift| origin::is_namesake(&drift.before, &drift.after))
         .map(|drift| &drift.address)
         .collect();
-    let upcoming: HashSet<NodeId> = to_read.iter().copied().collect();
     let node = |id: &NodeId| draft.graph.node(*id);
-    let mut must_restart = false;
+
+    let mut requests = Vec::new();
     for (instance, mut ids) in recorded(draft, Kind::Resource, &instances) {
         ids.retain(|id| node(id).storage == Storage::Service);
         let (read, unread): (Vec<_>, Vec<_>) = ids
@@ -68,10 +70,11 @@ pub(super) fn add(
             None => false,
         };
         let is_checked =
-            is_found || was_sampled(&unread) || ids.iter().any(|id| upcoming.contains(id));
+            is_found || was_sampled(&unread) || ids.iter().any(|id| pass.queued.contains(id));
         if is_checked && !is_elsewhere {
             continue;
         }
+
         ids.retain(|id| node(id).reading == Reading::Skipped && node(id).may_read);
         if is_elsewhere || !read.is_empty() {
             let cause = if is_elsewhere {
@@ -79,27 +82,21 @@ pub(super) fn add(
             } else {
                 Cause::MissingSample
             };
-            for id in &ids {
-                must_restart |= dispatcher.read_next_time(&node(id).address, cause);
-            }
+            requests.extend(ReadRequest::for_each(ids, cause));
             continue;
         }
         let candidates: Result<Vec<_>, _> = ids
             .iter()
             .map(|id| Clues::of(draft, &dispatcher.pool, *id))
             .collect();
-        if let Some(Clues { id, .. }) = candidates?.into_iter().min_by_key(Clues::rank) {
-            dispatcher
-                .causes
-                .insert(node(&id).address.clone(), Cause::Sample);
-            to_read.push(id);
+        if let Some(sample) = candidates?.into_iter().min_by_key(Clues::rank) {
+            requests.push(ReadRequest {
+                node: sample.id,
+                cause: Cause::Sample,
+            });
         }
     }
-    if must_restart {
-        Err(Halt::Restart)
-    } else {
-        Ok(())
-    }
+    Ok(requests)
 }
 
 /// Whether an earlier apply has found an object, with the settings that the instance still has.

@@ -275,7 +275,9 @@ impl Dispatcher<'_> {
             .at(instance)
             .filter(|_| !self.rules.mode.is_destroy())
         {
-            self.ephemerals.add(graph, &provider.instance.dependencies);
+            self.reads
+                .ephemerals
+                .add(graph, &provider.instance.dependencies);
         }
     }
 }

@@ -77,7 +77,7 @@ impl Dispatcher<'_> {
         }
         let mismatch = presumed
             .and_then(|presumed| site.check(&presumed).err())
-            .or_else(|| self.elsewhere.get(&record.instance).cloned());
+            .or_else(|| self.reads.other_account(&record.instance).cloned());
         draft
             .report
             .displaced

@@ -23,6 +23,7 @@ use super::examine::{ResourceJob, Source};
 use super::inputs::Inputs;
 use super::jobs::{Job, Jobs};
 use super::late_reads::LateReads;
+use super::reads::Reads;
 use super::reuse::{Reuse, Reused};
 use super::triggers::Triggers;
 use crate::bodies::{Body, Role};
@@ -31,7 +32,6 @@ use crate::plan::data::scope::Scope;
 use crate::plan::graph::canonical::KnownProviders;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
-use crate::plan::graph::ephemerals::NeededEphemerals;
 use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, Reading, Visited};
 use crate::plan::moves::declared::not_convertible;
 use crate::proposed::placeholder;
@@ -40,7 +40,6 @@ use crate::providers::instances::{self, Instances, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::Match;
-use crate::records::location::Mismatch;
 use crate::records::{LastRead, Record, recorded_marks};
 use crate::run::options::Refresh;
 use crate::run::shell::Provisioning;
@@ -59,13 +58,10 @@ pub(crate) struct Dispatcher<'a> {
     /// The state's key for fingerprints.
     pub(crate) key: [u8; 32],
     pub(crate) instances: Instances,
-    pub(crate) ephemerals: NeededEphemerals,
+    /// The only part that is kept from one pass to the next.
+    pub(crate) reads: Reads,
     pub(crate) reuse: Reuse,
     pub(crate) inputs: Inputs,
-    /// Why resources are not skipped although no change reaches them.
-    pub(crate) causes: HashMap<Address, Cause>,
-    /// The instances that have turned out to be in another account than Terraform's records.
-    pub(crate) elsewhere: HashMap<Address, Mismatch>,
     pub(crate) late_reads: LateReads,
     pub(crate) triggers: Triggers,
     pub(crate) block_rules: BlockRules,
@@ -105,18 +101,6 @@ impl Dispatcher<'_> {
         node.kind == Kind::Data
             && (node.waits.upstream.uncertain && self.in_scope(&node.address)
                 || self.rules.mode.stays_unread(&node.address))
-    }
-
-    /// Whether this conversation has given an answer that it should not have, and has to start
-    /// over.
-    pub(crate) fn must_restart(&self) -> bool {
-        self.ephemerals.grew || self.reuse.grew
-    }
-
-    /// Has the next pass read a resource. Returns whether this pass did not know that.
-    pub(crate) fn read_next_time(&mut self, address: &Address, cause: Cause) -> bool {
-        self.causes.entry(address.clone()).or_insert(cause);
-        self.inputs.due.insert(address.clone())
     }
 
     pub(crate) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
@@ -172,20 +156,13 @@ impl Dispatcher<'_> {
         let dependency_changes = uses_change(&mut draft.graph, id, &body, provider);
         draft.graph.node_mut(id).may_read = self.rules.is_due(&body, LastRead::Never, true);
         let node = draft.graph.node(id);
-        let cause = match node.last_read() {
-            Some(LastRead::Never) if self.instances.is_synced => Some(Cause::Terraform),
-            Some(LastRead::Never) => Some(Cause::Unread),
-            Some(LastRead::Unverified | LastRead::Suspect) => Some(Cause::Unverified),
-            _ => None,
-        };
-        if let Some(cause) = cause {
-            self.causes.entry(node.address.clone()).or_insert(cause);
-        }
         let intents = draft.prior.intents_of(node).to_vec();
         let fingerprint = match &node.head {
             Some(head) if self.accepts_fingerprint(node, provider) => head.fingerprint,
             _ => node.fingerprint,
         };
+        self.check_last_read(node);
+
         let facts = Facts {
             body: &body,
             fingerprint,
@@ -196,7 +173,7 @@ impl Dispatcher<'_> {
             expires: node.expires,
             requested: self.to_replace.contains(&body.address),
             triggered: self.triggers.fire_for(&draft.graph, &body.address),
-            must_read: self.inputs.due.contains(&body.address)
+            must_read: self.reads.is_required(&body.address)
                 || self
                     .rules
                     .relocates(&body.address, &provider.instance.address)
@@ -240,12 +217,23 @@ impl Dispatcher<'_> {
         if node.matched != Match::OtherLogin {
             return node.matched == Match::EarlierFormat;
         }
-        if self.rules.options.refresh == Refresh::Off
-            || !provider.connection(&self.pool).names_account
-        {
-            self.causes.insert(node.address.clone(), Cause::Login);
+        let can_confirm_account = self.rules.options.refresh != Refresh::Off
+            && provider.connection(&self.pool).names_account;
+        if !can_confirm_account {
+            self.reads.note_cause(&node.address, Cause::Login);
         }
-        self.causes.get(&node.address) != Some(&Cause::Login)
+        can_confirm_account && !self.reads.distrusts_login(&node.address)
+    }
+
+    /// Notes the reason if a record itself says that its object has to be read.
+    fn check_last_read(&mut self, node: &Node) {
+        let cause = match node.last_read() {
+            Some(LastRead::Never) if self.instances.is_synced => Cause::Terraform,
+            Some(LastRead::Never) => Cause::Unread,
+            Some(LastRead::Unverified | LastRead::Suspect) => Cause::Unverified,
+            Some(LastRead::Assumed | LastRead::At(_)) | None => return,
+        };
+        self.reads.note_cause(&node.address, cause);
     }
 
     fn examine(
@@ -312,9 +300,7 @@ impl Dispatcher<'_> {
         let version = record.and_then(|record| Some(record.object.as_ref()?.schema_version));
         if visit.plans_first && version != Some(subject.schema().version) {
             visit.plans_first = false;
-            self.causes
-                .entry(body.address.clone())
-                .or_insert(Cause::Schema);
+            self.reads.note_cause(&body.address, Cause::Schema);
         }
         if visit.plans_first && subject.storage() != Storage::State {
             self.inputs.add_aged(id);
@@ -417,7 +403,9 @@ impl Dispatcher<'_> {
             .any(|value| !value.is_wholly_known());
         let has_commands = !self.block_rules.after_create(&body.address).is_empty();
         if body_waits || has_commands || !is_known && !provider.instance.ephemeral.is_empty() {
-            self.ephemerals.add(graph, &graph.node(id).dependencies);
+            self.reads
+                .ephemerals
+                .add(graph, &graph.node(id).dependencies);
         }
         (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))
     }
@@ -440,7 +428,7 @@ impl Dispatcher<'_> {
             self.late_reads.add_reader(&body);
         }
         let is_behind_change =
-            must_wait(&mut draft.graph, id, &body) || self.late_reads.due.contains(&body.address);
+            must_wait(&mut draft.graph, id, &body) || self.reads.is_deferred(&body.address);
         draft.graph.node_mut(id).passes_on_wait = is_behind_change && is_determined;
         let must_wait = is_behind_change && !is_determined;
         let node = draft.graph.node(id);
@@ -466,6 +454,7 @@ impl Dispatcher<'_> {
             return Ok(Some(draft.unchanged(id)));
         }
         if let Some(head) = node.head.as_ref().filter(|_| !must_wait && same)
+            && !self.reads.is_required(&body.address)
             && let Some(reused) = self.reuse.decide(
                 self.rules,
                 self.pool.providers(),
@@ -528,7 +517,7 @@ impl Dispatcher<'_> {
         let subject = provider.subject(&self.pool, &body)?;
         let can_open = body.config.is_wholly_known() && !must_wait(&mut draft.graph, id, &body);
         if can_open
-            && self.ephemerals.addresses.contains(&body.address)
+            && self.reads.ephemerals.addresses.contains(&body.address)
             && let Some(slot) = self.slot(&draft.graph, id, &body, provider)
         {
             self.jobs.push(

@@ -136,7 +136,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         targets,
         steps,
         calls: answers.functions.digests(),
-        ephemerals: dispatcher.ephemerals.addresses.into_iter().collect(),
+        ephemerals: dispatcher.reads.ephemerals.addresses.into_iter().collect(),
         deleters: Some(deleters),
         remaining: Some(
             Remaining::new(
