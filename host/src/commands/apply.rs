@@ -360,6 +360,13 @@ fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
         context
             .terminal
             .report(&plan.document().warnings, plan.sources());
+        if plan.inner().has_first_reads() {
+            let count = plan.inner().never_read();
+            let noun = if count == 1 { "object" } else { "objects" };
+            context.terminal.line(&format!(
+                "This apply also reads {count} {noun} that pravo has never read."
+            ));
+        }
     }
 }
 

@@ -193,6 +193,9 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
     if !plan.extra_reads().is_empty() {
         document["extra_reads"] = serde_json::json!(plan.extra_reads());
     }
+    if plan.never_read() > 0 {
+        document["never_read"] = plan.never_read().into();
+    }
     for (name, changes) in [("published", plan.published()), ("outputs", plan.outputs())] {
         if !changes.is_empty() {
             document[name] = changes

@@ -254,8 +254,24 @@ pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, format: Form
         let reasons = Vec::from_iter(values.extra_reads.iter().map(ToString::to_string));
         lines.push(format!("Refresh: {}.", plain_line(&reasons.join("; "))));
     }
+    if values.never_read > 0 {
+        lines.push(never_read_line(values.never_read));
+    }
     lines.push(graph_line(plan.graph));
     lines
+}
+
+/// The line for the objects that a plan knows only from Terraform's state.
+fn never_read_line(count: usize) -> String {
+    let (noun, pronoun) = if count == 1 {
+        ("object", "it")
+    } else {
+        ("objects", "them")
+    };
+    format!(
+        "Unchecked: pravo has never read {count} {noun} in Terraform's state. The next apply of \
+         the whole root reads {pronoun} once."
+    )
 }
 
 /// `Plan: A to add, C to change, D to destroy.`

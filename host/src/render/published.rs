@@ -22,6 +22,8 @@ pub(crate) struct ValueChanges<'a> {
     published: &'a [PublishedChange],
     outputs: &'a [PublishedChange],
     pub(super) extra_reads: &'a [ExtraReads],
+    /// How many skipped objects pravo has never read.
+    pub(super) never_read: usize,
 }
 
 impl<'a> ValueChanges<'a> {
@@ -30,6 +32,7 @@ impl<'a> ValueChanges<'a> {
             published: plan.published(),
             outputs: plan.outputs(),
             extra_reads: plan.extra_reads(),
+            never_read: plan.never_read(),
         }
     }
 

@@ -18,6 +18,7 @@ mod refresh;
 mod saved;
 mod team;
 mod twin;
+mod unread;
 mod upgrades;
 mod writes;
 

@@ -214,7 +214,7 @@ provider "aws" {
     team.ours(&format!("{APPLY} -minimal-refresh"))
         .exits(0)
         .says(&["log_group.this: Refreshing"])
-        .prints(&["1 refreshed, 1 not read"]);
+        .prints(&["2 read because pravo has never read them before"]);
     team.ours(&format!("{elsewhere} -target=module.logs"))
         .prints(&[
             "Held back: module.logs.aws_cloudwatch_log_group.this.",

@@ -32,6 +32,7 @@ pub(super) fn annotations(
         && puts.is_empty()
         && content.removes.is_empty()
         && content.last.is_empty()
+        && !content.never_read.is_due
         && plan.is_empty()
         && content.footprint.as_ref().is_none_or(Footprint::is_empty)
     {

@@ -12,7 +12,7 @@
 //! | When are intents and results committed? | `turns` |
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
 //! | Which configuration deletes an object? | `deleters` |
-//! | Which other objects are read after the steps? | `recheck` |
+//! | Which other objects are read after the steps? | `recheck`, `run::first_reads` |
 //! | How do several rounds form one transaction? | `rounds` |
 //! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
 //! | Which outputs of a Terraform project are stored? | `outputs` |

@@ -5,6 +5,7 @@
 //! a failure are skipped, and the rest continue.
 
 mod finish;
+mod first_reads;
 mod marking;
 mod recheck;
 mod rehearsal;
@@ -260,6 +261,7 @@ impl<'a> Applier<'a> {
         let content = &self.request.plan.content;
         !content.steps.is_empty()
             || !content.imports.is_empty()
+            || content.never_read.is_due
             || !self.pending_fingerprints.is_empty()
     }
 
@@ -302,6 +304,8 @@ impl<'a> Applier<'a> {
         self.applied.errors.extend(verified.err());
         let confirmed = Box::pin(self.read_suspects()).await;
         self.applied.errors.extend(confirmed.err());
+        let first_reads = Box::pin(self.read_for_first_time()).await;
+        self.applied.errors.extend(first_reads.err());
         locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
     }
@@ -340,6 +344,17 @@ impl<'a> Applier<'a> {
             provider.hide_secrets(pool, &mut subject);
         }
         Some((slot, subject))
+    }
+
+    /// The body of an object that is read after the steps, if it is known and has the type and the
+    /// provider instance of the record.
+    fn known_body_of(&self, record: &Record) -> Option<&Body> {
+        self.due_bodies.get(&record.address).filter(|body| {
+            let instance = self.instances.get(body.instance);
+            body.config.is_wholly_known()
+                && *body.type_name == record.type_name
+                && instance.is_some_and(|provider| provider.instance.address == record.instance)
+        })
     }
 
     async fn commit(&mut self, changes: Vec<Change>) -> Result<(), Diagnostic> {
@@ -422,7 +437,10 @@ impl<'a> Applier<'a> {
     }
 
     fn add_body(&mut self, body: Box<Body>) {
-        if self.context.recheck.due.contains_key(&body.address) {
+        let never_read = &self.request.plan.content.never_read;
+        if self.context.recheck.due.contains_key(&body.address)
+            || never_read.is_due_for(&body.address)
+        {
             self.due_bodies
                 .insert(body.address.clone(), (*body).clone());
         }

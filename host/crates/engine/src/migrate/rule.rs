@@ -83,7 +83,7 @@ pub fn unread(head: state::Head) -> state::Head {
 }
 
 /// The head of a resource that Terraform's state has when syncing begins. Plans compare the record
-/// with its code, and read the object only if they differ.
+/// with its code, and read the object only if they differ, until an apply has read it once.
 pub fn assumed(head: state::Head) -> state::Head {
     Head {
         last_read: LastRead::Assumed,

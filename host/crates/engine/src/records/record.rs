@@ -44,7 +44,8 @@ pub(crate) enum LastRead {
     /// It is not known to have been read in its location, or not since another program has run.
     Never,
     /// It was in Terraform's state when syncing began, and nothing has cast doubt on it since. It has
-    /// no location.
+    /// no location, unless it was updated without a read. The first apply of the whole
+    /// specification reads the object.
     Assumed,
     /// Another change may have affected the object, or the record comes from a backup. The next
     /// plan reads it regardless of its refresh age.

@@ -81,6 +81,8 @@ pub(super) struct Bench {
     pub(super) relocate: Vec<Address>,
     pub(super) also_at: Vec<Address>,
     pub(super) consent: crate::Consent,
+    /// Whether plans are made as by `pravo apply`, and not as by `pravo plan`.
+    pub(super) is_applied_at_once: bool,
     pub(super) operator: Operator,
     pub(super) now: u64,
     pub(super) lines: Arc<Lines>,
@@ -119,6 +121,7 @@ impl Bench {
             relocate: Vec::new(),
             also_at: Vec::new(),
             consent: crate::Consent::default(),
+            is_applied_at_once: false,
             operator: Operator::default(),
             now: 1_000_000,
             lines: Arc::default(),
@@ -177,6 +180,7 @@ impl Bench {
             .relocating(&self.relocate)
             .also_at(&self.also_at)
             .with_consent(self.consent)
+            .applied_at_once(self.is_applied_at_once)
             .run()
             .await
     }

@@ -21,6 +21,7 @@ mod deposed;
 mod destroy;
 mod drift;
 mod failures;
+mod first_reads;
 mod front_end;
 mod growth;
 mod implied_moves;

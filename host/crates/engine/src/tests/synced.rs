@@ -15,7 +15,7 @@ use crate::{ForeignChanges, Refresh};
 
 const SAMPLE: &str = "a (1 read because nothing else confirms the account)";
 
-fn named(name: &str) -> Struct {
+pub(super) fn named(name: &str) -> Struct {
     thing().with("name", name)
 }
 
@@ -26,7 +26,7 @@ fn strip(record: &mut Record) {
 }
 
 /// Only Terraform has applied `a`, `b` and these resources. One is inside the one that its note names.
-async fn first_day(others: impl IntoIterator<Item = (&str, Struct)>) -> Bench {
+pub(super) async fn first_day(others: impl IntoIterator<Item = (&str, Struct)>) -> Bench {
     let mut bench = accounts::bench();
     bench.script.settings.language = Language::Terraform;
     bench.world.lock().unwrap().is_pure = true;
@@ -50,7 +50,14 @@ async fn first_day(others: impl IntoIterator<Item = (&str, Struct)>) -> Bench {
     bench
 }
 
-fn delete(bench: &Bench, is_gone: impl Fn(&str) -> bool) {
+/// Applies as release 0.6.0 did, which left the skipped objects unread.
+pub(super) async fn apply_without_first_reads(bench: &mut Bench) {
+    let mut plan = bench.plan().await.unwrap();
+    plan.content.never_read = Default::default();
+    assert!(bench.apply_plan(&plan).await.unwrap().is_complete());
+}
+
+pub(super) fn delete(bench: &Bench, is_gone: impl Fn(&str) -> bool) {
     let objects = &mut bench.world.lock().unwrap().objects;
     objects.retain(|_, object| !is_gone(object.attribute("name").as_str().unwrap()));
 }
@@ -77,12 +84,12 @@ fn colleague(bench: &mut Bench, name: &str, removes: bool) {
 }
 
 #[tokio::test]
-async fn the_first_plan_reads_one_object_and_its_apply_locates_only_that() {
+async fn the_first_plan_reads_one_object_and_locates_only_that() {
     let mut bench = first_day([("document", look().with("key", of("b", "id")))]).await;
     bench.calls();
     assert_eq!(bench.warnings().await, [""; 0]);
     assert_eq!(bench.reads(), ["a"]);
-    bench.applied().await;
+    apply_without_first_reads(&mut bench).await;
     let records = bench.state.view().records;
     let is_located = |name: &str| !records[name].object.as_ref().unwrap().private.is_empty();
     assert_eq!(["a", "b"].map(is_located), [true, false]);
@@ -144,7 +151,7 @@ async fn an_unread_object_of_another_instance_stays_protected() {
         .on("$second")
         .meta(|meta| meta.prevent_destroy = true);
     let mut bench = first_day([("c", named("c").on("$second")), ("inner", inner)]).await;
-    bench.applied().await;
+    apply_without_first_reads(&mut bench).await;
     bench.script.remove("b");
     let refusal = bench.planned().await;
     bench.options.refresh = Refresh::All;
@@ -203,7 +210,7 @@ async fn a_removal_reads_what_held_the_object_or_everything_without_the_history(
 #[tokio::test]
 async fn an_unread_record_changes_no_namesake_in_another_account() {
     let mut bench = first_day([("old", named("old"))]).await;
-    bench.applied().await;
+    apply_without_first_reads(&mut bench).await;
     answer(&bench, Some("222"));
     bench.script.set("b", named("b").with("note", "new"));
     bench.script.remove("old");
@@ -231,7 +238,7 @@ async fn an_unread_record_changes_no_namesake_in_another_account() {
 #[tokio::test]
 async fn a_read_that_fails_in_another_account_holds_the_records_back() {
     let mut bench = first_day([]).await;
-    bench.applied().await;
+    apply_without_first_reads(&mut bench).await;
     bench.options.refresh = Refresh::All;
     bench.fault("read b", Fault::Reject);
     bench.plan().await.unwrap_err();
@@ -275,7 +282,7 @@ async fn a_record_with_an_older_schema_is_read() {
 #[tokio::test]
 async fn an_unread_object_is_not_missing_in_another_account() {
     let mut bench = first_day([]).await;
-    bench.applied().await;
+    apply_without_first_reads(&mut bench).await;
     answer(&bench, Some("222"));
     delete(&bench, |_| true);
     let state = bench.state.view();

@@ -111,12 +111,7 @@ impl Applier<'_> {
             let Some((slot, mut subject)) = self.provider_of(&record) else {
                 continue;
             };
-            let body = self.due_bodies.get(&record.address).filter(|body| {
-                let instance = self.instances.get(body.instance);
-                body.config.is_wholly_known()
-                    && *body.type_name == record.type_name
-                    && instance.is_some_and(|provider| provider.instance.address == record.instance)
-            });
+            let body = self.known_body_of(&record);
             if let Some(body) = body {
                 subject = subject.hiding(body);
             }

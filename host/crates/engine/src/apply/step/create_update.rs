@@ -71,15 +71,17 @@ impl RunningStep<'_> {
     /// step that is still to come may change the object again.
     fn last_read(&self, record: &Record, failed: bool) -> LastRead {
         let job = self.job;
-        let stays_unverified = job.work == Work::Update
-            && job
-                .record
-                .as_ref()
-                .is_some_and(|old| old.head.is_unverified());
+        let before_update = match &job.record {
+            Some(old) if job.work == Work::Update => Some(old.head.last_read),
+            _ => None,
+        };
+        let stays_unverified = before_update == Some(LastRead::Unverified);
         if stays_unverified || self.context.recheck.is_due(&record.address, job.concurrent) {
             LastRead::Unverified
         } else if failed || self.context.recheck.suspects.contains(&record.address) {
             LastRead::Suspect
+        } else if before_update == Some(LastRead::Assumed) {
+            LastRead::Assumed
         } else {
             LastRead::At(Timestamp::now())
         }

@@ -7,6 +7,7 @@
 //! | Which addresses do `--target` and `--exclude` select? | `scope` |
 //! | What is left for the next round of an apply? | `remaining` |
 //! | Why has it read more than the edits reach? | `reads` |
+//! | Which objects has pravo never read? | `never_read` |
 //! | Which state may a saved plan be applied to? | `provenance`, `basis` |
 //! | Which secrets stay out of a plan file? | `withheld` |
 //! | Which rules of a policy may wait for the apply? | `policies` |
@@ -18,6 +19,7 @@ pub(super) mod file;
 mod lookups;
 pub(super) mod merge;
 pub(super) mod mode;
+pub(super) mod never_read;
 pub(crate) mod outputs;
 pub(super) mod plan;
 pub(super) mod policies;

@@ -15,6 +15,7 @@ use pravo_model::{Address, Dependencies, Location, Path, Value};
 use serde::{Deserialize, Serialize};
 
 use super::basis::{Basis, Footprint};
+use super::never_read::NeverRead;
 use super::outputs::PlannedOutputs;
 use super::provenance::Provenance;
 use super::publication::{Publication, PublishedChange};
@@ -91,6 +92,18 @@ impl Plan {
     #[doc(hidden)]
     pub fn extra_reads(&self) -> &[ExtraReads] {
         &self.content.extra_reads
+    }
+
+    /// How many objects it has skipped although pravo has never read them.
+    #[doc(hidden)]
+    pub fn never_read(&self) -> usize {
+        self.content.never_read.addresses.len()
+    }
+
+    /// Whether its apply reads those objects after the changes.
+    #[doc(hidden)]
+    pub fn has_first_reads(&self) -> bool {
+        self.content.never_read.is_due
     }
 
     /// The outputs of a Terraform project that change.
@@ -184,6 +197,7 @@ impl Plan {
             && content.heads.is_empty()
             && content.addresses.is_empty()
             && content.checked_changes.is_empty()
+            && !content.never_read.is_due
             && content.instances.is_empty())
     }
 
@@ -381,6 +395,8 @@ pub(crate) struct Content {
     pub(crate) login_inputs: BTreeSet<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(crate) extra_reads: Vec<ExtraReads>,
+    #[serde(default, skip_serializing_if = "NeverRead::is_empty")]
+    pub(crate) never_read: NeverRead,
     /// `None` if the state has the same ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) provider_settings: Option<ProviderSettings>,

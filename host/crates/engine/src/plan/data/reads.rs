@@ -28,6 +28,8 @@ pub(crate) enum Cause {
     Unverified,
     /// Its fingerprint differs, and releases up to 0.5 have stored nothing that tells why.
     EarlierRelease,
+    /// The plan is about to be applied, and pravo has so far relied on Terraform's record.
+    FirstRead,
     /// A change uses its values. That counts as part of the edit, so no plan lists this cause.
     Input,
 }
@@ -54,6 +56,8 @@ impl std::fmt::Display for ExtraReads {
             Cause::Schema => "the provider's schema changed",
             Cause::Unread => "no apply has recorded a read yet",
             Cause::Unverified => "a restore or an earlier apply left records unchecked",
+            Cause::FirstRead if self.count == 1 => "pravo has never read it before",
+            Cause::FirstRead => "pravo has never read them before",
             Cause::Input => "a change uses the values",
             Cause::EarlierRelease => {
                 "the login, settings or code changed since an older pravo applied"

@@ -301,8 +301,12 @@ impl Node {
 
     /// Whether it is skipped, and pravo has never read its object in a service.
     pub(crate) fn is_assumed(&self) -> bool {
-        self.reading == Reading::Skipped
-            && self.may_read
+        self.reading == Reading::Skipped && self.awaits_first_read()
+    }
+
+    /// Whether pravo has never read its object in a service, and the options allow a read.
+    pub(crate) fn awaits_first_read(&self) -> bool {
+        self.may_read
             && self.storage == Storage::Service
             && self.last_read() == Some(LastRead::Assumed)
     }

@@ -477,6 +477,8 @@ impl Integrator<'_> {
     /// Sets the time of the last read.
     fn touch(&mut self) {
         if let Some(head) = &mut self.node.head {
+            // An update does not count as a read, so the first read is stored before the step.
+            self.node.head_changed |= head.last_read == LastRead::Assumed;
             head.last_read = LastRead::At(self.rules.options.now);
         }
     }

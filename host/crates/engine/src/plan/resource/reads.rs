@@ -80,6 +80,12 @@ impl Reads {
         to_read_now
     }
 
+    /// Has an address read that the current pass has yet to decide.
+    pub(crate) fn require(&mut self, address: &Address, cause: Cause) {
+        self.note_cause(address, cause);
+        self.required.insert(address.clone());
+    }
+
     /// Has a new pass read an address that the current pass has already decided.
     pub(crate) fn require_in_new_pass(&mut self, address: &Address, cause: Cause) {
         self.note_cause(address, cause);

@@ -205,6 +205,7 @@ impl<'a> Planner<'a> {
                 language: settings.language,
             },
             scope: mode.initial_scope(),
+            is_applied_at_once: request.is_applied_at_once,
             to_replace: request.options.replace.iter().collect(),
             pool: Arc::clone(&services.pool),
             key,

@@ -27,6 +27,8 @@ pub struct PlanRun<'a> {
     pub(super) remaining: Option<&'a Remaining>,
     /// When the first round was started.
     pub(super) planned_at: Timestamp,
+    /// See [`PlanRun::applied_at_once`].
+    pub(super) is_applied_at_once: bool,
     publishing: Option<Publishing<'a>>,
 }
 
@@ -50,6 +52,7 @@ impl<'a> Engine<'a> {
             also_at: &[],
             consent: Consent::default(),
             remaining: None,
+            is_applied_at_once: false,
             publishing: None,
         }
     }
@@ -68,6 +71,15 @@ impl<'a> PlanRun<'a> {
     #[doc(hidden)]
     pub fn also_at(mut self, instances: &'a [Address]) -> Self {
         self.also_at = instances;
+        self
+    }
+
+    /// Says whether the same command goes on to apply the plan. Such a plan reads the objects that
+    /// pravo has never read, if it covers the whole specification. Any other plan could not store
+    /// those reads, and would have to repeat them every time.
+    #[doc(hidden)]
+    pub fn applied_at_once(mut self, is_applied_at_once: bool) -> Self {
+        self.is_applied_at_once = is_applied_at_once;
         self
     }
 

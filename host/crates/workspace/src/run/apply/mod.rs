@@ -23,7 +23,7 @@ use self::rounds::Review;
 pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
 pub use self::undo::Undo;
 use self::undone_outputs::UndoneOutputs;
-use super::plan::provenance;
+use super::plan::{PlanUse, provenance};
 use crate::base::blocking::{STACK, blocking};
 use crate::base::values::some_of;
 use crate::loader::gitignore::Rules;
@@ -170,7 +170,7 @@ impl<'w> LockedWorkspace<'w> {
     /// # Errors
     /// The same as [`Workspace::plan`].
     pub async fn plan(self, options: &PlanOptions) -> Result<PendingApply<'w>, Error> {
-        let plan = self.workspace.plan(options).await?;
+        let plan = self.workspace.plan_for(PlanUse::Apply, options).await?;
         Ok(PendingApply {
             origin: Origin::Planned(self.workspace.front_end_for_apply(&plan)),
             locked: self,

@@ -63,6 +63,15 @@ pub struct PlanOptions {
     pub import: Option<(Address, String)>,
 }
 
+/// What happens to a plan once it is computed.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum PlanUse {
+    /// It is shown or saved.
+    Review,
+    /// The same command applies it, under the lock that it already holds.
+    Apply,
+}
+
 /// A plan that has been checked against the policies.
 #[derive(Clone)]
 pub struct CheckedPlan {
@@ -141,6 +150,14 @@ impl Workspace {
     /// If the specification, a policy file or a provider reports an error, if the providers do not
     /// match the lock file, or if the state appears to be missing.
     pub async fn plan(&self, options: &PlanOptions) -> Result<CheckedPlan, Error> {
+        self.plan_for(PlanUse::Review, options).await
+    }
+
+    pub(crate) async fn plan_for(
+        &self,
+        intended_use: PlanUse,
+        options: &PlanOptions,
+    ) -> Result<CheckedPlan, Error> {
         let policies = Policies::load(
             &self.loader,
             &self.loaded,
@@ -164,7 +181,8 @@ impl Workspace {
             .engine(&front_end)
             .plan(&*view, self.engine_options(options, &*view)?)
             .relocating(&options.relocate)
-            .also_at(&options.also_at);
+            .also_at(&options.also_at)
+            .applied_at_once(intended_use == PlanUse::Apply);
         let run = run.with_consent(Consent {
             adopt: options.adopt,
             force_conflicts: options.force_conflicts,

@@ -27,6 +27,7 @@ use super::reads::Reads;
 use super::reuse::{Reuse, Reused};
 use super::triggers::Triggers;
 use crate::bodies::{Body, Role};
+use crate::plan::data::mode::Mode;
 use crate::plan::data::reads::Cause;
 use crate::plan::data::scope::Scope;
 use crate::plan::graph::canonical::KnownProviders;
@@ -52,6 +53,8 @@ pub(crate) struct Dispatcher<'a> {
     pub(crate) rules: Rules<'a>,
     /// `None` if everything is planned.
     pub(crate) scope: Option<Scope>,
+    /// Whether the same command goes on to apply the plan.
+    pub(crate) is_applied_at_once: bool,
     /// The addresses of `--replace`.
     pub(crate) to_replace: HashSet<&'a Address>,
     pub(crate) pool: Arc<Pool>,
@@ -93,6 +96,14 @@ impl Dispatcher<'_> {
 
     pub(crate) fn in_scope(&self, address: &Address) -> bool {
         self.scope.as_ref().is_none_or(|scope| scope.holds(address))
+    }
+
+    /// Whether the plan compares the whole specification with the state. An undo goes by the
+    /// history instead.
+    pub(crate) fn covers_everything(&self) -> bool {
+        matches!(self.rules.mode, Mode::Change | Mode::NextRound(_))
+            && self.scope.is_none()
+            && !self.rules.options.departures.is_undo
     }
 
     /// Whether a node is a data source that waits for an interrupted create. Its record is from before
@@ -227,6 +238,10 @@ impl Dispatcher<'_> {
 
     /// Notes the reason if a record itself says that its object has to be read.
     fn check_last_read(&mut self, node: &Node) {
+        if node.awaits_first_read() && self.is_applied_at_once && self.covers_everything() {
+            return self.reads.require(&node.address, Cause::FirstRead);
+        }
+
         let cause = match node.last_read() {
             Some(LastRead::Never) if self.instances.is_synced => Cause::Terraform,
             Some(LastRead::Never) => Cause::Unread,

@@ -7,6 +7,7 @@ use pravo_model::plan::PlanDocument;
 use pravo_model::{Address, Dependencies, Location};
 
 use super::basis::{basis, disposable};
+use super::never_read;
 use super::schedule::Scheduled;
 use super::uses::Uses;
 use crate::plan::data::basis::Basis;
@@ -35,12 +36,13 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     } = scheduled;
     let Planner {
         mut draft,
-        dispatcher,
+        mut dispatcher,
         answers,
         moves,
         key,
         ..
     } = planner;
+    draft.content.never_read = never_read::list(&draft, &mut dispatcher, &left_out.displaced);
     let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
 
     extra_reads::explain(&mut draft, &dispatcher, &left_out.displaced)?;
@@ -253,7 +255,7 @@ fn add_writes(
             }
             (_, Some(head))
                 if is_current && node.head_changed
-                    || node.has_action() && updated(head) != *head =>
+                    || node.has_action() && (node.head_changed || updated(head) != *head) =>
             {
                 match draft.prior.load(node).map_err(Failure::of)? {
                     Some(record)

@@ -16,6 +16,7 @@ mod adjust;
 mod assemble;
 mod basis;
 mod check;
+mod never_read;
 mod schedule;
 mod uses;
 
