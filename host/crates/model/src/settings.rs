@@ -7,7 +7,7 @@ use pravo_diag::Span;
 
 use crate::front_end::Language;
 use crate::specification::VersionConstraint;
-use crate::{Address, RefreshAge};
+use crate::{Address, RefreshAge, Value};
 
 /// The settings of a root.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -226,4 +226,18 @@ pub struct Connection {
     pub within_account: &'static [&'static str],
     /// Phrases, in lower case, with which it refuses to work in the account of its login.
     pub rejections: &'static [&'static str],
+    /// `None` if the provider has no such setting. Otherwise the tags may still be empty.
+    pub default_tags: Option<DefaultTags>,
+}
+
+/// The tags that a provider instance adds to those of each resource.
+#[doc(hidden)]
+#[derive(Clone, Debug)]
+pub struct DefaultTags {
+    /// The attribute with the tags that a resource sets itself.
+    pub own_attribute: &'static str,
+    /// The attribute with all tags of an object, including the defaults.
+    pub merged_attribute: &'static str,
+    /// The current defaults, from the configuration and the environment.
+    pub tags: BTreeMap<String, Value>,
 }

@@ -1,10 +1,10 @@
 //! Records of Terraform's that do not tell the truth about their objects.
 
-use pravo_tests::support::parts::service_provider_directory;
+use pravo_tests::support::parts::{Server, provider_directory, service_provider_directory};
 use pravo_tests::support::services::Vault;
 use serde_json::{Value, json};
 
-use super::team::Team;
+use super::team::{STATE, Team};
 use crate::terraform_mode::APPLY;
 
 const PLAN: &str = "plan -minimal-refresh -detailed-exitcode";
@@ -86,4 +86,62 @@ fn the_plan_after_a_saved_one_shows_an_update_that_terraform_has_only_stored() {
     team.ours(PLAN)
         .exits(2)
         .prints(&["1 to change", "1 refreshed, 3 not read"]);
+}
+
+const LOG_GROUPS: &str = r#"
+variable "defaults" { default = "owner tier" }
+provider "aws" {
+  region                  = "eu-west-1"
+  access_key              = "test"
+  secret_key              = "test"
+  skip_metadata_api_check = true
+  default_tags { tags = { for key in compact(split(" ", var.defaults)) : key => "shop" } }
+  endpoints {
+    ec2  = "URL"
+    iam  = "URL"
+    logs = "URL"
+    sts  = "URL"
+  }
+}
+# This record is the smallest and has no tags, so it is the sample.
+resource "aws_cloudwatch_log_stream" "sample" {
+  name           = "s"
+  log_group_name = "shop-0"
+  depends_on     = [aws_cloudwatch_log_group.all]
+}
+resource "aws_cloudwatch_log_group" "all" {
+  count = 3
+  name  = "shop-${count.index}"
+}
+"#;
+
+#[test]
+fn removing_default_tags_plans_every_tagged_object_although_the_sample_has_none() {
+    let (Some(moto), Some(mirror)) = (Server::moto(), provider_directory()) else {
+        return;
+    };
+    let code = LOG_GROUPS.replace("URL", &moto.url());
+    let (Some(author), Some(team)) = (Team::with(&code), Team::with(&code)) else {
+        return;
+    };
+    author.use_mirror(&mirror);
+    team.use_mirror(&mirror);
+
+    // Terraform needs much longer for this provider, so a state of pravo's stands in for its own.
+    author.ours("init").exits(0);
+    author.ours(APPLY).exits(0);
+    let mut state = author.state();
+    state["terraform_version"] = "1.11.4".into();
+    team.write(STATE, &state.to_string());
+    team.ours("init").exits(0);
+
+    team.ours(PLAN)
+        .exits(0)
+        .prints(&["log_stream.sample: Refreshing", "1 refreshed, 3 not read"]);
+    team.ours(&format!("{PLAN} -var=defaults="))
+        .exits(2)
+        .prints(&[
+            "3 to change",
+            "3 read because the state has other default tags than the provider",
+        ]);
 }

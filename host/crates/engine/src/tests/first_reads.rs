@@ -179,6 +179,50 @@ async fn a_saved_plan_opens_the_login_for_its_first_reads() {
     assert_eq!(never_read(&mut bench).await, 0);
 }
 
+#[tokio::test]
+async fn a_sample_that_reveals_a_change_has_the_rest_of_its_instance_read() {
+    let narrow = |name| named(name).with("note", "narrow");
+    let mut bench = first_day([
+        ("a", narrow("a")),
+        ("c", narrow("c")),
+        ("x", narrow("x").on("$second")),
+        ("y", narrow("y").on("$second")),
+    ])
+    .await;
+    fail_update(&bench, "a");
+    fail_update(&bench, "c");
+    assert_eq!(
+        bench.explained().await,
+        "a b c x (2 read because nothing else confirms the account) \
+         (2 read because Terraform's state was outdated for another object)"
+    );
+    assert_eq!(bench.plan().await.unwrap().document.summary.change, 2);
+}
+
+#[tokio::test]
+async fn an_edited_object_tests_the_shortcut_in_place_of_a_sample() {
+    let mut bench = four_objects().await;
+    let edited = named("d").with("note", "narrow").with("password", "new");
+    bench.script.set("d", edited);
+    assert_eq!(bench.explained().await, "d");
+
+    fail_update(&bench, "d");
+    assert_eq!(
+        bench.explained().await,
+        "a b c d (3 read because Terraform's state was outdated for another object)"
+    );
+}
+
+#[tokio::test]
+async fn a_sample_whose_drift_needs_no_change_has_nothing_else_read() {
+    let mut bench = first_day([]).await;
+    set_in_service(&bench, "a", "note", "filled in by the service");
+    assert_eq!(
+        bench.explained().await,
+        "a (1 read because nothing else confirms the account)"
+    );
+}
+
 /// Leaves each object as it is, with a failed update, deleted or edited. After the first apply, a
 /// plan that skips must have the changes of one that reads everything.
 async fn play(fates: [u8; 4], is_applied_at_once: bool) {

@@ -67,6 +67,7 @@ pub fn connection(
         is_untrusted: false,
         within_account: profile.within_account,
         rejections: profile.rejections,
+        default_tags: (profile.default_tags)(&settings),
     }
 }
 

@@ -1,14 +1,17 @@
 //! Amazon Web Services.
 
+use std::collections::BTreeMap;
+
 use pravo_files::Environment;
-use pravo_model::settings::SettingClasses;
+use pravo_model::Value;
+use pravo_model::settings::{DefaultTags, SettingClasses};
 use pravo_net::aws::{CONFIG_FILE, PROFILE_VARIABLES, go_sdk};
 
 use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
 use crate::gateway::services::Aws;
 use crate::inputs::Evidence::Always;
 use crate::inputs::Role::{Credential, Input};
-use crate::location::{self, Probe};
+use crate::location::{self, Probe, Settings};
 use crate::pure::DependsOn::{Arguments, ArgumentsAndRegion};
 use crate::selectors::{is_selector, settings_file};
 
@@ -96,6 +99,7 @@ pub(super) const AWS: Profile = Profile {
         ..GUESSED
     },
     relations: super::relations::aws::ROWS,
+    default_tags: |settings| Some(default_tags(settings)),
     bookkeeping: &["latest_restorable_time"],
     tools: "aws boto3",
     ..UNKNOWN
@@ -118,6 +122,27 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
     },
     ..UNKNOWN
 };
+
+/// The provider takes default tags from environment variables too, and prefers the configured ones.
+fn default_tags(settings: &Settings<'_>) -> DefaultTags {
+    let mut tags = BTreeMap::new();
+    for name in settings.variable_names() {
+        if let Some(key) = name.strip_prefix("TF_AWS_DEFAULT_TAGS_") {
+            let value = settings.variable(&[name]).unwrap_or_default();
+            tags.insert(key.to_owned(), Value::from(value));
+        }
+    }
+
+    let configured = settings.within("default_tags").config.attribute("tags");
+    for (key, value) in configured.as_map().into_iter().flatten() {
+        tags.insert(key.to_string(), value.clone());
+    }
+    DefaultTags {
+        own_attribute: "tags",
+        merged_attribute: "tags_all",
+        tags,
+    }
+}
 
 fn selectors(environment: &Environment) -> Vec<(String, String)> {
     let section = PROFILE_VARIABLES

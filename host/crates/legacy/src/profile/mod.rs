@@ -19,7 +19,7 @@
 //! |---|---|---|
 //! | The original, from a public registry | `hashicorp/aws` | everything |
 //! | The same name in another registry | `example.com/hashicorp/aws` | `location`, `account`, the four fields after that, and the next row |
-//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations`, `overrides` and `bookkeeping`, which grant nothing |
+//! | The same last part | `acme/aws` | `selectors`, `setting_paths`, `relations`, `overrides`, `default_tags` and `bookkeeping`, which grant nothing |
 //!
 //! `types` grants nothing either, and applies to any provider that has a type of that name.
 
@@ -39,7 +39,7 @@ use std::collections::BTreeMap;
 use pravo_files::Environment;
 use pravo_model::Location;
 use pravo_model::provider::Storage;
-use pravo_model::settings::SettingClasses;
+use pravo_model::settings::{DefaultTags, SettingClasses};
 
 use crate::gateway::services::{Generic, Service};
 use crate::inputs::{Evidence, Role};
@@ -127,6 +127,8 @@ pub(crate) struct Profile {
     pub(crate) types: Types,
     /// Which of its objects are the same, inside each other, or change together.
     pub(crate) relations: relations::Rows,
+    /// The tags that an instance adds to all its objects, if only a read shows that one was removed.
+    pub(crate) default_tags: fn(&Settings<'_>) -> Option<DefaultTags>,
     /// Read-only attributes that the service keeps changing by itself, which is not drift.
     pub(crate) bookkeeping: &'static [&'static str],
     /// Tools and libraries that read its variables, even if the script that uses them names none.
@@ -154,6 +156,7 @@ const UNKNOWN: Profile = Profile {
     setting_paths: &[],
     types: GUESSED,
     relations: &[],
+    default_tags: |_| None,
     bookkeeping: &[],
     tools: "",
 };
@@ -239,6 +242,7 @@ pub(crate) fn of(name: &str) -> Profile {
         types: of_any_publisher.types,
         relations: of_any_publisher.relations,
         overrides: of_any_publisher.overrides,
+        default_tags: of_any_publisher.default_tags,
         bookkeeping: of_any_publisher.bookkeeping,
     }
 }

@@ -155,3 +155,28 @@ fn only_settings_that_cannot_change_objects_have_a_class() {
         }
     }
 }
+
+#[test]
+fn default_tags_come_from_the_configuration_and_the_environment() {
+    use pravo_model::Value;
+
+    let tags = Value::object([("owner", Value::from("shop"))]);
+    let block = Value::List(vec![Value::object([("tags", tags)])]);
+    let config = Value::object([("default_tags", block)]);
+    let environment = Environment::from_iter([
+        ("TF_AWS_DEFAULT_TAGS_owner", "bank"),
+        ("TF_AWS_DEFAULT_TAGS_tier", "gold"),
+    ]);
+    let root = std::path::Path::new(".");
+    let connection =
+        |name| crate::connection(name, &Default::default(), root, &config, &environment);
+
+    let expected = [("owner", "shop"), ("tier", "gold")];
+    assert_eq!(
+        connection("hashicorp/aws").default_tags.unwrap().tags,
+        expected
+            .map(|(key, value)| (key.to_owned(), Value::from(value)))
+            .into()
+    );
+    assert!(connection("hashicorp/vault").default_tags.is_none());
+}

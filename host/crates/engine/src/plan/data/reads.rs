@@ -30,6 +30,10 @@ pub(crate) enum Cause {
     EarlierRelease,
     /// The plan is about to be applied, and pravo has so far relied on Terraform's record.
     FirstRead,
+    /// The read of another object has revealed a change that Terraform's record did not show.
+    HiddenChange,
+    /// Its record has a default tag that the provider no longer has.
+    DefaultTags,
     /// A change uses its values. That counts as part of the edit, so no plan lists this cause.
     Input,
 }
@@ -58,6 +62,8 @@ impl std::fmt::Display for ExtraReads {
             Cause::Unverified => "a restore or an earlier apply left records unchecked",
             Cause::FirstRead if self.count == 1 => "pravo has never read it before",
             Cause::FirstRead => "pravo has never read them before",
+            Cause::HiddenChange => "Terraform's state was outdated for another object",
+            Cause::DefaultTags => "the state has other default tags than the provider",
             Cause::Input => "a change uses the values",
             Cause::EarlierRelease => {
                 "the login, settings or code changed since an older pravo applied"
@@ -76,6 +82,14 @@ mod tests {
         let fixture = include_str!("../../../../../../tests/fixtures/extra-reads-1.json");
         let reads: Vec<ExtraReads> = serde_json::from_str(fixture).unwrap();
         assert_eq!(reads[0].to_string(), "30 read because default_tags changed");
+        assert_eq!(serde_json::to_string(&reads).unwrap(), fixture);
+    }
+
+    #[test]
+    fn the_reasons_about_outdated_records_are_read_and_written() {
+        let fixture = include_str!("../../../../../../tests/fixtures/extra-reads-1-outdated.json");
+        let reads: Vec<ExtraReads> = serde_json::from_str(fixture).unwrap();
+        assert_eq!(reads[0].reason, Cause::HiddenChange);
         assert_eq!(serde_json::to_string(&reads).unwrap(), fixture);
     }
 }

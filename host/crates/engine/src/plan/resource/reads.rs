@@ -45,7 +45,7 @@ pub(crate) struct Reads {
     /// are held back instead of being read.
     other_accounts: HashMap<Address, Mismatch>,
     pub(crate) ephemerals: NeededEphemerals,
-    /// The first reason that was found for each read. This decides nothing.
+    /// The first reason that was found for each read. It never decides whether that read happens.
     causes: HashMap<Address, Cause>,
     /// Whether the current pass has decided an address without something that is known by now.
     is_pass_outdated: bool,
@@ -130,6 +130,11 @@ impl Reads {
     /// Notes why an address is read, unless an earlier reason is known.
     pub(crate) fn note_cause(&mut self, address: &Address, cause: Cause) {
         self.causes.entry(address.clone()).or_insert(cause);
+    }
+
+    /// Whether an address was chosen as the sample of its provider instance.
+    pub(crate) fn is_sample(&self, address: &Address) -> bool {
+        self.cause(address) == Some(Cause::Sample)
     }
 
     pub(crate) fn cause(&self, address: &Address) -> Option<Cause> {

@@ -7,6 +7,7 @@
 //! | Which skipped objects are read after all? | `skipped` |
 //! | Are the skipped objects in the account of this login? | `accounts`, `samples` |
 //! | Which skipped objects may a change have affected in a synced state? | `affected` |
+//! | When can Terraform's records not be planned as they are stored? | `outdated_records` |
 //! | How do bodies become nodes? | `planner` |
 //! | In which order are the addresses decided? | `change`, or `destroy` and `destroy_order` |
 //! | How are targets resolved before the plan? | `surveyed` |
@@ -26,6 +27,7 @@ mod destroy_order;
 mod document;
 mod extra_reads;
 mod finish;
+mod outdated_records;
 mod passes;
 mod planner;
 pub(super) mod request;

@@ -14,7 +14,7 @@ use pravo_model::Address;
 
 use super::planner::{Halt, Planner, restart_if_outdated};
 use super::request::PlanRun;
-use super::{affected, samples};
+use super::{affected, outdated_records, samples};
 use crate::plan::data::reads::Cause;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Reading, RecordWrite};
@@ -47,6 +47,8 @@ const CHECKS: &[Check] = &[
     affected::related_to_changes,
     affected::in_missing_containers,
     affected::affected_by_terraform,
+    outdated_records::with_leftover_default_tags,
+    outdated_records::next_to_hidden_changes,
     samples::to_confirm_accounts,
 ];
 
