@@ -175,7 +175,10 @@ def team_jobs(checkout: Checkout, peer: Tool) -> Iterator[Job]:
     yield Job("one update, first day", 5, run(ours, "plan", expect="1 to change"))
     unrefreshed = run(colleague, "plan -refresh=false", expect="1 to change")
     yield Job("one update, -refresh=false", 2, unrefreshed)
-    run(ours, APPLY, expect="1 changed")
+    # The first apply reads each object once, because Terraform's records may be wrong.
+    floor = 2 + requests_to_read_all(checkout.estate) + 4
+    yield Job("first apply of that update", floor, run(ours, APPLY, expect="1 changed"))
+    yield Job("no changes, after that apply", 2, run(ours, "plan", expect="No changes"))
 
     (checkout.home / ".aws").mkdir(exist_ok=True)
     (checkout.home / ".aws/config").write_text("[profile laptop]\nregion = us-east-1\n")
