@@ -61,11 +61,8 @@ def is_ready(port: int) -> bool:
 
 
 @contextmanager
-def running_vault(program: Path | None, machine: Machine) -> Iterator[None]:
-    """Gives a machine its own empty server, if there is a program."""
-    if not program:
-        yield
-        return
+def running_vault(program: Path, machine: Machine) -> Iterator[None]:
+    """Gives a machine its own empty server."""
     with socket.create_server(("127.0.0.1", 0)) as probe:
         port = probe.getsockname()[1]
     options = ["-dev-no-store-token", "-dev-root-token-id=root"]

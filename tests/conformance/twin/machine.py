@@ -109,7 +109,7 @@ def install(
 
 
 def inherited_environment() -> dict[str, str]:
-    withheld = ("TF_", "GIT_", "VAULT_", "PRAVO_SYNC_TFSTATE")
+    withheld = ("TF_", "GIT_", "VAULT_", "AWS_", "PRAVO_SYNC_TFSTATE")
     return {name: it for name, it in os.environ.items() if not name.startswith(withheld)}
 
 

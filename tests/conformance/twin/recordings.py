@@ -7,7 +7,16 @@ from pathlib import Path
 
 from history import Step
 
-SOURCES = ["checkouts", "configuration", "history", "logins", "machine", "statefile", "unsynced"]
+SOURCES = [
+    "checkouts",
+    "configuration",
+    "first_day",
+    "history",
+    "logins",
+    "machine",
+    "statefile",
+    "unsynced",
+]
 
 
 class Recordings:

@@ -20,7 +20,15 @@ from comparison import (
 from history import MIGRATE, Step, Stop
 from known import known_difference
 from machine import Event, Machine, Result, Snapshot, Tool
-from tally import AFTER_UPGRADE, BEFORE_UPGRADE, SKIPPING_LOGIN, Tally, catch_up_kinds, kinds
+from tally import (
+    AFTER_FAILED_UPDATE,
+    AFTER_UPGRADE,
+    BEFORE_UPGRADE,
+    SKIPPING_LOGIN,
+    Tally,
+    catch_up_kinds,
+    kinds,
+)
 from unsynced import SPARE
 
 # The command that pravo's error has to name, and its further arguments.
@@ -50,6 +58,10 @@ def provisioned(step: Step) -> list[str]:
     """The first line of each block that has a provisioner."""
     blocks = step.setup.files["main.tf"].split("\n}\n")
     return [block.splitlines()[0] for block in blocks if "provisioner" in block]
+
+
+def variables_of(step: Step) -> list[str]:
+    return [it for it in step.arguments if it.startswith("-var=")]
 
 
 class Diverged(Exception):
@@ -230,8 +242,10 @@ class Replay:
             yield from other_files(self.twin, self.mixed)
 
     def check_skipping(self, step: Step) -> None:
+        self.compare_plans(variables_of(step), "the plan before the apply")
+
+    def compare_plans(self, variables: list[str], place: str) -> None:
         """Compares a plan that skips with one that reads everything."""
-        variables = [it for it in step.arguments if it.startswith("-var=")]
 
         def changes(option: str) -> str:
             result = self.machine.run(self.pravo, ["plan", "-no-color", option, *variables])
@@ -240,7 +254,7 @@ class Replay:
 
         expected, found = changes("-refresh=all"), changes("-minimal-refresh")
         if expected != found:
-            self.report(Difference("skipping", "the plan before the apply", expected, found))
+            self.report(Difference("skipping", place, expected, found))
 
     def check_workspaces(self, step: Step) -> None:
         listed = " ".join(self.machine.run(self.pravo, ["workspace", "list"]).output.split())
@@ -256,7 +270,7 @@ class LoginReplay(Replay):
 
     def check_skipping(self, step: Step) -> None:
         super().check_skipping(step)
-        variables = [it for it in step.arguments if it.startswith("-var=")]
+        variables = variables_of(step)
         if not variables:
             return
 
@@ -270,6 +284,32 @@ class LoginReplay(Replay):
         if expected != found or "login changed" in found:
             self.report(Difference("login", "the plan before the apply", expected, found))
         self.tally.pravo[SKIPPING_LOGIN] += "not read" in found
+
+
+class FailedUpdateReplay(Replay):
+    """Checks that no failed update stays hidden once pravo has applied."""
+
+    has_applied = False
+    # The step with the latest variables. The apply of a saved plan has none.
+    latest_plan: Step
+
+    def repeat(self, step: Step) -> None:
+        if variables_of(step):
+            self.latest_plan = step
+        super().repeat(step)
+        if step.is_for_pravo and step.arguments[0] == "apply" and not self.is_self_check:
+            self.tally.pravo[AFTER_FAILED_UPDATE] += not self.has_applied
+            self.has_applied = True
+            self.compare_plans(variables_of(self.latest_plan), "the plan after the apply")
+
+    def check_skipping(self, step: Step) -> None:
+        # Until then, plans take Terraform's records as they are stored.
+        if self.has_applied:
+            self.compare_plans(variables_of(self.latest_plan), "the plan before the apply")
+
+    def differences(self, tool: Tool) -> Iterator[Difference]:
+        # Repeating a failed update leaves the same entry, but is a reason to write the state.
+        return disagreements(self.twin, self.mixed)
 
 
 class UnsyncedReplay(Replay):

@@ -47,6 +47,9 @@ MINIMUMS = {
 }
 SKIPPING_LOGIN = "plan that skips with another login"
 LOGIN_MINIMUMS = {"apply": 3, SKIPPING_LOGIN: 3}
+AFTER_FAILED_UPDATE = "first apply after Terraform has failed to update"
+FAILED_UPDATE_MINIMUMS = {"apply": 2, AFTER_FAILED_UPDATE: 1}
+SETTINGS_MINIMUMS = {"apply": 2}
 BEFORE_UPGRADE, AFTER_UPGRADE = "before the colleague upgrades", "after the colleague has upgraded"
 UPGRADE_MINIMUMS = {BEFORE_UPGRADE: 3, AFTER_UPGRADE: 3}
 # Shares of all commands.

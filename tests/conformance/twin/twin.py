@@ -7,18 +7,34 @@ import shutil
 import sys
 import tempfile
 from collections import defaultdict
+from collections.abc import Callable
 from concurrent.futures import ThreadPoolExecutor
-from dataclasses import replace
+from contextlib import AbstractContextManager, nullcontext
+from dataclasses import dataclass, replace
+from functools import partial
 from pathlib import Path
 
 from checkouts import CheckoutHistory
 from comparison import Difference
+from first_day import (
+    FailedUpdateHistory,
+    ProviderSettingsHistory,
+    running_moto,
+    vault_with_reader,
+)
 from history import History
 from logins import LoginHistory, running_vault
 from machine import Machine, install
 from recordings import Recordings
-from replay import LoginReplay, Replay, UnsyncedReplay
-from tally import LOGIN_MINIMUMS, MINIMUMS, UPGRADE_MINIMUMS, Tally
+from replay import FailedUpdateReplay, LoginReplay, Replay, UnsyncedReplay
+from tally import (
+    FAILED_UPDATE_MINIMUMS,
+    LOGIN_MINIMUMS,
+    MINIMUMS,
+    SETTINGS_MINIMUMS,
+    UPGRADE_MINIMUMS,
+    Tally,
+)
 from unsynced import UnsyncedHistory
 
 # The seeds take these in turn.
@@ -28,7 +44,6 @@ FAMILIES: list[tuple[type[History], type[Replay]]] = [
     (CheckoutHistory, Replay),
     (UnsyncedHistory, UnsyncedReplay),
 ]
-LOGIN_FAMILIES: list[tuple[type[History], type[Replay]]] = [(LoginHistory, LoginReplay)]
 # Each seed that this divides has an upgrade. It shares no factor with the number of families.
 UPGRADES = 3
 
@@ -47,6 +62,34 @@ def seeds(text: str) -> list[int]:
     return sorted(found)
 
 
+@dataclass
+class Suite:
+    """The histories that a run plays, and what they need."""
+
+    families: list[tuple[type[History], type[Replay]]]
+    minimums: dict[str, int]
+    # The mirror with the provider of the server.
+    mirror: Path | None = None
+    # Runs a server for one side of one history.
+    server: Callable[[Machine], AbstractContextManager[object]] = nullcontext
+
+
+def chosen_suite(options: argparse.Namespace) -> Suite:
+    if options.logins:
+        server = partial(running_vault, program("vault"))
+        return Suite([(LoginHistory, LoginReplay)], LOGIN_MINIMUMS, options.logins, server)
+    if options.failures:
+        server = partial(vault_with_reader, program("vault"))
+        family = FailedUpdateHistory, FailedUpdateReplay
+        return Suite([family], FAILED_UPDATE_MINIMUMS, options.failures, server)
+    if options.settings:
+        server = partial(running_moto, program("moto_server"))
+        return Suite(
+            [(ProviderSettingsHistory, Replay)], SETTINGS_MINIMUMS, options.settings, server
+        )
+    return Suite(FAMILIES, MINIMUMS)
+
+
 def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
@@ -62,7 +105,13 @@ def parse_options() -> argparse.Namespace:
         help="a mirror with local, null and random (default: PRAVO_TEST_ORIGINAL_PROVIDER_DIR)",
     )
     add("--older", type=program, help="an older release, from which some histories upgrade")
-    add("--logins", type=Path, metavar="MIRROR", help="play logins, with Vault's provider there")
+    suites = parser.add_mutually_exclusive_group()
+    for name, text in [
+        ("--logins", "play logins, with Vault's provider there"),
+        ("--failures", "play failed updates, with Vault's provider there"),
+        ("--settings", "play changes of default_tags, with the AWS provider there"),
+    ]:
+        suites.add_argument(name, type=Path, metavar="MIRROR", help=text)
     add("--jobs", type=int, default=os.cpu_count(), help="how many histories run at once")
     add("--cache", type=Path, help="a directory for the twin's results")
     add("--keep", type=Path, help="a directory for the checkouts of failed histories")
@@ -73,32 +122,33 @@ def parse_options() -> argparse.Namespace:
 
 
 class Oracle:
-    def __init__(self, options: argparse.Namespace, root: Path) -> None:
+    def __init__(self, options: argparse.Namespace, suite: Suite, root: Path) -> None:
         self.options = options
         self.root = root
-        self.vault = program("vault") if options.logins else None
-        self.families = LOGIN_FAMILIES if options.logins else FAMILIES
-        providers = [it.absolute() for it in [options.providers, options.logins] if it]
+        self.suite = suite
+        providers = [it.absolute() for it in [options.providers, suite.mirror] if it]
         self.pravo, self.terraform = install(root, options.pravo, options.terraform, providers)
         programs = [it for it in [options.terraform, options.older] if it]
-        self.recordings = Recordings(options.cache or root, programs, providers)
+        # Two suites may use the same providers, and give the same seed different histories.
+        cache = (options.cache or root) / suite.families[0][0].__name__
+        self.recordings = Recordings(cache, programs, providers)
 
     def judge(self, seed: int) -> tuple[list[str], Tally, list[Difference]]:
         """The commands of a history up to the first that fails, their tally and the differences."""
         directory = self.root / str(seed)
-        new_history, new_replay = self.families[seed % len(self.families)]
+        new_history, new_replay = self.suite.families[seed % len(self.suite.families)]
         older = self.options.older if seed % UPGRADES == 0 else None
         terraform = replace(self.terraform, older=older)
         steps = self.recordings.load(seed)
         if steps is None:
             twin = Machine(directory / "twin")
-            with running_vault(self.vault, twin):
+            with self.suite.server(twin):
                 steps = new_history(seed, twin, terraform).record()
             self.recordings.save(seed, steps)
             shutil.rmtree(directory)
         mixed = Machine(directory / "mixed")
         replay = new_replay(mixed, self.pravo, terraform, self.options.ignore, self.options.verbose)
-        with running_vault(self.vault, mixed):
+        with self.suite.server(mixed):
             differences = replay.first_differences(steps)
         if differences and self.options.keep:
             for name, side in [("twin", replay.twin), ("mixed", replay.mixed)]:
@@ -117,8 +167,9 @@ def run(options: argparse.Namespace, root: Path) -> int:
     by_field: dict[str, list[int]] = defaultdict(list)
     failures = 0
     total = Tally()
+    suite = chosen_suite(options)
     with ThreadPoolExecutor(options.jobs) as pool:
-        verdicts = pool.map(Oracle(options, root).judge, options.seeds)
+        verdicts = pool.map(Oracle(options, suite, root).judge, options.seeds)
         for seed, (log, tally, differences) in zip(options.seeds, verdicts, strict=True):
             total.add(tally)
             if not differences:
@@ -137,7 +188,7 @@ def run(options: argparse.Namespace, root: Path) -> int:
         print(f"{len(failed):4}  {field}: {','.join(map(str, failed))}")
     print(f"{len(options.seeds) - failures} of {len(options.seeds)} histories agree.")
     # A history that fails is cut short, so its commands would be missed.
-    minimums = LOGIN_MINIMUMS if options.logins else MINIMUMS
+    minimums = suite.minimums
     if options.older:
         minimums = minimums | UPGRADE_MINIMUMS
     gaps = list(total.gaps(minimums)) if options.check_coverage and not failures else []

@@ -3,7 +3,8 @@
 use std::process::Command;
 
 use pravo_tests::support::parts::{
-    older_terraform, original_provider_directory, program, service_provider_directory,
+    older_terraform, original_provider_directory, program, provider_directory,
+    service_provider_directory,
 };
 use pravo_tests::support::sandbox::{Ran, binary, environment, repository};
 
@@ -21,6 +22,20 @@ fn a_shared_state_agrees_with_one_that_only_terraform_touches() {
 fn other_logins_change_neither_the_state_nor_what_plans_read() {
     if let (Some(_), Some(mirror)) = (program("vault"), service_provider_directory()) {
         play(&["0", "--logins", mirror.to_str().unwrap()]);
+    }
+}
+
+#[test]
+fn no_failed_update_of_terraforms_stays_hidden_after_an_apply() {
+    if let (Some(_), Some(mirror)) = (program("vault"), service_provider_directory()) {
+        play(&["1,5", "--failures", mirror.to_str().unwrap()]);
+    }
+}
+
+#[test]
+fn plans_that_skip_follow_the_default_tags_of_a_provider() {
+    if let (Some(_), Some(mirror)) = (program("moto_server"), provider_directory()) {
+        play(&["4", "--settings", mirror.to_str().unwrap()]);
     }
 }
 
