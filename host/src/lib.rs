@@ -38,6 +38,7 @@ mod terraform_mode;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 use std::sync::Arc;
+use std::time::{Duration, Instant};
 
 use clap::FromArgMatches as _;
 use pravo_workspace::{Environment, Interrupt};
@@ -221,8 +222,12 @@ fn command_in_root(
     Command::from_arg_matches(&definition.try_get_matches_from(&invocation.arguments)?)
 }
 
-/// Handles interrupts. After the first signal nothing new is started, the second shortens the wait,
-/// and the third exits the process. Commands that do not stop gracefully exit on the first.
+/// Signals that follow each other this closely count as one. `timeout` signals both its child and
+/// its process group, and a wrapper such as `npm run` forwards a Ctrl-C that pravo has also received.
+const SAME_INTERRUPT: Duration = Duration::from_millis(50);
+
+/// Handles interrupts. After the first signal nothing new is started, the second cancels what is
+/// running, and the third exits the process. Commands that do not stop gracefully exit on the first.
 async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
     let (Ok(mut interrupts), Ok(mut terminations)) = (
         signal(SignalKind::interrupt()),
@@ -236,13 +241,19 @@ async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gra
     } else {
         signal(SignalKind::hangup()).ok()
     };
-    for count in 1_u8.. {
+    let mut previous: Option<Instant> = None;
+    loop {
         tokio::select! {
             _ = interrupts.recv() => {}
             _ = terminations.recv() => {}
             Some(_) = async { hangups.as_mut()?.recv().await } => {}
         }
-        if count >= 3 || !stops_gracefully {
+        if previous.is_some_and(|previous| previous.elapsed() < SAME_INTERRUPT) {
+            continue;
+        }
+        previous = Some(Instant::now());
+
+        if interrupt.level() >= 2 || !stops_gracefully {
             terminal.show_input();
             terminal.live("");
             terminal.report(&terminal.refusals.take(), &Default::default());

@@ -12,7 +12,7 @@ use serde_json::json;
 
 pub(crate) use self::live::LiveLine;
 use crate::render::document::{Phase, event_json, write_diagnostics};
-use crate::render::run::{RunLine, invocation_line, run_line};
+use crate::render::run::{CANCELLING, RunLine, invocation_line, run_line, stopping_text};
 use crate::terminal::Terminal;
 
 /// Prints events as lines of text.
@@ -89,6 +89,38 @@ impl Observer for LineObserver {
     fn steps(&self, done: usize, total: usize) {
         self.live.steps(done, total);
     }
+
+    fn stopping(&self, running: &[Address]) {
+        self.live.stopping(running);
+    }
+
+    fn cancelling(&self) {
+        self.live.cancelling();
+    }
+}
+
+/// Prints only what an apply does about interrupts, to stderr.
+#[derive(Debug)]
+pub(crate) struct InterruptObserver {
+    terminal: Arc<Terminal>,
+}
+
+impl InterruptObserver {
+    pub(crate) fn new(terminal: Arc<Terminal>) -> Self {
+        Self { terminal }
+    }
+}
+
+impl Observer for InterruptObserver {
+    fn event(&self, _event: RunEvent) {}
+
+    fn stopping(&self, running: &[Address]) {
+        self.terminal.note(&stopping_text(running));
+    }
+
+    fn cancelling(&self) {
+        self.terminal.note(CANCELLING);
+    }
 }
 
 /// Prints events to stdout, one JSON object per line.
@@ -134,6 +166,14 @@ impl Observer for JsonObserver {
             }
             event => self.terminal.json(&event_json(event)),
         }
+    }
+
+    fn stopping(&self, running: &[Address]) {
+        let mut line = event_json(&RunEvent::Stopping);
+        if let Some(fields) = line.as_object_mut() {
+            fields.insert("waiting_for".to_owned(), json!(running));
+        }
+        self.terminal.json(&line);
     }
 }
 

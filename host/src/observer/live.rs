@@ -7,10 +7,11 @@ use pravo_engine::{Observer, RunEvent};
 use pravo_model::Address;
 
 use crate::render::paint::Color;
+use crate::render::run::{CANCELLING, stopping_text};
 use crate::render::text::plain_line;
 use crate::terminal::Terminal;
 
-/// Keeps the live line up to date, and prints nothing else.
+/// Keeps the live line up to date. Otherwise it prints only the messages about interrupts.
 #[derive(Debug)]
 pub(crate) struct LiveLine {
     terminal: Arc<Terminal>,
@@ -82,6 +83,14 @@ impl Observer for LiveLine {
 
     fn steps(&self, done: usize, total: usize) {
         self.update(|flight| (flight.done, flight.total, flight.reads) = (done, total, 0));
+    }
+
+    fn stopping(&self, running: &[Address]) {
+        self.terminal.note(&stopping_text(running));
+    }
+
+    fn cancelling(&self) {
+        self.terminal.note(CANCELLING);
     }
 }
 

@@ -6,7 +6,13 @@ use std::time::Duration;
 use pravo_engine::{InvocationEvent, Operation, RunEvent};
 use pravo_model::Address;
 
-use super::text::plain_line;
+use super::text::{plain_line, some_of};
+
+/// The most operations that the message about an interrupt names.
+const MOST_AWAITED: usize = 20;
+
+/// The message about a second interrupt.
+pub(crate) const CANCELLING: &str = "\nInterrupted again: cancelling the operations in progress.\n";
 
 /// A progress line, and the stream that it goes to.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -66,17 +72,25 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
                 bracketed(id)
             )))
         }
-        RunEvent::Stopping => Some(RunLine::Looked(
-            "\nInterrupted: waiting for the operations in progress, and starting no new ones. \
-             Interrupt again to shorten the wait.\n"
-                .to_owned(),
-        )),
+        RunEvent::Stopping => Some(RunLine::Looked(stopping_text(&[]))),
         RunEvent::Reading { .. }
         | RunEvent::Progress { .. }
         | RunEvent::Failed { .. }
         | RunEvent::Skipped { .. }
         | RunEvent::Warning { .. } => None,
     }
+}
+
+/// The message about a first interrupt, with the addresses of the operations in progress.
+pub(crate) fn stopping_text(running: &[Address]) -> String {
+    if running.is_empty() {
+        return "\nInterrupted: starting no new operations.\n".to_owned();
+    }
+    format!(
+        "\nInterrupted: starting no new operations, and waiting for these to finish: {}\n\
+         Interrupt again to cancel them, which can leave objects half created.\n",
+        plain_line(&some_of(running, MOST_AWAITED))
+    )
 }
 
 /// Formats an event of an action. Progress messages are printed too, because they are the action's

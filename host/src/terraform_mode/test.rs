@@ -1,6 +1,7 @@
 //! `test`: runs the `.tftest.hcl` files, and reports as Terraform does.
 
 use std::path::PathBuf;
+use std::sync::Arc;
 use std::time::SystemTime;
 
 use pravo_diag::{Diagnostic, SourceMap};
@@ -13,6 +14,7 @@ use crate::commands::test::check_leftovers;
 use crate::context::Startup;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
+use crate::observer::InterruptObserver;
 use crate::render::junit;
 use crate::render::paint::Color;
 use crate::render::plan::{Format, View, changes_text};
@@ -69,12 +71,16 @@ impl Test {
     pub(super) fn run(self, startup: &Startup, program: Program) -> Outcome {
         let context = startup.enter()?;
         check_leftovers(&context, false)?;
+        let terminal = startup.terminal.clone();
         let options = Options {
             files: self.filters,
             terraform_directory: Some(self.directory),
             real: true,
             keeps_plans: self.is_verbose,
             interrupt: context.interrupt.clone(),
+            observers: Some(Box::new(move |_, _| {
+                Arc::new(InterruptObserver::new(terminal.clone()))
+            })),
             ..Options::default()
         };
         let suite = Suite::load(&context.loader(&Evaluation::default()), options)?;

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 )
 
 // Log is the path of a file with a line for each creation (+ id), update (~ id) and deletion (- id). An empty one keeps nothing.
@@ -62,9 +63,15 @@ func (log Log) Misbehave(ctx context.Context, behavior string) error {
 	case "flood":
 		fmt.Print(strings.Repeat("more than a pipe holds\n", 200_000))
 	case "hang":
+		// A test ends the wait by adding a line to the log.
 		log.Append("waiting")
-		<-ctx.Done()
-		return fmt.Errorf("Gave up: %w", ctx.Err())
+		for !slices.Contains(log.Lines(), "proceed") {
+			select {
+			case <-ctx.Done():
+				return fmt.Errorf("Gave up: %w", ctx.Err())
+			case <-time.After(20 * time.Millisecond):
+			}
+		}
 	}
 	return nil
 }

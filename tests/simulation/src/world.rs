@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use fastrand::Rng;
 use pravo_diag::Diagnostic;
-use pravo_engine::{Interrupt, Observer, RunEvent};
+use pravo_engine::{Interrupt, Observer, Operation, RunEvent};
 use pravo_model::Address;
 use pravo_model::plan::ResourceChange;
 use tokio::sync::Notify;
@@ -15,7 +15,7 @@ use tokio::sync::Notify;
 use crate::cloud::{Cloud, Locator, Refusal};
 use crate::history::{Fault, History, Trouble};
 use crate::invariants::writes::Write;
-use crate::invariants::{Checked, Violation};
+use crate::invariants::{Checked, Invariant, Violation};
 use crate::log::Detail;
 use crate::log::transcript::{self, Show as _};
 use crate::provider::schema::Profile;
@@ -169,7 +169,10 @@ impl World {
             return false;
         }
         self.process.moments += 1;
-        if self.process.has(Trouble::Interrupt(self.process.moments)) {
+        let interrupt = Trouble::Interrupt(self.process.moments);
+        let troubles = self.process.troubles.iter();
+        let interrupts = troubles.filter(|trouble| **trouble == interrupt).count();
+        for _ in 0..interrupts {
             self.note("interrupts");
             self.process.interrupt.raise();
         }
@@ -231,7 +234,18 @@ impl Observer for Shared {
     fn event(&self, event: RunEvent) {
         self.lock().trace(|| event.show());
         match event {
-            RunEvent::Started { address, .. } => self.lock().process.started = Some(address),
+            RunEvent::Started {
+                address, operation, ..
+            } => {
+                let mut world = self.lock();
+                let may_start =
+                    operation == Operation::Read || world.process.interrupt.level() == 0;
+                world.report(
+                    Invariant::AnInterruptStartsAndCancelsNothing
+                        .require(may_start, || format!("{address} starts after an interrupt")),
+                );
+                world.process.started = Some(address);
+            }
             RunEvent::Warning { diagnostic } => self.lock().process.warnings.push(*diagnostic),
             _ => {}
         }

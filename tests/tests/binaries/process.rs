@@ -1,6 +1,7 @@
 //! When a process starts, and how it ends.
 
 use std::io::{BufRead as _, BufReader};
+use std::os::unix::process::CommandExt as _;
 use std::process::{Child, Stdio};
 use std::time::{Duration, Instant};
 
@@ -12,6 +13,8 @@ use pravo_tests::support::parts::proc_directory;
 use super::*;
 
 const OBJECT: &str = "it: $p.#Resource.trace_object & {name: \"a\"}";
+
+const UNCERTAIN: &str = "it: a create was interrupted or failed halfway";
 
 fn starts(command: &mut Command) -> usize {
     run(command.env("PRAVO_LOG", "pravo_legacy=debug"))
@@ -33,8 +36,11 @@ fn eventually(holds: impl Fn() -> bool) {
     }
 }
 
-fn interrupt(child: &Child) {
-    assert!(signal::send("INT", child.id()));
+/// Signals the process group of an apply, and waits until pravo has said what it is waiting for.
+fn interrupt(name: &str, apply: &mut Child) {
+    assert!(signal::send_to_group(name, apply.id()));
+    let mut lines = BufReader::new(apply.stderr.as_mut().unwrap()).lines();
+    assert!(lines.any(|line| line.unwrap().ends_with("waiting for these to finish: it")));
 }
 
 #[test]
@@ -133,6 +139,7 @@ fn waiting() -> Option<(Sandbox, Child)> {
     let apply = sandbox
         .command(APPLY)
         .env("TMPDIR", sandbox.path().join("tmp"))
+        .process_group(0)
         .stdout(Stdio::piped())
         .stderr(Stdio::piped())
         .spawn()
@@ -165,13 +172,47 @@ fn has_remains(sandbox: &Sandbox) -> bool {
 }
 
 #[test]
-fn an_interrupt_cancels_the_call() {
-    let Some((sandbox, apply)) = waiting() else {
+fn the_first_interrupt_lets_a_create_finish() {
+    for name in ["INT", "TERM"] {
+        let Some((sandbox, mut apply)) = waiting() else {
+            return;
+        };
+        interrupt(name, &mut apply);
+        sandbox.write("out/log", "proceed\n");
+        Ran::from(apply.wait_with_output().unwrap()).prints(&["it: Creation complete"]);
+        sandbox.pravo("plan --detailed-exitcode").exits(0);
+    }
+}
+
+#[test]
+fn the_second_interrupt_cancels_a_create_and_the_next_plan_asks() {
+    let Some((sandbox, mut apply)) = waiting() else {
         return;
     };
-    interrupt(&apply);
-    Ran::from(apply.wait_with_output().unwrap()).says(&["Gave up: context canceled"]);
+    interrupt("INT", &mut apply);
+    // Signals in quick succession count as one.
+    std::thread::sleep(Duration::from_millis(200));
+    assert!(signal::send_to_group("INT", apply.id()));
+
+    Ran::from(apply.wait_with_output().unwrap())
+        .exits(1)
+        .says(&[
+            "Gave up: context canceled",
+            "it: its create was cancelled, so the object may exist",
+        ]);
     assert!(!has_remains(&sandbox));
+    sandbox.pravo("plan").exits(1).says(&[UNCERTAIN]);
+}
+
+#[test]
+fn a_kill_after_a_termination_signal_leaves_the_create_in_doubt() {
+    let Some((sandbox, mut apply)) = waiting() else {
+        return;
+    };
+    interrupt("TERM", &mut apply);
+    assert!(signal::send_to_group("KILL", apply.id()));
+    apply.wait().unwrap();
+    sandbox.pravo("plan").exits(1).says(&[UNCERTAIN]);
 }
 
 #[test]

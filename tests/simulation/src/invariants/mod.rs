@@ -17,6 +17,7 @@ pub enum Invariant {
     NothingUnmanagedIsTouched,
     EveryWriteWasShown,
     NoLivingObjectIsForgotten,
+    AnInterruptStartsAndCancelsNothing,
     NoDataIsLost,
     NothingIsDestroyedInVain,
     IgnoredValuesAreKept,

@@ -4,7 +4,9 @@
 pub mod kubernetes;
 pub mod schema;
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use async_trait::async_trait;
 use pravo_model::provider::{
@@ -19,10 +21,14 @@ use pravo_model::{Location, Path, Value, json};
 use crate::cloud::types::{DEFAULT_TIER, Type};
 use crate::cloud::{Locator, Owner, Refusal, token, with};
 use crate::history::Fault;
+use crate::invariants::Invariant;
 use crate::invariants::writes::Write;
 use crate::log::transcript::Show;
 use crate::provider::schema::Profile;
 use crate::world::{Shared, World};
+
+/// How long a call pauses once the run is interrupted, so that the engine reacts while it is running.
+const PAUSE_AFTER_INTERRUPT: Duration = Duration::from_secs(3);
 
 #[async_trait]
 impl Providers for Shared {
@@ -65,6 +71,7 @@ impl Providers for Shared {
             world: self.clone(),
             profile: self.lock().profile,
             config: OnceLock::new(),
+            is_stopped: AtomicBool::new(false),
         }))
     }
 }
@@ -73,6 +80,7 @@ struct Client {
     world: Shared,
     profile: Profile,
     config: OnceLock<Value>,
+    is_stopped: AtomicBool,
 }
 
 fn reply<T>(result: Result<T, Refusal>) -> Reply<T> {
@@ -100,6 +108,25 @@ impl Client {
         self.world
             .lock()
             .trace(|| format!("call {call} {}", request.show()));
+    }
+
+    /// Whether a running write has to give up, as Terraform's providers do once they are stopped.
+    async fn is_cancelled(&self) -> bool {
+        if self.world.lock().process.interrupt.level() == 0 {
+            return false;
+        }
+        tokio::time::sleep(PAUSE_AFTER_INTERRUPT).await;
+        if !self.is_stopped.load(Ordering::Relaxed) {
+            return false;
+        }
+
+        let mut world = self.world.lock();
+        let is_asked = world.process.interrupt.level() > 1;
+        world.report(
+            Invariant::AnInterruptStartsAndCancelsNothing
+                .require(is_asked, || "one interrupt cancels a write".to_owned()),
+        );
+        true
     }
 
     /// Every request logs in, so a token may stop working in the middle of a run.
@@ -365,6 +392,10 @@ impl Provider for Client {
         self.trace("apply", request);
         self.world.delay().await;
         self.world.may_die("kills before a call").await;
+        if self.is_cancelled().await {
+            self.world.lock().note("calls cancelled before their write");
+            return Ok(Reply::error("context canceled"));
+        }
         let answer = {
             let mut world = self.world.lock();
             let answer = self.carry_out(
@@ -381,6 +412,10 @@ impl Provider for Client {
         };
         self.world.delay().await;
         self.world.may_die("kills after a call").await;
+        if self.is_cancelled().await {
+            self.world.lock().note("calls cancelled after their write");
+            return Ok(Reply::error("context canceled"));
+        }
         let crashed = || ProviderFailure {
             kind: FailureKind::Crashed,
             message: "the provider crashed".to_owned(),
@@ -443,6 +478,7 @@ impl Provider for Client {
 
     async fn stop(&self) {
         self.trace("stop", "");
+        self.is_stopped.store(true, Ordering::Relaxed);
     }
 
     fn has_legacy_types(&self, type_name: &str) -> bool {

@@ -3,6 +3,7 @@
 mod branches;
 mod determinism;
 mod failed_commits;
+mod interrupts;
 mod random;
 mod regressions;
 mod script;

@@ -10,6 +10,7 @@
 //! | When is a rule of a policy checked during the apply? | `policies` |
 //! | What does one step do? | `step` |
 //! | When are intents and results committed? | `turns` |
+//! | What does an interrupt wait for, and what does a second one do? | `operations`, `run::interrupts` |
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
 //! | Which configuration deletes an object? | `deleters` |
 //! | Which other objects are read after the steps? | `recheck`, `run::first_reads` |
@@ -26,6 +27,7 @@ pub(crate) mod imports;
 mod last;
 mod ledger;
 mod locations;
+mod operations;
 mod outputs;
 mod overlay;
 mod pending;
@@ -54,6 +56,7 @@ use tokio::sync::Semaphore;
 
 pub use self::ahead::EvaluatedAhead;
 use self::deleters::Deleters;
+use self::operations::RunningOperations;
 use self::outputs::PendingOutputs;
 use self::policies::DeferredRules;
 pub use self::request::{Applied, ApplyRun};
@@ -287,6 +290,7 @@ async fn steps(
         create_guard: request.engine.create_guard.clone(),
         provisioning: request.engine.provisioning.clone(),
         interrupt: request.engine.interrupt.clone(),
+        operations: RunningOperations::new(request.engine.interrupt.clone()),
         key: content.key,
         parallelism,
         queues_results: content

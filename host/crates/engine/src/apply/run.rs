@@ -6,6 +6,7 @@
 
 mod finish;
 mod first_reads;
+mod interrupts;
 mod marking;
 mod recheck;
 mod rehearsal;

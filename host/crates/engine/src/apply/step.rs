@@ -7,6 +7,7 @@
 
 mod adopted;
 mod call;
+mod cancelled;
 mod confirm;
 mod create_update;
 mod delete;
@@ -30,6 +31,7 @@ use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::locations;
+use super::operations::RunningOperations;
 use super::policies::DeferredRules;
 use super::recheck::Recheck;
 use super::results::Produced;
@@ -72,6 +74,7 @@ pub(super) struct StepContext {
     pub(super) create_guard: Option<Arc<dyn CreateGuard>>,
     pub(super) provisioning: Provisioning,
     pub(super) interrupt: Interrupt,
+    pub(super) operations: RunningOperations,
     pub(super) parallelism: usize,
     /// Whether a step may end before its result is durable. That is safe only if all that follows
     /// writes an intent before it has any effect, which an action does not.
@@ -209,6 +212,11 @@ pub(super) async fn run(
         diagnostics: Vec::new(),
         queued: None,
     };
+    if context.interrupt.level() > 0 {
+        done.result = Ok(StepOutcome::NotStarted);
+        return done;
+    }
+
     let completed = import::complete(&context, &mut job, &mut done.diagnostics).await;
     let mut run = RunningStep {
         context: &context,
@@ -232,6 +240,7 @@ pub(super) async fn run(
         Work::DeleteDeposed(key) => run.delete_deposed(key, Operation::DeleteDeposed).await,
     };
     let mut done = run.done;
+    context.operations.end(&done.address);
     done.result = result;
     if result.is_err() {
         let errors = done
@@ -301,16 +310,23 @@ impl<'a> RunningStep<'a> {
         self.turn = self
             .context
             .turns
-            .begin(intent, undo, std::mem::take(&mut self.holds))
+            .begin(intent, undo.clone(), std::mem::take(&mut self.holds))
             .await
             .map_err(|error| self.not_written(&error))?;
-        if self.turn.is_some() {
-            self.context
-                .writer
-                .calling(&self.done.address)
-                .map_err(|error| self.not_written(&error))?;
+        if self.turn.is_none() {
+            return Ok(false);
         }
-        Ok(self.turn.is_some())
+
+        // The turn may have come before the apply noticed an interrupt.
+        if !self.context.operations.try_begin(&self.done.address) {
+            self.commit(undo).await?;
+            return Ok(false);
+        }
+        self.context
+            .writer
+            .calling(&self.done.address)
+            .map_err(|error| self.not_written(&error))?;
+        Ok(true)
     }
 
     /// Ends the step's turn, if it has one, and waits until its result is durable.

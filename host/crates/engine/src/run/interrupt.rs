@@ -1,7 +1,8 @@
 //! Interrupting a run.
 //!
-//! After the first interrupt, nothing new is started and the run waits for work in progress. A
-//! second one shortens that wait.
+//! After the first interrupt, an apply starts nothing new and lets the running operations finish.
+//! The second interrupt asks the providers to cancel them. A plan changes nothing, so it ends at
+//! the first.
 
 use std::sync::Arc;
 

@@ -155,6 +155,16 @@ pub trait Observer: Send + Sync {
     /// How many steps in this round of an apply have succeeded. It starts with none.
     #[doc(hidden)]
     fn steps(&self, _done: usize, _total: usize) {}
+
+    /// The apply was interrupted, and waits for the operations at these addresses to finish.
+    #[doc(hidden)]
+    fn stopping(&self, _running: &[Address]) {
+        self.event(RunEvent::Stopping);
+    }
+
+    /// The apply was interrupted again, and asks the providers to cancel their operations.
+    #[doc(hidden)]
+    fn cancelling(&self) {}
 }
 
 /// Ignores every event.

@@ -48,6 +48,12 @@ impl Observer for Lines {
         };
         self.0.lock().unwrap().push(line);
     }
+
+    fn stopping(&self, running: &[Address]) {
+        let names: Vec<&str> = running.iter().map(Address::as_str).collect();
+        let line = format!("stopping, waiting for [{}]", names.join(", "));
+        self.0.lock().unwrap().push(line);
+    }
 }
 
 /// Logs the plans of further rounds.

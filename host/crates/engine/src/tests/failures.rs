@@ -263,45 +263,6 @@ async fn a_full_disk_stops_the_run_and_loses_nothing_silently() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn an_interrupted_run_waits_and_records() {
-    let mut bench = three();
-    bench.script.settings.parallelism = 1;
-    bench.fault("create a", Fault::Slow);
-    let interrupt = bench.interrupt.clone();
-    tokio::spawn(async move {
-        tokio::time::sleep(Duration::from_millis(10)).await;
-        interrupt.raise();
-    });
-    let plan = bench.plan().await.unwrap();
-    let applied = bench.apply_plan(&plan).await.unwrap();
-    assert!(applied.interrupted);
-    assert_eq!(counts(&applied), "+1 ~0 -0 =0");
-    assert_eq!(bench.records(), ["a"]);
-    assert!(bench.calls().contains(&"stop ".to_owned()));
-    let skipped: Vec<String> = applied.skipped.iter().map(ToString::to_string).collect();
-    assert_eq!(skipped, ["b", "c"]);
-}
-
-#[tokio::test(start_paused = true)]
-async fn a_second_interrupt_shortens_the_wait() {
-    let mut bench = three();
-    bench.fault("create a", Fault::Hang);
-    let plan = bench.plan().await.unwrap();
-    let interrupt = bench.interrupt.clone();
-    tokio::spawn(async move {
-        for _ in 0..2 {
-            tokio::time::sleep(Duration::from_secs(30)).await;
-            interrupt.raise();
-        }
-    });
-    let applied = bench.apply_plan(&plan).await.unwrap();
-    assert!(applied.interrupted);
-    assert!(applied.errors.iter().any(|error| error.summary
-        == "a: interrupted before the provider responded; run pravo plan to see its status"));
-    assert_eq!(bench.state.view().intents.len(), 1);
-}
-
-#[tokio::test(start_paused = true)]
 async fn changes_that_wait_for_a_serial_provider_have_no_intent() {
     for (applies_serially, in_progress) in [(false, 2), (true, 1)] {
         let mut bench = three();

@@ -26,6 +26,7 @@ mod front_end;
 mod growth;
 mod implied_moves;
 mod instances;
+mod interrupts;
 mod lifecycle;
 mod locations;
 mod losses;

@@ -35,6 +35,18 @@ pub(super) enum Fault {
     Renew,
     /// It takes a moment.
     Slow,
+    /// The service creates the object at once, but answers only after a minute. If the provider is
+    /// stopped before that, it fails with this result.
+    LateAnswer(CancelledResult),
+}
+
+/// What a create returns along with its error when it is cancelled.
+#[derive(Clone, Copy, Debug, PartialEq)]
+pub(super) enum CancelledResult {
+    Nothing,
+    /// The planned values, without an ID.
+    Plan,
+    Object,
 }
 
 #[derive(Default)]
@@ -44,6 +56,7 @@ pub(super) struct World {
     pub(super) faults: HashMap<String, Fault>,
     pub(super) configured: Vec<Value>,
     pub(super) started: usize,
+    pub(super) on_stop: Arc<tokio::sync::Notify>,
     pub(super) next: u64,
     pub(super) asks_destroy: bool,
     /// Whether resources are read and planned in batches.
@@ -192,6 +205,42 @@ fn crashed(what: &str) -> ProviderFailure {
 }
 
 impl Fakes {
+    async fn create_with_late_answer(
+        &self,
+        planned: &Value,
+        cancelled: CancelledResult,
+    ) -> Called<CurrentObject> {
+        let (created, on_stop) = {
+            let mut world = self.0.lock().unwrap();
+            world.next += 1;
+            let id = format!("id-{}", world.next);
+            let created = set(planned, "id", id.clone().into());
+            world.objects.insert(id, created.clone());
+            (created, Arc::clone(&world.on_stop))
+        };
+        let object = |value| CurrentObject {
+            value,
+            private: Vec::new(),
+        };
+
+        let minute = std::time::Duration::from_secs(60);
+        if tokio::time::timeout(minute, on_stop.notified())
+            .await
+            .is_err()
+        {
+            return Ok(Reply::of(object(created)));
+        }
+        let value = match cancelled {
+            CancelledResult::Nothing => None,
+            CancelledResult::Plan => Some(object(planned.clone())),
+            CancelledResult::Object => Some(object(created)),
+        };
+        Ok(Reply {
+            value,
+            ..rejected("create")?
+        })
+    }
+
     fn log(&self, operation: &str, name: &str) -> Option<Fault> {
         let mut world = self.0.lock().unwrap();
         let call = format!("{operation} {name}");
@@ -411,6 +460,11 @@ impl Provider for Fakes {
             Some(Fault::Slow) => tokio::time::sleep(std::time::Duration::from_millis(30)).await,
             _ => {}
         }
+        if let Some(Fault::LateAnswer(cancelled)) = fault {
+            return self
+                .create_with_late_answer(&request.planned, cancelled)
+                .await;
+        }
         progress("working");
         let mut world = self.0.lock().unwrap();
         let id = match request.prior.attribute("id").as_str() {
@@ -536,6 +590,7 @@ impl Provider for Fakes {
 
     async fn stop(&self) {
         self.log("stop", "");
+        self.0.lock().unwrap().on_stop.notify_waiters();
     }
 }
 

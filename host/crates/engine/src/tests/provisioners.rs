@@ -69,6 +69,12 @@ impl Shell for FakeShell {
             "fail" => Err(Diagnostic::error("test", "failed")),
             "interrupt" => {
                 self.interrupt.raise();
+                tokio::time::sleep(std::time::Duration::from_secs(60)).await;
+                Ok(())
+            }
+            "interrupt twice" => {
+                self.interrupt.raise();
+                self.interrupt.raise();
                 std::future::pending().await
             }
             _ => Ok(()),
@@ -132,11 +138,31 @@ async fn an_object_is_tainted_until_its_commands_are_done() {
     assert_eq!(shell.status(), Some(Status::Ready));
 }
 
-#[tokio::test]
-async fn a_failure_or_an_interrupt_leaves_the_taint() {
+#[tokio::test(start_paused = true)]
+async fn a_new_object_gets_all_its_commands_after_one_interrupt() {
+    let (mut bench, shell) = bench(&["interrupt", "up"], &[], OnFailure::Fail);
+    assert_eq!(bench.apply().await.unwrap().skipped, [address("b")]);
+    assert_eq!(shell.log(), ["interrupt Tainted", "up Tainted"]);
+    assert_eq!(shell.status(), Some(Status::Ready));
+}
+
+#[tokio::test(start_paused = true)]
+async fn an_interrupt_during_its_commands_saves_an_object_from_deletion() {
+    let (mut bench, shell) = bench(&[], &["interrupt", "down"], OnFailure::Fail);
+    bench.script.remove("b");
+    bench.applied().await;
+    bench.script.remove("a");
+    assert_eq!(bench.apply().await.unwrap().skipped, [address("a")]);
+    assert_eq!(shell.log(), ["interrupt Ready"]);
+    assert_eq!(shell.status(), Some(Status::Ready));
+    assert!(bench.state.view().intents.is_empty());
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_failure_or_a_second_interrupt_leaves_the_taint() {
     for (word, on_failure) in [
         ("fail", OnFailure::Fail),
-        ("interrupt", OnFailure::Continue),
+        ("interrupt twice", OnFailure::Continue),
     ] {
         let (mut bench, shell) = bench(&[word, "up"], &[], on_failure);
         assert_eq!(bench.apply().await.unwrap().skipped, [address("b")]);

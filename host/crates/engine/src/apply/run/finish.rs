@@ -2,7 +2,6 @@
 
 use std::collections::VecDeque;
 use std::sync::Arc;
-use std::time::Duration;
 
 use futures::FutureExt;
 use pravo_diag::Diagnostic;
@@ -11,6 +10,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 use tokio::task::JoinError;
 
+use super::interrupts::wait_for_preparations;
 use super::{Applier, FinishedStep};
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{QueuedResult, StepOutcome, StepResult};
@@ -19,9 +19,6 @@ use crate::diagnostics::Failed;
 use crate::records::ledger::input_files;
 use crate::run::failure::state_diagnostic;
 use crate::run::observer::RunEvent;
-
-/// How long to keep waiting for running jobs after a second interrupt.
-const LAST_WAIT: Duration = Duration::from_secs(5);
 
 /// A step whose dependents have been released before its result was known to be durable.
 pub(super) struct Uncommitted {
@@ -36,16 +33,20 @@ impl Applier<'_> {
     /// if there is neither a job nor such a result.
     pub(super) async fn join(&mut self) -> bool {
         self.holds.clear();
+        self.notice_interrupt();
         if self.jobs.is_empty() && self.uncommitted.is_empty() {
             return false;
         }
+
         let was_interrupted = self.applied.interrupted;
+        let awaits_only_preparations = self.awaits_only_preparations();
         tokio::select! {
             biased;
-            () = self.request.engine.interrupt.reached(1), if !was_interrupted => self.stop().await,
+            () = self.request.engine.interrupt.reached(1), if !was_interrupted => self.notice_interrupt(),
             () = self.request.engine.interrupt.reached(2), if was_interrupted => self.cut_off().await,
             Some(written) = next_commit(&mut self.uncommitted) => self.confirm(written),
             Some(finished) = self.jobs.join_next() => self.take(finished),
+            () = wait_for_preparations(), if awaits_only_preparations => self.stop_providers().await,
         }
         while let Some(Some(written)) = next_commit(&mut self.uncommitted).now_or_never() {
             self.confirm(written);
@@ -54,6 +55,13 @@ impl Applier<'_> {
             self.take(finished);
         }
         true
+    }
+
+    /// Waits until all results that have been queued are durable.
+    pub(super) async fn confirm_all(&mut self) {
+        while let Some(written) = next_commit(&mut self.uncommitted).await {
+            self.confirm(written);
+        }
     }
 
     /// Accounts for the commit of the oldest uncommitted result.
@@ -92,41 +100,7 @@ impl Applier<'_> {
         }
     }
 
-    async fn stop(&mut self) {
-        self.applied.interrupted = true;
-        self.context.turns.end();
-        self.context.observer.event(RunEvent::Stopping);
-        self.context.pool.stop().await;
-    }
-
-    /// Abandons the steps that do not end soon. Their intents stay open for the next run.
-    async fn cut_off(&mut self) {
-        let deadline = tokio::time::Instant::now() + LAST_WAIT;
-        while let Ok(Some(finished)) =
-            tokio::time::timeout_at(deadline, self.jobs.join_next()).await
-        {
-            self.take(finished);
-        }
-        self.jobs.shutdown().await;
-        while let Some(written) = next_commit(&mut self.uncommitted).await {
-            self.confirm(written);
-        }
-        for step in self.schedule.find(|state| state == StepState::Running) {
-            self.schedule.set(step, StepState::Failed);
-            if let Some(address) = self.schedule.address(step) {
-                self.applied.errors.push(Diagnostic::error(
-                    "apply.cut_off",
-                    format!(
-                        "{address}: interrupted before the provider responded; run pravo plan to \
-                         see its status"
-                    ),
-                ));
-                self.applied.failed.push(address.clone());
-            }
-        }
-    }
-
-    fn take(&mut self, finished: Result<FinishedStep, JoinError>) {
+    pub(super) fn take(&mut self, finished: Result<FinishedStep, JoinError>) {
         match finished {
             Ok(FinishedStep::Step(result)) => self.finish_step(*result),
             Ok(FinishedStep::Call(call, result, mut diagnostics)) => {

@@ -41,10 +41,23 @@ impl From<Diagnostic> for NotStarted {
 
 impl Applier<'_> {
     pub(super) fn start(&mut self) {
+        self.notice_interrupt();
         if self.context.turns.is_ending() {
+            // Functions change nothing, and outputs may apply them to the results that still arrive.
+            if self.applied.interrupted && !self.context.operations.are_cancelled() {
+                self.start_calls();
+            }
             return;
         }
+
         self.start_ephemerals();
+        self.start_calls();
+        if self.unchecked.is_empty() {
+            self.start_steps();
+        }
+    }
+
+    fn start_calls(&mut self) {
         for call in self.results.answers.take_calls() {
             let context = Arc::clone(&self.context);
             self.jobs.spawn(async move {
@@ -52,9 +65,6 @@ impl Applier<'_> {
                 let result = functions::call(&context.pool, &call, &mut diagnostics).await;
                 FinishedStep::Call(call, result, diagnostics)
             });
-        }
-        if self.unchecked.is_empty() {
-            self.start_steps();
         }
     }
 

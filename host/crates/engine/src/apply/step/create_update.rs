@@ -274,6 +274,9 @@ impl RunningStep<'_> {
             .as_ref()
             .is_ok_and(|reply| reply.has_configured_identity);
         let (object, failed) = self.answer(&provider, called, &request.planned)?;
+        if failed && self.may_have_lost_object(object.as_ref(), &request.planned) {
+            return Err(self.leave_cancelled());
+        }
         let Some(object) = object else {
             return self.create_failed(creates_first).await;
         };
@@ -501,6 +504,9 @@ impl RunningStep<'_> {
         // A read has no intent, so nothing else keeps it behind the report of its dependencies.
         self.holds.clear();
         self.context.turns.queued_results().await;
+        if !self.context.operations.try_begin(&self.done.address) {
+            return Ok(StepOutcome::NotStarted);
+        }
         match self.fetch().await {
             Ok((base, value)) => {
                 self.check_policies(&value)?;

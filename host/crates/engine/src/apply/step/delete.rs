@@ -223,6 +223,12 @@ impl RunningStep<'_> {
             self.commit(vec![self.close(key)]).await?;
             return Err(Failed);
         }
+        // An interrupt during the provisioners saves the object, because its deletion has not begun.
+        if self.context.interrupt.level() > 0 {
+            self.commit(vec![self.close(key)]).await?;
+            return Ok(StepOutcome::NotStarted);
+        }
+
         let id = job.subject.id(&prior);
         let request = ApplyRequest {
             prior,

@@ -15,7 +15,8 @@ impl RunningStep<'_> {
             .pool
             .get(&self.job.slot, &mut self.done.diagnostics)
             .await?;
-        if self.context.turns.is_ending() {
+        if self.context.turns.is_ending() || !self.context.operations.try_begin(&self.done.address)
+        {
             return Ok(StepOutcome::NotStarted);
         }
         observer.invocation(subject.address(), InvocationEvent::Started);

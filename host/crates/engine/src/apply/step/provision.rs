@@ -34,6 +34,9 @@ impl RunningStep<'_> {
     }
 
     /// Runs the provisioners in order, until one fails the step.
+    ///
+    /// After a first interrupt, a new object still gets all of its commands, because it would
+    /// otherwise stay tainted. A deletion is abandoned, so it needs no further ones.
     pub(super) async fn provision(
         &mut self,
         value: &Value,
@@ -47,6 +50,9 @@ impl RunningStep<'_> {
             sensitive,
         };
         for provisioner in &job.provisioners {
+            if job.work != Work::Create && self.context.interrupt.level() > 0 {
+                break;
+            }
             if let Err(mut error) = self.run_provisioner(provisioner, &owner).await {
                 let consequence = match job.work {
                     Work::Create => {
@@ -87,7 +93,7 @@ impl RunningStep<'_> {
         shell.check(&command)?;
         let result = tokio::select! {
             biased;
-            () = context.interrupt.reached(1) => {
+            () = context.interrupt.reached(2) => {
                 return Err(Diagnostic::error(PROVISIONER_FAILED, "its provisioner was interrupted"));
             }
             result = self.run_command(shell, &command) => result,
