@@ -63,6 +63,7 @@ def main() -> None:
         environment = {
             **aws.ENVIRONMENT, 'AWS_ENDPOINT_URL': endpoint, 'AWS_ACCESS_KEY_ID': 'test', 'AWS_SECRET_ACCESS_KEY': 'test',
             'TF_CLI_CONFIG_FILE': f'{directory}/terraformrc', 'TG_NON_INTERACTIVE': 'true', 'PRAVO_INIT_APPROVE': 'true',
+            'TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE': 'true',
         }
         for name, program, setup in [('terraform', 'terraform', ['apply']), ('pravo', link, ['init', '-migrate-state', '-force-copy'])]:
             terragrunt = ['terragrunt', 'run', '--all', '--tf-path', program, '--']

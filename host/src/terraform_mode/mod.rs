@@ -11,7 +11,7 @@
 //! | Which lines do tools search for? | `wording` |
 //! | Which commands and options do messages name? | `advice` |
 //! | When is the user asked for a variable? | `prompt` |
-//! | Which of Terragrunt's settings are refused? | `terragrunt` |
+//! | When is a unit of Terragrunt refused? | `terragrunt` |
 //! | What do the commands do that pravo lacks? | `fmt`, `init`, `refresh`, `repair`, `test`, `validate`, `workspace` |
 
 mod advice;

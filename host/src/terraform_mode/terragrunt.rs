@@ -1,41 +1,54 @@
-//! Refuses to run if Terragrunt reads the outputs of dependencies from Terraform's state file.
+//! Refuses to run a unit that is not synced, unless Terragrunt is told to ask pravo for outputs.
 //!
-//! Unless pravo keeps that file current, a unit would get outdated inputs, which can replace its
-//! objects. A unit cannot see its dependencies, so it goes by its own state. Terragrunt does not pass its settings on, so this reads them where it does.
+//! Since version 1.2, Terragrunt reads the outputs of a dependency from Terraform's state file by
+//! default, and earlier versions have several ways to turn that on. Unless pravo keeps that file
+//! current, a unit would get outdated inputs, which can replace its objects. A unit cannot see its
+//! dependencies, so it goes by its own state.
 
 use std::path::Path;
 
-use pravo_workspace::Environment;
+use pravo_workspace::terragrunt_unit_of;
 
 use super::{options, refusal};
 use crate::context::Startup;
 use crate::exit::Failure;
 
-const FEATURE: &str = "dependency-fetch-output-from-state";
-const OLD_VARIABLE: &str = "TERRAGRUNT_FETCH_DEPENDENCY_OUTPUT_FROM_STATE";
+const OPT_OUT_FLAG: &str = "no-dependency-fetch-output-from-state";
+const OPT_OUT_VARIABLE: &str = "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE";
 const MAX_COMMAND_LINE: u64 = 16 << 20;
 
 pub(super) fn check(startup: &Startup) -> Result<(), Failure> {
-    let environment = &startup.environment;
-    let settings = Settings {
-        arguments: caller_arguments().unwrap_or_default(),
-        environment,
-    };
-    let is_asked = settings.is_on(FEATURE)?
-        || settings.is_on("experiment-mode")?
-        || settings.experiments().any(|name| name == FEATURE)
-        || options::variable(environment, OLD_VARIABLE)?;
-    if is_asked
-        && !settings.is_on(&format!("no-{FEATURE}"))?
-        && !startup.enter()?.base.syncs_tfstate()?
-    {
-        return Err(refusal(
-            format!("with {FEATURE}, Terragrunt would use outdated outputs"),
-            "it reads Terraform's state, which pravo does not update here; set PRAVO_SYNC_TFSTATE=true and \
-             run init in every unit, or set TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true",
-        ));
+    // The callers are hidden on macOS and in a container, but the directory still shows a unit.
+    let arguments = caller_arguments();
+    if arguments.is_none() && terragrunt_unit_of(&startup.directory).is_none() {
+        return Ok(());
     }
-    Ok(())
+
+    // Terragrunt does not pass its flags on, so they are read from its command line.
+    let has_opted_out = match arguments.as_deref().and_then(opt_out_flag) {
+        Some(value) => options::boolean(OPT_OUT_FLAG, value)?,
+        None => options::variable(&startup.environment, OPT_OUT_VARIABLE)?,
+    };
+    if has_opted_out || startup.enter()?.base.syncs_tfstate()? {
+        return Ok(());
+    }
+    Err(refusal(
+        "this unit is not synced, so Terragrunt may use outdated outputs",
+        format!(
+            "since 1.2, Terragrunt reads the outputs of dependencies from Terraform's state, which \
+             pravo does not update here; set {OPT_OUT_VARIABLE}=true wherever Terragrunt runs, or \
+             set PRAVO_SYNC_TFSTATE=true and run init in every unit"
+        ),
+    ))
+}
+
+/// The value of the last use of the flag that turns off the reading of states.
+fn opt_out_flag(arguments: &[String]) -> Option<&str> {
+    arguments.iter().rev().find_map(|argument| {
+        let flag = argument.strip_prefix('-')?.trim_start_matches('-');
+        let (name, value) = flag.split_once('=').unwrap_or((flag, "true"));
+        (name == OPT_OUT_FLAG).then_some(value)
+    })
 }
 
 /// The arguments of the closest Terragrunt among the ancestors, if the system shows them.
@@ -60,47 +73,4 @@ fn process_file(process: &str, name: &str) -> Option<String> {
     let path = Path::new("/proc").join(process).join(name);
     let bytes = pravo_files::read_bytes(&path, MAX_COMMAND_LINE).ok()?;
     Some(String::from_utf8_lossy(&bytes).into_owned())
-}
-
-struct Settings<'a> {
-    arguments: Vec<String>,
-    environment: &'a Environment,
-}
-
-impl Settings<'_> {
-    /// For each use of an option, the text after its `=`, and the next argument.
-    fn uses(&self, name: &str) -> impl Iterator<Item = (Option<&str>, Option<&str>)> {
-        self.arguments
-            .iter()
-            .enumerate()
-            .filter_map(move |(index, argument)| {
-                let mut parts = argument
-                    .strip_prefix('-')?
-                    .trim_start_matches('-')
-                    .splitn(2, '=');
-                (parts.next()? == name).then(|| {
-                    (
-                        parts.next(),
-                        self.arguments.get(index + 1).map(String::as_str),
-                    )
-                })
-            })
-    }
-
-    fn is_on(&self, name: &str) -> Result<bool, Failure> {
-        match self.uses(name).last() {
-            Some((value, _)) => options::boolean(name, value.unwrap_or("true")),
-            None => options::variable(
-                self.environment,
-                &format!("TG_{}", name.to_uppercase().replace('-', "_")),
-            ),
-        }
-    }
-
-    fn experiments(&self) -> impl Iterator<Item = &str> {
-        self.uses("experiment")
-            .filter_map(|(value, next)| value.or(next))
-            .chain(self.environment.text("TG_EXPERIMENT"))
-            .flat_map(|list| list.split(',').map(str::trim))
-    }
 }

@@ -11,6 +11,8 @@ resource "terraform_data" "a" { input = var.names }
 output "names" { value = terraform_data.a.output }
 "#;
 
+const OPT_OUT: &str = "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE=true";
+
 #[test]
 fn terragrunt_runs_three_units_in_order() {
     let (Some(_), Some(moto)) = (program("terragrunt"), Server::moto()) else {
@@ -56,9 +58,14 @@ inputs = {{ names = concat(dependency.before.outputs.names, ["{name}"]) }}"#
             ),
         );
     }
-    let terragrunt = |line: &str| {
-        checkout.shell(&format!("AWS_ENDPOINT_URL={} AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test TG_TF_PATH=$PWD/bin/wrapper TG_NON_INTERACTIVE=true terragrunt run {line}", moto.url()))
+    let with_variables = |variables: &str, line: &str| {
+        checkout.shell(&format!(
+            "AWS_ENDPOINT_URL={} AWS_ACCESS_KEY_ID=test AWS_SECRET_ACCESS_KEY=test \
+             TG_TF_PATH=$PWD/bin/wrapper TG_NON_INTERACTIVE=true {variables} terragrunt run {line}",
+            moto.url()
+        ))
     };
+    let terragrunt = |line: &str| with_variables(OPT_OUT, line);
     terragrunt("--all apply").exits(0);
     checkout.shell("rm -r */.terragrunt-cache").exits(0);
     terragrunt("--working-dir app -- output -json names")
@@ -66,19 +73,42 @@ inputs = {{ names = concat(dependency.before.outputs.names, ["{name}"]) }}"#
         .prints(&[r#"["net","db","app"]"#]);
     let plans = terragrunt("--all -- plan -detailed-exitcode").exits(0);
     assert_eq!(plans.stdout.matches(NO_CHANGES).count(), 3);
-    for option in [
-        "--dependency-fetch-output-from-state",
-        "--experiment dependency-fetch-output-from-state",
+
+    // Newer versions read the states of dependencies without being told to.
+    let flag = "--no-dependency-fetch-output-from-state";
+    for (variables, option) in [
+        ("", ""),
+        ("", "--dependency-fetch-output-from-state=false"),
+        (OPT_OUT, &format!("{flag}=false")),
     ] {
-        terragrunt(&format!("--working-dir net {option} -- plan"))
+        with_variables(variables, &format!("--working-dir net {option} -- plan"))
             .exits(1)
-            .says(&["outdated outputs"]);
+            .says(&["outdated outputs", OPT_OUT]);
     }
+    with_variables("", &format!("--working-dir net {flag} -- plan")).exits(0);
+
     let destroyed = terragrunt("--all destroy").exits(0);
     assert_eq!(
         destroyed.stdout.matches("Resources: 1 destroyed").count(),
         3
     );
+}
+
+#[test]
+fn a_unit_is_recognised_even_if_terragrunt_is_not_among_the_callers() {
+    let checkout = Checkout::new();
+    checkout
+        .0
+        .write("main.tf", r#"resource "terraform_data" "a" {}"#);
+    checkout.linked("init").exits(0);
+    checkout.0.write("terragrunt.hcl", "");
+    checkout
+        .linked("apply -auto-approve")
+        .exits(1)
+        .says(&["outdated outputs"]);
+    checkout
+        .shell(&format!("{OPT_OUT} bin/terraform apply -auto-approve"))
+        .exits(0);
 }
 
 #[test]

@@ -93,6 +93,8 @@ pub use pravo_model::plan::PlanDocument;
 pub use pravo_model::provider::Providers;
 pub use pravo_model::specification::Output;
 pub use pravo_model::{Address, Value};
+#[doc(hidden)]
+pub use pravo_protected::terragrunt::unit_of as terragrunt_unit_of;
 
 pub use self::base::error::Error;
 pub use self::base::reporter::Reporter;
