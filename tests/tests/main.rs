@@ -18,6 +18,7 @@ mod cue_conformance;
 mod cue_versions;
 mod earlier_release;
 mod editor;
+mod empty_declarations;
 mod error_codes;
 mod evaluation;
 mod formats;

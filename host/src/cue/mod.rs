@@ -69,7 +69,7 @@ impl Loaded {
         placing: &Placing,
     ) -> Result<Vec<Self>, Failure> {
         Self::read_with(
-            loader.reader()?.ignoring_files_without_clause(),
+            loader.reader()?.for_cue_command(),
             loader,
             arguments,
             &loader.parameters().options(),
@@ -148,7 +148,7 @@ impl Loaded {
     ) -> Result<Self, Failure> {
         let mut reader = loader
             .reader()?
-            .ignoring_files_without_clause()
+            .for_cue_command()
             .allowing(&named.directory)
             .sharing_tags();
         let package = reader

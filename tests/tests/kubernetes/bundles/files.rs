@@ -123,8 +123,8 @@ fn a_bundle_is_never_empty() {
         &project,
         "plan",
         &[
-            "the bundle app has no files",
-            "start its file with @extern(embed)",
+            "@embed has no effect",
+            "add @extern(embed) at the top of this file",
         ],
     );
 }

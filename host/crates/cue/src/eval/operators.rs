@@ -109,15 +109,15 @@ impl Evaluator {
             (Operand::Bottom(bottom), _) if self.graph.code_of(bottom).is_final() => {
                 return Ok(Operand::Bottom(bottom));
             }
-            (_, Operand::Bottom(bottom)) => {
-                return Ok(match a {
-                    Operand::Bottom(first) if !self.graph.code_of(bottom).is_final() => {
-                        Operand::Bottom(first)
-                    }
-                    _ => Operand::Bottom(bottom),
-                });
+            (_, Operand::Bottom(bottom)) if self.graph.code_of(bottom).is_final() => {
+                return Ok(Operand::Bottom(bottom));
             }
-            (Operand::Bottom(bottom), _) => return Ok(Operand::Bottom(bottom)),
+            _ if self.refuses_operands(operator, a, b) => {
+                return Ok(self.invalid_operands(expr, operator, a, b, at));
+            }
+            (Operand::Bottom(bottom), _) | (_, Operand::Bottom(bottom)) => {
+                return Ok(Operand::Bottom(bottom));
+            }
             (Operand::Unknown(_), _) | (_, Operand::Unknown(_)) => {
                 if matches!(operator, Operator::Equal | Operator::NotEqual)
                     && self.is_null_and_text([(a, left), (b, right)], env, at)?
@@ -145,6 +145,34 @@ impl Evaluator {
             }
             _ => self.binary_nodes(expr, operator, (a, left), (b, right), at),
         }
+    }
+
+    /// Whether an operand is a struct, or both are lists. Only `==` and `!=` accept those.
+    ///
+    /// `cue` calls the result merely incomplete as long as any member is. In a specification,
+    /// `TYPE && {…}` would then be valid and declare nothing, so it is an error there.
+    fn refuses_operands(&self, operator: Operator, a: Operand, b: Operand) -> bool {
+        if !self.graph.finality.tracks_skipped_code
+            || matches!(operator, Operator::Equal | Operator::NotEqual)
+        {
+            return false;
+        }
+        let is = |operand: Operand, kind: Kinds| {
+            matches!(operand, Operand::Node(_)) && self.graph.kinds_of(operand) == kind
+        };
+        is(a, Kinds::STRUCT) || is(b, Kinds::STRUCT) || (is(a, Kinds::LIST) && is(b, Kinds::LIST))
+    }
+
+    fn invalid_operands(
+        &mut self,
+        expr: ExprId,
+        operator: Operator,
+        a: Operand,
+        b: Operand,
+        at: Node,
+    ) -> Operand {
+        let reason = Reason::Operands(operator, self.graph.kinds_of(a), self.graph.kinds_of(b));
+        Operand::Bottom(self.bottom_at(ErrorCode::Eval, at, reason, expr))
     }
 
     /// An operation with an operand that is not known yet.
@@ -229,13 +257,7 @@ impl Evaluator {
                 return Ok(Operand::Bottom(bottom));
             }
         }
-        let reason = Reason::Operands(operator, self.graph.kinds_of(a.0), self.graph.kinds_of(b.0));
-        Ok(Operand::Bottom(self.bottom_at(
-            ErrorCode::Eval,
-            at,
-            reason,
-            expr,
-        )))
+        Ok(self.invalid_operands(expr, operator, a.0, b.0, at))
     }
 
     /// `x == _|_` and `x != _|_`: whether x is an error.

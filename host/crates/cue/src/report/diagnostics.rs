@@ -132,6 +132,14 @@ impl Report<'_> {
             {
                 Some(r#"convert a number to a string with interpolation: "\(x)""#.into())
             }
+            Reason::Operands(Operator::And, Kinds::STRUCT, _)
+            | Reason::Operands(Operator::And, _, Kinds::STRUCT)
+            | Reason::Operands(Operator::Add, Kinds::STRUCT, Kinds::STRUCT) => {
+                Some("use & to combine structs, as in TYPE & {…}".into())
+            }
+            Reason::Operands(Operator::Or, Kinds::STRUCT, Kinds::STRUCT) => {
+                Some("use & to combine structs, or | to allow either of them".into())
+            }
             Reason::Operands(Operator::Add, Kinds::LIST, Kinds::LIST) => {
                 Some("use list.Concat to concatenate lists".into())
             }

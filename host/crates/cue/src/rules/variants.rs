@@ -53,6 +53,8 @@ impl<'g> Variant<'g> {
             Reason::Undefined(label, whole) => self.is_misspelt(error, node, *whole, *label),
             _ if !data.code.is_final() => false,
             Reason::NotAllowed(..) => self.refuses_own_field(node),
+            // As in `TYPE && {…}`.
+            Reason::Operands(_, Kinds::STRUCT, Kinds::STRUCT) => true,
             Reason::Conflict(..) | Reason::Operands(..) | Reason::Disjunction(_)
                 if self.misfits_attribute(node) =>
             {

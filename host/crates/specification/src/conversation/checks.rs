@@ -153,8 +153,7 @@ pub(super) fn depends_on_of_call(evaluator: &RootEvaluator, call: Node) -> Optio
     Some(Diagnostic::error("specification.meta", summary).at_known(evaluator.span(field)))
 }
 
-/// A bundle whose `@embed` is missing or has no effect would be empty, and a plan would delete its
-/// objects.
+/// A bundle without an `@embed` would be empty, and a plan would delete its objects.
 pub(super) fn bundle_without_files(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
     let session = &evaluator.session;
     let attributes = session.attributes(node);

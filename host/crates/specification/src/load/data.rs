@@ -79,6 +79,12 @@ pub(super) fn expressions(
     Ok(values)
 }
 
+/// Whether a result of [`expressions`] stands for a YAML file without any document. No data decodes
+/// to a binary expression.
+pub(super) fn is_missing_document(value: &Expression) -> bool {
+    matches!(value, Expression::Binary(_))
+}
+
 /// Parses JSON directly as CUE. Returns `None` unless that yields exactly `count` values.
 fn written(sources: &SourceMap, file: FileId, count: usize) -> Option<Vec<Expression>> {
     let parsed = syntax::parse_file(sources, file, &Options::default());

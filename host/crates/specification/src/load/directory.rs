@@ -32,7 +32,7 @@ impl Reader {
     /// Fails if a package would leave out files that were found by [`without_clause`]. `cue`
     /// ignores them, but a plan would destroy their resources.
     pub(super) fn refuse_left_out(&self, files: &[FileId], package: &str) -> Read<()> {
-        if self.ignores_files_without_clause || package.is_empty() || files.is_empty() {
+        if self.is_for_cue_command || package.is_empty() || files.is_empty() {
             return Ok(());
         }
         let error = |file: &FileId| {

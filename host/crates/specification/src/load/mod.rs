@@ -121,7 +121,7 @@ pub struct Reader {
     /// The position of the tags in `inputs`.
     tag_inputs: Range<usize>,
     shares_tags: bool,
-    ignores_files_without_clause: bool,
+    is_for_cue_command: bool,
     options: Options,
     /// The language versions of the modules that have been read, by their directories.
     languages: BTreeMap<PathBuf, LanguageVersion>,
@@ -129,6 +129,7 @@ pub struct Reader {
     given: Vec<(PathBuf, String)>,
     tree: FileTree,
     embedded: Vec<EmbeddedText>,
+    empty_embeds: Vec<embed::EmptyEmbed>,
     downloads: Option<terraform::SharedDownloads>,
     tree_options: terraform::SharedOptions,
 }
@@ -168,12 +169,13 @@ impl Reader {
             injector: Injector::new(tags),
             tag_inputs: 0..0,
             shares_tags: false,
-            ignores_files_without_clause: false,
+            is_for_cue_command: false,
             options: Options::default(),
             languages: BTreeMap::new(),
             given: Vec::new(),
             tree: FileTree::new(scope),
             embedded: Vec::new(),
+            empty_embeds: Vec::new(),
             downloads: None,
             tree_options: Arc::default(),
         };
@@ -237,12 +239,12 @@ impl Reader {
         }
     }
 
-    /// Leaves the files without a package clause out of packages, as `cue` does, instead of
-    /// failing.
+    /// Accepts what `cue` accepts, although it would make the resources of a specification vanish:
+    /// files without a package clause, and an `@embed` that yields nothing.
     #[must_use]
     #[doc(hidden)]
-    pub fn ignoring_files_without_clause(mut self) -> Self {
-        self.ignores_files_without_clause = true;
+    pub fn for_cue_command(mut self) -> Self {
+        self.is_for_cue_command = true;
         self
     }
 
@@ -643,11 +645,12 @@ impl Reader {
         let may_have_secrets = text.contains("sensitive");
         let may_have_kubernetes_secrets =
             text.contains("stringData") || text.contains("\"Secret\"");
+        let embeds = embed::WrittenEmbed::find_all(&text);
         let mut file = self.parse_at(path, text)?;
         if may_have_kubernetes_secrets {
             kubernetes::secrets::conceal_literals(&mut file, &mut self.sources);
         }
-        embed::resolve(self, path, &mut file)?;
+        embed::resolve(self, path, &mut file, &embeds)?;
         if may_have_secrets {
             self.injector
                 .usage

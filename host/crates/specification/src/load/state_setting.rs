@@ -90,7 +90,7 @@ fn is_self_contained(tokens: &[Token<'_>]) -> bool {
 }
 
 /// `None` if a string or an attribute is malformed, because it may have swallowed other tokens.
-fn tokens(text: &str) -> Option<Vec<Token<'_>>> {
+pub(super) fn tokens(text: &str) -> Option<Vec<Token<'_>>> {
     let (mut lexer, mut tokens, mut open) = (Lexer::new(text), Vec::new(), Vec::new());
     loop {
         lexer.errors.clear();

@@ -85,6 +85,7 @@ impl CuePolicy {
         let package = reader.policy(path)?;
         let imported = policy_imports(reader, &package)?;
         let packages = || imported.iter().chain([&package]);
+        reader.refuse_empty_embeds(packages())?;
         let mut warnings = actions::check(&package, &imported);
         if warnings.iter().any(Diagnostic::is_error) {
             return Err(warnings);

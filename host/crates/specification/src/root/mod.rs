@@ -148,6 +148,7 @@ impl Root {
     ) -> Result<(Imports, Requirements, Option<Terraform>), Vec<Diagnostic>> {
         refuse_root_allow(&root.files)?;
         let mut imports = Imports::read(reader, root)?;
+        reader.refuse_empty_embeds(std::iter::once(&*root).chain(imports.packages.values()))?;
         let mut requirements = requirements(
             std::iter::once(&*root)
                 .chain(imports.packages.values())

@@ -5,6 +5,7 @@
 //! module. Glob matches are sorted by name. The content of the file is unified with the field's
 //! value. All attributes of a field that have `type=kubernetes` form one bundle.
 
+mod empty;
 mod request;
 
 use std::path::{Path, PathBuf};
@@ -13,6 +14,7 @@ use pravo_cue::data::Format;
 use pravo_cue::syntax::ast::{Attribute, Expression, Field, File};
 use pravo_diag::{Diagnostic, Span, reason};
 
+pub(super) use self::empty::{EmptyEmbed, WrittenEmbed};
 use self::request::{Files, Request};
 use super::{Encoding, Read, Reader, data, glob};
 use crate::kubernetes::{self, Bundle, EmbeddedText};
@@ -23,12 +25,22 @@ use crate::synthetic;
 const BUNDLE_IMPORT: &str = "pravoBundle";
 
 /// Unifies the contents of embedded files with the fields that request them.
-pub(super) fn resolve(reader: &mut Reader, path: &Path, file: &mut File) -> Read<()> {
+/// `written` are the attributes that were found in the file's text.
+pub(super) fn resolve(
+    reader: &mut Reader,
+    path: &Path,
+    file: &mut File,
+    written: &[WrittenEmbed],
+) -> Read<()> {
     let switched_on =
         |attribute: &Attribute| attribute.name() == "extern" && attribute.body().trim() == "embed";
-    if !file.leading_attributes().any(switched_on) {
+    let is_enabled = file.leading_attributes().any(switched_on);
+    let ignored = empty::ignored_attributes(file, written, is_enabled);
+    reader.empty_embeds.extend(ignored);
+    if !is_enabled {
         return Ok(());
     }
+
     let mut embedder = Embedder {
         reader,
         directory: path.parent().unwrap_or(Path::new(".")),
@@ -126,12 +138,12 @@ impl Embedder<'_> {
         }
         let kind = request.kind.as_deref();
         let value = if request.files == Files::One {
-            self.value(&request.path, kind)?
+            self.value(&request.path, kind, attribute.span)?
         } else {
-            let members = self
-                .names(&request)?
-                .into_iter()
-                .map(|name| self.value(&name, kind).map(|value| (name, value)));
+            let members = self.names(&request)?.into_iter().map(|name| {
+                self.value(&name, kind, attribute.span)
+                    .map(|value| (name, value))
+            });
             synthetic::structure(members.collect::<Result<Vec<_>, _>>()?, attribute.span)
         };
         synthetic::unify(field, value);
@@ -223,13 +235,22 @@ impl Embedder<'_> {
         }
     }
 
-    /// The value of one file.
-    fn value(&mut self, name: &str, kind: Option<&str>) -> Result<Expression, Failure> {
+    /// The value of one file, for the attribute at `at`.
+    fn value(&mut self, name: &str, kind: Option<&str>, at: Span) -> Result<Expression, Failure> {
         let encoding = encoding(name, kind)?;
         let (shown, bytes) = self.read(name)?;
+        if encoding == Encoding::Data(Format::Toml) && bytes.trim_ascii().is_empty() {
+            let empty = EmptyEmbed::file(name, at, "a comment");
+            self.reader.empty_embeds.push(empty);
+        }
+
         let mut values = self
             .decode(&shown, encoding, bytes)
             .map_err(Failure::Content)?;
+        if values.iter().any(data::is_missing_document) {
+            let empty = EmptyEmbed::file(name, at, "{} or []");
+            self.reader.empty_embeds.push(empty);
+        }
         match (values.pop(), values.len()) {
             (None, _) => Err(format!("{name:?} contains no value").into()),
             (Some(value), 0) => Ok(value),
