@@ -128,6 +128,10 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
         .into_iter()
         .map(|loaded| Package::evaluate(loaded, form, arguments));
     for package in packages.collect::<Result<Vec<_>, _>>()? {
+        let found = &package.found;
+        context
+            .terminal
+            .report(&found.dropped_defaults(), found.sources());
         printed.package(package)?;
     }
     if let (Some(path), Some(text)) = (file, printed.written) {

@@ -6,7 +6,7 @@ use pravo_cue::export::{schema_of, tree_of};
 use pravo_cue::program::without_asked;
 use pravo_cue::session::{Answer, LimitExceeded, Marks, Session, Turn, Want};
 use pravo_cue::{Node, Value};
-use pravo_diag::{Diagnostic, SourceMap};
+use pravo_diag::{Diagnostic, Severity, SourceMap};
 
 use crate::exit::Failure;
 
@@ -99,6 +99,7 @@ impl Evaluated {
 
     fn run(&mut self) -> Result<(), Failure> {
         self.session.skip_copies();
+        self.session.note_unfinished_defaults();
         if let Some(asked) = self.asked {
             self.session.want(asked, Want::Final);
         }
@@ -154,6 +155,19 @@ impl Evaluated {
             .with_help("raise it with --eval-steps or --eval-memory");
         let diagnostic = diagnostic.at_known(limit.span);
         Failure::new(vec![diagnostic], self.sources.clone())
+    }
+
+    /// Warnings about the default variants that were dropped because they cannot be evaluated.
+    pub(crate) fn dropped_defaults(&self) -> Vec<Diagnostic> {
+        let detail = "Like cue, pravo eval takes another variant. A plan fails if it depends on \
+                      this choice.";
+        let mut warnings = self.session.invalid_variants();
+        warnings.sort_by(|one, other| one.summary.cmp(&other.summary));
+        let warning = |error: Diagnostic| Diagnostic {
+            severity: Severity::Warning,
+            ..told(error).with_detail(detail)
+        };
+        warnings.into_iter().map(warning).collect()
     }
 
     /// The values to show: those of the expressions, or else that of the package.

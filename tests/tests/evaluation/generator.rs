@@ -101,6 +101,14 @@ const PARTS: &[(&str, &[&str])] = &[
     ),
     (r#"s@: *("one" & KIND) | "other""#, &["s@"]),
     (r#"s@: SIZE ; if (KIND & "one") != _|_ {s@: TEXT}"#, &["s@"]),
+    (
+        "_t@: SIZE ; if IF {_t@: TEXT} ; s@: null | string ; s@: *_t@ | string",
+        &["s@"],
+    ),
+    (
+        r#"#Kind@: "one" | "three" ; s@: *{kind: #Kind@, size: "small"} | {kind: string, size: "large"} ; s@: kind: KIND"#,
+        &["s@.size"],
+    ),
     // Single resources.
     (
         r#"r@: FILE & {filename: "out/r@", content: SIZE} ; if IF {r@: content: TEXT}"#,
@@ -136,6 +144,14 @@ const PARTS: &[(&str, &[&str])] = &[
         &["r@.db.content"],
     ),
     (r#"r@: #One & {name: "r@"}"#, &[]),
+    (
+        r#"#Kinds@: one: {kind: string, db: FILE & {filename: "out/r@", content: TEXT}} ; for k in ["one", "two"] if #Kinds@[k] != _|_ {r@: #Kinds@[k] & {kind: k}}"#,
+        &[],
+    ),
+    (
+        r#"#Own@: {size: string, _gb: {small: 1, large: 2}, db: FILE & {filename: "out/r@", content: "\(_gb[size])"}} ; r@: (*#Own@ | {size: string}) & {size: "large"}"#,
+        &[],
+    ),
     // Groups.
     (
         r#"for n in NAMES! {shared: (n): FILE & {filename: "out/\(n)", content: TEXT}}"#,
@@ -391,6 +407,28 @@ pub fn slip(project: &Project, seed: u64) -> Option<Project> {
                 edited.inputs[index].value = value;
                 slips.push(edited);
             }
+        }
+    }
+    Rng::with_seed(seed).choice(slips)
+}
+
+/// The project with one slip after which plain CUE drops a resource without an error.
+pub fn silent_slip(project: &Project, seed: u64) -> Option<Project> {
+    const EDITS: [(&str, &str); 4] = [
+        (
+            "{kind: string, db",
+            r#"{kind: string, if kind == "two" {n: 2}, db"#,
+        ),
+        ("{kind: string, db", "{kind: string, (kind): true, db"),
+        ("small: 1, large: 2", "small: 1, lagre: 2"),
+        ("_gb[size]", "[_gb.small][len(size)]"),
+    ];
+    let mut slips = Vec::new();
+    for (index, (_, text)) in project.declarations.iter().enumerate() {
+        for (right, wrong) in EDITS.iter().filter(|(right, _)| text.contains(right)) {
+            let mut edited = project.clone();
+            edited.declarations[index].1 = text.replacen(right, wrong, 1);
+            slips.push(edited);
         }
     }
     Rng::with_seed(seed).choice(slips)

@@ -8,3 +8,4 @@ mod project;
 mod scripted;
 mod seeds;
 mod timing;
+mod unknown_order;

@@ -10,7 +10,7 @@ use pravo_cue::syntax::parse_file;
 use pravo_diag::{Diagnostic, SourceMap};
 
 use super::engine::{Delivery, Run, converse};
-use super::generator::{generate, slip};
+use super::generator::{generate, silent_slip, slip};
 use super::project::{Form, Objects, Project, objects_in};
 use super::seeds::for_each_seed;
 
@@ -38,6 +38,18 @@ fn no_plan_changes_an_object_after_a_slip() {
         let project = generate(seed);
         let Some(slipped) = slip(&project, seed).filter(|slipped| plain_objects(slipped).is_none())
         else {
+            return Ok("no slip");
+        };
+        let outcome = check_slip(&project, &slipped, seed);
+        outcome.map_err(|fault| format!("{fault}\n{}", slipped.listing()))
+    });
+}
+
+#[test]
+fn no_plan_changes_an_object_after_a_slip_that_plain_cue_accepts() {
+    for_each_seed(SEEDS, &[("refused", 10)], |seed| {
+        let project = generate(seed);
+        let Some(slipped) = silent_slip(&project, seed) else {
             return Ok("no slip");
         };
         let outcome = check_slip(&project, &slipped, seed);

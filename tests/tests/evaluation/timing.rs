@@ -132,7 +132,7 @@ fn generated_maps_have_one_order() {
 }
 
 /// A project with three data sources, and with objects that show the order of `m`.
-fn project(map: &str) -> Project {
+pub fn project(map: &str) -> Project {
     let inputs = (0..).zip(["a", "b", "c"]).map(|(number, prefix)| {
         let key = |suffix| format!("{prefix}{suffix}");
         let value = json!({

@@ -41,6 +41,8 @@
 //! | Why does no default stand in for an unset tag, an absent `field!` or an invalid variant? | `eval::{missing, variants}`, `rules::{requirements, variants}` |
 //! | When is a value final, and what if it waits for a loop that waits for it? | `schedule`, `eval::stalls`, `hosting::changes` |
 //! | What might a loop have added that is incomplete or depends on an unknown? | `eval::skipped`, `rules::effects`, `schedule::potential`, `inspect::gaps` |
+//! | When does an unknown leave a choice, or the order of fields, undecided? | `eval::{unknown_choices, unknown_order}`, `rules::demands` |
+//! | Why does a member whose code is incomplete not test as absent? | `eval::member_tests` |
 //! | Why can a policy not add to the data that it checks? | `hosting::given`, `rules::completion` |
 //! | How does an unknown value keep its type? | `rules::unknowns` |
 //! | Why is a dependency set that many nodes share stored only once? | `graph::sets` |

@@ -112,6 +112,10 @@ impl Evaluator {
                         self.value_tree(node)?
                     };
                     match value {
+                        Ok(_) if self.shows_unknown_order(function, node) => {
+                            unknown = true;
+                            continue;
+                        }
                         Ok(value) => value,
                         Err(NoValue::Unknown) => {
                             unknown = true;

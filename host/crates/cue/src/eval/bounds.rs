@@ -65,6 +65,7 @@ impl Evaluator {
                 }
             }
             Operand::Unknown(kinds) => {
+                self.note_unknown_value(node, operand);
                 self.graph.set(node, Flags::UNKNOWN);
                 let kinds = if kinds.intersects(Kinds::NUMBER) {
                     kinds | Kinds::NUMBER

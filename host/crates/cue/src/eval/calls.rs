@@ -55,6 +55,7 @@ impl Evaluator {
     fn called(&mut self, operands: Operands, env: FrameId, at: Node) -> Run<ExprId> {
         let written = self.program.code.callee(operands);
         if !self.program.code.is_reference(written) {
+            self.note_order_free_argument(written, operands);
             return Ok(written);
         }
         let Operand::Node(holder) = self.eval(written, env, at)? else {

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::evaluator::Evaluator;
+use super::unknown_order::OrderReader;
 use crate::check::{Rule, Seen};
 use crate::graph::{
     BottomId, Conjunct, ErrorCode, Flags, FrameId, Graph, Id, InfoId, NodeState, OneOfMany,
@@ -204,6 +205,7 @@ impl Evaluator {
         } else {
             iteration::arcs(&self.graph, over)
         };
+        let unknown_order = self.unknown_order(over, OrderReader::Loop);
         for arc in arcs {
             let data = self.graph.node(arc);
             let label = data.label;
@@ -221,7 +223,11 @@ impl Evaluator {
                 return Ok(Some(Operand::Bottom(bottom)));
             }
             self.step(node, source)?;
-            next.push(self.graph.alias_frame(frame, arc, label));
+            let iteration = self.graph.alias_frame(frame, arc, label);
+            if let Some(cause) = unknown_order {
+                self.unknown_orders.iterations.insert(iteration, cause);
+            }
+            next.push(iteration);
         }
         Ok(None)
     }
@@ -341,6 +347,16 @@ impl Evaluator {
                             return Ok(());
                         }
                         Ok(Yield::Frames(frames)) => {
+                            if let Some(cause) = self.unknown_order_of_elements(
+                                conjunct.expr,
+                                comprehension.value,
+                                &frames,
+                            ) {
+                                unknown = true;
+                                self.tracer.add_read(cause);
+                                self.tracer
+                                    .note_open(&mut self.graph, node, ComprehensionId(*id));
+                            }
                             if frames.is_empty()
                                 && let Some(fallback) = comprehension.fallback
                             {

@@ -196,6 +196,7 @@ impl Evaluator {
         conjunct: Conjunct,
     ) -> Run<()> {
         self.note_unknown(node, conjunct);
+        self.note_unknown_value(node, conjunct.expr);
         self.graph.set(node, Flags::UNKNOWN);
         self.unify_kinds(node, kinds, conjunct.expr)?;
         self.skip_unknown(node, kinds, conjunct);

@@ -127,6 +127,7 @@ impl Evaluator {
                     if is_unknown && !is_union_of_types(&self.graph, group) {
                         if self.graph.info(group.disjunction.info).hosted == Hosted::No {
                             self.skip_unknown(node, kinds, group.disjunction);
+                            self.note_unchecked_disjunction(node, group.disjunction.expr);
                         }
                         let cause = self.graph.node(node).trace;
                         undecided::note_skipped(
@@ -266,7 +267,7 @@ impl Evaluator {
         branch: ExprId,
         mode: DefaultMode,
     ) -> Run<()> {
-        let mark = branches::mark(&self.graph, disjunction, mode);
+        let mark = branches::mark(&self.graph, node, disjunction, mode);
         let decided = &mut self.graph.state_mut(node).decided;
         if !decided.contains(&mark) {
             state::push_lean(decided, mark);
@@ -342,9 +343,9 @@ impl Evaluator {
                         continue;
                     };
                     let mark = || {
-                        occurrences
-                            .iter()
-                            .map(|conjunct| branches::mark(&self.graph, *conjunct, branch.mode))
+                        occurrences.iter().map(|conjunct| {
+                            branches::mark(&self.graph, node, *conjunct, branch.mode)
+                        })
                     };
                     let combinations = old
                         .combinations
@@ -436,6 +437,8 @@ impl Evaluator {
             env: conjunct.env,
             mode: DefaultMode::Maybe,
             within: ExprId::NONE,
+            within_branch: ExprId::NONE,
+            is_whole_branch: false,
         });
         state.decided.reserve_exact(decided.len());
         state.decided.extend(done);

@@ -8,6 +8,8 @@ use super::members::Members;
 use super::missing::MissingInputs;
 use super::recheck::Recheck;
 use super::stalls::Retried;
+use super::unknown_choices::UnknownParts;
+use super::unknown_order::UnknownOrders;
 use crate::check::{Log, Seen};
 use crate::graph::{
     BottomId, ErrorCode, FrameId, Graph, MAP_ENTRY, NO_NODE, Reason, Run, Stop, Task, TraceId,
@@ -42,6 +44,7 @@ pub(crate) struct Evaluator {
     pub(super) reading: Reading,
     pub(super) memo: Memo,
     pub(super) calls: Calls,
+    pub(super) unknown_orders: UnknownOrders,
     suggestions: Suggestions,
 }
 
@@ -69,6 +72,8 @@ pub(super) struct Memo {
     pub waiting_probes: Map<(Node, Node), (ExprId, Node)>,
     /// The interpolation or the wrapped member that makes a node unknown.
     pub unknowns: Map<Node, (ExprId, FrameId)>,
+    /// What each unknown node was unified with.
+    pub unknown_parts: Map<Node, UnknownParts>,
     /// Where a chain of references leads.
     pub chain_ends: Map<Node, Node>,
     /// Where a reference marked with `?` found nothing.
@@ -137,6 +142,7 @@ impl Evaluator {
             },
             memo: Memo::default(),
             calls: Calls::default(),
+            unknown_orders: UnknownOrders::default(),
             suggestions: Suggestions::default(),
             program,
         }
@@ -163,6 +169,8 @@ impl Evaluator {
         let entries = self.memo.or_calls.len()
             + self.memo.lets.len()
             + self.memo.unknowns.len()
+            + self.memo.unknown_parts.len()
+            + self.unknown_orders.entries()
             + self.calls.members.originals.len() * 2
             + self.memo.inline.len()
             + self.memo.waiting_probes.len()

@@ -178,7 +178,9 @@ impl Evaluator {
             // A fork shows whether the error is a mistake in the definition, or unfinished code.
             let is_unfinished = !data.structs.is_empty()
                 && self.graph.bottom_data(data.bottom).is_some_and(|error| {
-                    unfinished::is_cycle(error) || matches!(error.reason, Reason::Uncomputable(_))
+                    unfinished::is_cycle(error)
+                        || unfinished::is_failed_lookup(error)
+                        || matches!(error.reason, Reason::Uncomputable(_))
                 });
             return Ok(!(self.missing.is_active && (data.label.is_definition() || is_unfinished)));
         }
@@ -277,6 +279,7 @@ impl Evaluator {
             if let Some(bottom) = self
                 .conflicting_field(node, branch.expr, disjunction)
                 .or_else(|| self.violated_bound(node, branch.expr, disjunction))
+                .or_else(|| self.failed_lookup(node, branch.expr, disjunction))
             {
                 failed.push(bottom);
                 continue;
@@ -297,6 +300,25 @@ impl Evaluator {
             disjunction.expr,
         );
         self.graph.state_mut(node).disjunctions.clear();
+    }
+
+    /// The error of a branch that is a missing key or index. In a plan, that must not pass for a
+    /// conflict, which would rule out the variant around the node.
+    fn failed_lookup(
+        &mut self,
+        node: Node,
+        expr: ExprId,
+        disjunction: Conjunct,
+    ) -> Option<BottomId> {
+        if !self.missing.is_active || !self.program.code.is_reference(expr) {
+            return None;
+        }
+        let Ok(Target::Bottom(error)) =
+            self.testing(|eval| eval.resolve(expr, disjunction.env, node))
+        else {
+            return None;
+        };
+        unfinished::is_failed_lookup(self.graph.bottom_data(error)?).then_some(error)
     }
 
     /// The error of the bound that rules out a branch such as `int & <=17` or `#Port`. A branch that is

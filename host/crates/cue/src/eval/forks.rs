@@ -5,7 +5,8 @@ use thin_vec::ThinVec;
 use super::evaluator::Evaluator;
 use crate::check::Seen;
 use crate::graph::{
-    BottomId, CycleType, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans, versions,
+    BottomId, CycleType, DefaultMode, ErrorCode, Flags, Leaf, OneOfMany, Reason, Run, Stop, spans,
+    versions,
 };
 use crate::intern::Label;
 use crate::program::{ExprId, Presence};
@@ -112,7 +113,7 @@ impl Evaluator {
         // In `*("a" & x) | "b"`, an unknown `x` may rule out the default.
         let is_provisional = |fork: &Node| {
             let data = self.graph.node(self.graph.deref(*fork));
-            data.scalar.is_some()
+            (data.scalar.is_some() || self.may_pass_on_default(*fork))
                 && data.bottom == BottomId::NONE
                 && data.flags.contains(Flags::UNKNOWN)
         };
@@ -127,6 +128,14 @@ impl Evaluator {
             self.graph.node_mut(node).bottom = BottomId::NONE;
         }
         self.conclude(node, leaves)
+    }
+
+    /// Whether a fork has disjunctions of its own, whose default may become that of its choice.
+    fn may_pass_on_default(&self, fork: Node) -> bool {
+        self.graph.state(fork).is_some_and(|state| {
+            let branch = state.choices.last();
+            state.leaves.len() > 1 && branch.is_some_and(|branch| branch.mode != DefaultMode::Not)
+        })
     }
 
     /// In a recursive call such as `#F & {in: x}`: the one fork that accepts the arguments. Its

@@ -516,7 +516,9 @@ impl Evaluator {
             self.graph.node_mut(node).conjuncts.push(conjunct);
             return Ok(());
         }
-        // Decide the disjunctions again, with the answer as a conjunct.
+        // Decide the disjunctions again, with the answer as a conjunct. An enclosing choice must
+        // not use the values that they had without the answer.
+        self.graph.state_mut(node).leaves = ThinVec::new();
         let data = self.graph.node(node);
         let (parent, label, presence, trace) = (data.parent, data.label, data.presence, data.trace);
         let flags = data.flags & (Flags::TEMPLATE | Flags::FORCE_SEALED | Flags::REFERENCE);

@@ -5,6 +5,7 @@
 //! for them all. It gets a member's marks only if it looks inside, fails, or has an unknown result.
 
 use super::evaluator::Evaluator;
+use super::unknown_order::OrderReader;
 use crate::graph::{ConjunctInfo, Datum, Flags, NoValue, ROOT, Run, TraceId};
 use crate::program::ExprId;
 use crate::rules::undecided;
@@ -34,13 +35,26 @@ impl Evaluator {
         });
         let trace = self.tracer.end_reads(outer);
         let unmarked = self.tracer.traces.without_marks(trace);
+        // A plain copy would make the order of a struct look known.
+        let unknown_order = match value {
+            Ok(Ok(Value::Struct(_))) => self.unknown_order(part, OrderReader::Function),
+            _ => None,
+        };
         match value {
-            Ok(Ok(value)) if trace != unmarked || matches!(value, Value::Partial { .. }) => {
+            Ok(Ok(value))
+                if trace != unmarked
+                    || unknown_order.is_some()
+                    || matches!(value, Value::Partial { .. }) =>
+            {
                 self.tracer.add_read(unmarked);
                 let trace = self.tracer.traces.without_owners(trace);
                 let withheld = &mut self.calls.members.withheld;
                 *withheld = self.tracer.traces.union(*withheld, trace);
-                Ok(Ok(self.wrap(part, value, trace)))
+                let wrapped = self.wrap(part, value, trace);
+                if let (Value::Handle(wrapper), Some(cause)) = (&wrapped, unknown_order) {
+                    self.unknown_orders.wrappers.insert(*wrapper, cause);
+                }
+                Ok(Ok(wrapped))
             }
             other => {
                 self.tracer.add_read(trace);

@@ -8,6 +8,7 @@
 use pravo_diag::{Diagnostic, Span};
 
 use super::evaluator::Evaluator;
+use super::member_tests::MemberTests;
 use super::variants::Position;
 use crate::graph::{
     BottomId, Conjunct, Datum, ErrorCode, Flags, FrameId, Hosted, InfoId, Operand, Phase, Reason,
@@ -24,6 +25,8 @@ use crate::{Kinds, Map, Node, Set};
 #[derive(Default)]
 pub(crate) struct MissingInputs {
     pub is_active: bool,
+    /// See [`crate::session::Session::note_unfinished_defaults`].
+    pub notes_unfinished_defaults: bool,
     /// The fields whose tags are not set, and the names of those.
     pub unset_tags: Vec<(Span, String)>,
     /// The nodes of these fields, each with an index into `unset_tags`.
@@ -55,6 +58,7 @@ pub(crate) struct MissingInputs {
     pub completable: Set<usize>,
     /// The disjunctions that structs have met, each with one of its environments.
     pub(super) choices: Map<ExprId, FrameId>,
+    pub(super) member_tests: MemberTests,
 }
 
 impl Evaluator {

@@ -29,11 +29,11 @@
 //! | decide a disjunction | [`disjunctions`] | [`filters`], [`forks`], [`duplicates`] |
 //! | compute an operand | [`operands`] | [`resolve`], [`selections`], [`operators`], [`calls`], [`members`] |
 //! | ask the host | [`hosted`] | [`unset`], [`existence`], [`pointers`] |
-//! | keep defaults from hiding a missing input | [`missing`] | [`variants`] |
+//! | keep defaults from hiding a missing input | [`missing`] | [`variants`], [`member_tests`] |
 //! | judge a read whose value has changed | [`recheck`] | [`replay`] |
 //! | keep the order of fields independent of timing | [`timing`] | [`crate::order`] |
 //! | end a cycle of waiting | [`stalls`] | [`crate::schedule`] |
-//! | make unknown what skipped code might change | [`skipped`] | [`crate::rules::effects`] |
+//! | make unknown what skipped code might change | [`skipped`] | [`crate::rules::effects`], [`unknown_choices`], [`unknown_order`] |
 //!
 //! These files call each other, as the language's constructs contain each other. A rule that needs
 //! no evaluation belongs in [`crate::rules`].
@@ -58,6 +58,7 @@ mod forks;
 mod hosted;
 mod lists;
 mod matchers;
+mod member_tests;
 mod members;
 mod missing;
 mod operands;
@@ -77,6 +78,8 @@ mod stalls;
 mod structs;
 mod timing;
 mod tries;
+mod unknown_choices;
+mod unknown_order;
 mod unset;
 mod validators;
 mod variants;

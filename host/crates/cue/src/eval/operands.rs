@@ -313,7 +313,7 @@ impl Evaluator {
         let range = match (usize::try_from(low), usize::try_from(high)) {
             (Ok(low), Ok(high)) if low <= high && high <= length => low..high,
             _ => {
-                let reason = Reason::Text(format!(
+                let reason = Reason::Uncomputable(format!(
                     "slice bounds out of range [{low}:{high}] with length {length}"
                 ));
                 return Ok(Operand::Bottom(self.bottom_at(

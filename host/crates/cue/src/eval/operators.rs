@@ -298,6 +298,11 @@ impl Evaluator {
         if self.tests_missing_input(val, operand)? {
             return Ok(Operand::Unknown(Kinds::BOOL));
         }
+        if matches!(is_error, Operand::Bottom(_))
+            && let Some(refusal) = self.refuse_false_absence(val, operand, env, at)?
+        {
+            return Ok(refusal);
+        }
         let is_error = match is_error {
             Operand::Bottom(bottom) if pending::may_change(&self.graph, bottom) => {
                 if !pending::may_assume_absent(&self.graph, bottom, operator, at) {

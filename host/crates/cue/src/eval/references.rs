@@ -45,6 +45,9 @@ impl Evaluator {
             return match result {
                 Operand::Scalar(scalar) => self.unify_scalar(node, scalar, conjunct.expr),
                 _ => {
+                    if let Some(call) = self.graph.node(target).conjuncts.first().copied() {
+                        self.note_unknown_value(node, call.expr);
+                    }
                     self.graph.set(node, Flags::UNKNOWN);
                     self.unify_kinds(node, self.graph.node(target).kinds, conjunct.expr)
                 }

@@ -156,10 +156,13 @@ impl Evaluator {
                     expr,
                 )));
             }
-            Operand::Scalar(_) => {
-                let reason = Reason::Text(
-                    "invalid index: it must be a string or a non-negative integer".into(),
-                );
+            Operand::Scalar(index) => {
+                let text = "invalid index: it must be a string or a non-negative integer".into();
+                // An integer has the right type, and is only out of range.
+                let reason = match index {
+                    Scalar::Int(_) => Reason::Uncomputable(text),
+                    _ => Reason::Text(text),
+                };
                 return Ok(Target::Bottom(self.bottom_at(
                     ErrorCode::Eval,
                     at,

@@ -51,7 +51,7 @@ impl Evaluator {
 
     /// Whether an incomplete value lacks a part that matters. If only a validator is unsatisfied,
     /// it lacks none.
-    fn lacks(&self, whole: Node, matters: impl Fn(Task) -> bool) -> bool {
+    pub(super) fn lacks(&self, whole: Node, matters: impl Fn(Task) -> bool) -> bool {
         match self.memo.failed_tasks.get(&whole) {
             Some(tasks) => tasks.iter().copied().any(matters),
             None => {

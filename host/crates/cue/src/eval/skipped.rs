@@ -9,7 +9,7 @@ use crate::hosting::attributes;
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Declared, NOWHERE};
 use crate::rules::effects::{Cause, EffectId};
-use crate::rules::{choices, errors};
+use crate::rules::errors;
 use crate::schedule::potential::{Key, Member, Potential, Scope};
 use crate::{Kinds, Node};
 
@@ -247,7 +247,7 @@ impl Evaluator {
         let trace = if self.graph.has(node, Flags::UNKNOWN) {
             Some(self.graph.node(node).trace)
         } else if deciding.is_empty() {
-            choices::discriminator(&self.graph, &self.effects, node)
+            self.unknown_discriminator(node)
         } else {
             Some(self.trace_of(&deciding))
         };
@@ -273,7 +273,7 @@ impl Evaluator {
     }
 
     /// Whether a branch is a struct that allows all fields of an effect.
-    fn accepts(&mut self, branch: Node, id: EffectId) -> bool {
+    pub(super) fn accepts(&mut self, branch: Node, id: EffectId) -> bool {
         let expansion = self.effects.expand(&mut self.graph, id);
         self.graph.is_struct(branch)
             && expansion.kinds == Kinds::STRUCT

@@ -24,6 +24,7 @@ impl Evaluator {
         match self.arguments(function, 1, operands, conjunct.env, node)? {
             Ok(arguments) => self.add_validator(node, conjunct, index, function, arguments),
             Err(Operand::Unknown(_)) => {
+                self.note_unknown_value(node, conjunct.expr);
                 undecided::note_skipped(&mut self.graph, node, conjunct.expr, self.tracer.reads());
                 self.graph.set(node, Flags::UNKNOWN);
                 Ok(())

@@ -40,6 +40,10 @@ impl Evaluator {
         forks: &Forks,
         has_failures: bool,
     ) -> Run<bool> {
+        if has_failures && self.missing.notes_unfinished_defaults {
+            self.note_unfinished_default(node, forks)?;
+        }
+
         let list = self.graph.state(node).and_then(|state| state.list.as_ref());
         if !self.missing.is_active
             || !has_failures
@@ -114,6 +118,25 @@ impl Evaluator {
         self.graph.set(node, Flags::UNKNOWN);
         self.tracer.add_to(&mut self.graph, node, trace);
         Ok(true)
+    }
+
+    /// Records the error of a default variant that gives way to another because it is unfinished,
+    /// but lets the choice go ahead as in `cue`.
+    fn note_unfinished_default(&mut self, node: Node, forks: &Forks) -> Run<()> {
+        let graph = &self.graph;
+        if graph.has(node, Flags::FORKED) || self.may_stay_incomplete(node) {
+            return Ok(());
+        }
+
+        let (survivors, mut failed): (Vec<Node>, Vec<Node>) =
+            (forks.live.iter()).partition(|fork| error_of(graph, **fork) == BottomId::NONE);
+        failed.retain(|fork| choice(graph, *fork).is_some_and(|own| own.mode == DefaultMode::Is));
+        if !survivors.is_empty()
+            && let Some((branch, unfinished)) = self.first_unfinished(node, &failed, &survivors)?
+        {
+            self.record_unfinished(node, branch, unfinished);
+        }
+        Ok(())
     }
 
     /// The missing input that has made a fork incomplete. A field that only the branch requires does

@@ -43,6 +43,11 @@ pub(crate) struct DefaultMark {
     pub mode: DefaultMode,
     /// The disjunction whose branch contains this one, or `ExprId::NONE`.
     pub within: ExprId,
+    /// The branch of `within` that contains this disjunction, or `ExprId::NONE`.
+    pub within_branch: ExprId,
+    /// Whether that branch consists of this disjunction alone. If it does not, the rest of the
+    /// branch may override the default.
+    pub is_whole_branch: bool,
 }
 
 impl DefaultMark {

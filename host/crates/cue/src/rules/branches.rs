@@ -2,6 +2,7 @@
 
 use smallvec::SmallVec;
 
+use super::requirements;
 use crate::graph::{
     BottomId, Conjunct, Datum, DefaultMark, DefaultMode, Disjunct, Flags, Graph, InfoId,
     OccurrenceId, Phase, Scalar, StructInfo, TraceId,
@@ -241,12 +242,61 @@ pub(crate) fn repetitions(
         .collect()
 }
 
-/// The default mark of a branch of this disjunction.
-pub(crate) fn mark(graph: &Graph, disjunction: Conjunct, mode: DefaultMode) -> DefaultMark {
-    DefaultMark {
+/// The default mark of a branch of a disjunction that has reached `node`.
+pub(crate) fn mark(
+    graph: &Graph,
+    node: Node,
+    disjunction: Conjunct,
+    mode: DefaultMode,
+) -> DefaultMark {
+    let within = graph.info(disjunction.info).within;
+    let mut mark = DefaultMark {
         expr: disjunction.expr,
         env: disjunction.env,
         mode,
-        within: graph.info(disjunction.info).within,
+        within,
+        within_branch: ExprId::NONE,
+        is_whole_branch: false,
+    };
+
+    // The branches of a call of `or` have other ids in each fork, so they cannot serve as keys.
+    if mark.is_nested()
+        && !within.is_datum()
+        && let Some(state) = graph.state(node)
+    {
+        let taken = state.choices.iter().chain(&state.chosen);
+        for choice in taken.filter(|choice| choice.expr == within) {
+            mark.within_branch = choice.branch;
+            mark.is_whole_branch |= is_whole_branch(graph, disjunction, choice.branch);
+        }
     }
+    mark
+}
+
+/// Whether a branch is a nested disjunction, or refers to fields that add nothing to it but a type
+/// that all its values have.
+fn is_whole_branch(graph: &Graph, nested: Conjunct, branch: ExprId) -> bool {
+    let code = graph.code();
+    let kinds = code.possible_kinds(nested.expr);
+
+    let mut value = nested.expr;
+    for reference in requirements::references(graph, nested.info) {
+        if code.is_wrapper_of(branch, value) {
+            return true;
+        }
+        let adds_nothing = |conjunct: &Conjunct| match code.expr(conjunct.expr) {
+            Expr::Kind(allowed) => allowed.contains(kinds),
+            _ => code.is_wrapper_of(conjunct.expr, value),
+        };
+        if !graph
+            .node(reference.target)
+            .conjuncts
+            .iter()
+            .all(adds_nothing)
+        {
+            return false;
+        }
+        value = reference.expr;
+    }
+    code.is_wrapper_of(branch, value)
 }

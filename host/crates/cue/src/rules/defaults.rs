@@ -10,14 +10,21 @@
 
 use super::{branches, forks};
 use crate::Node;
-use crate::graph::{DefaultMark, DefaultMode, Disjunct, FrameId, Graph, Leaf};
+use crate::graph::{DefaultMark, DefaultMode, Disjunct, FrameId, Graph, Leaf, NO_NODE};
 use crate::program::ExprId;
 
 /// How many combinations are kept for one value.
 const COMBINATIONS: usize = 64;
 
-/// The identity of a disjunction.
-type DisjunctionKey = (ExprId, FrameId);
+/// The identity of a disjunction at one place in a value. In `*setting | #Tier`, both branches may
+/// contain the disjunction of `#Tier`, and each keeps or loses its default by itself.
+#[derive(Clone, Copy, PartialEq)]
+struct DisjunctionKey {
+    expr: ExprId,
+    env: FrameId,
+    within: ExprId,
+    within_branch: ExprId,
+}
 
 /// Adds combinations of branches to a leaf and drops dominated ones.
 pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMark>>) {
@@ -39,13 +46,18 @@ pub(crate) fn add_combinations(leaf: &mut Leaf, combinations: Vec<Vec<DefaultMar
 /// Whether a combination takes the default wherever the other does, and is otherwise equal.
 fn dominates(combination: &[DefaultMark], other: &[DefaultMark]) -> bool {
     let same = |a: &DefaultMark, b: &DefaultMark| {
-        key(a) == key(b) && a.within == b.within && (a.mode == b.mode || a.mode == DefaultMode::Is)
+        key(a) == key(b) && (a.mode == b.mode || a.mode == DefaultMode::Is)
     };
     combination.len() == other.len() && combination.iter().zip(other).all(|(a, b)| same(a, b))
 }
 
 fn key(mark: &DefaultMark) -> DisjunctionKey {
-    (mark.expr, mark.env)
+    DisjunctionKey {
+        expr: mark.expr,
+        env: mark.env,
+        within: mark.within,
+        within_branch: mark.within_branch,
+    }
 }
 
 /// If a disjunction marks some leaves, its unmarked leaves are not defaults.
@@ -87,6 +99,9 @@ fn keys(
 
 /// Whether the marks of a nested disjunction count. They do not if it has one value left or lost
 /// its default, unless a sibling of an enclosing disjunction may have removed those values.
+///
+/// A default that its own branch can override is taken to be lost there, not to a sibling. So with
+/// `setting: (*1 | int) & 3`, the default of `(*setting | int) & (null | int)` is 3.
 fn affects_default(
     disjunction: DisjunctionKey,
     combinations: &[Vec<DefaultMark>],
@@ -102,9 +117,22 @@ fn affects_default(
             .flatten()
             .any(|mark| key(mark) == disjunction)
     };
+    if has_surviving_default(combinations, disjunction) {
+        return is_narrowed || leaves.iter().filter(has_it).nth(1).is_some();
+    }
+
+    // An override leaves one scalar. With several, the branch still has no value of its own.
+    let is_scalar = |leaf: &&Leaf| matches!(leaf.value, Disjunct::Scalar(_));
+    let has_several_scalars = leaves
+        .iter()
+        .filter(has_it)
+        .filter(is_scalar)
+        .nth(1)
+        .is_some();
+    let mut marks = combinations.iter().flatten();
     is_narrowed
-        || has_surviving_default(combinations, disjunction)
-            && leaves.iter().filter(has_it).nth(1).is_some()
+        && (has_several_scalars
+            || marks.any(|mark| key(mark) == disjunction && mark.is_whole_branch))
 }
 
 /// Whether a combination has a sibling of a disjunction that encloses this one.
@@ -198,7 +226,16 @@ pub(crate) fn resolve(leaves: &[Leaf]) -> Vec<(Disjunct, bool)> {
 }
 
 /// The leaves of a fork: its own, or itself.
-pub(crate) fn leaves_of(graph: &Graph, fork: Node) -> Vec<Leaf> {
+pub(crate) fn leaves_of(graph: &Graph, mut fork: Node) -> Vec<Leaf> {
+    // After an answer, another node decides the disjunctions of the fork again.
+    while graph.node(fork).forward != NO_NODE
+        && graph
+            .state(fork)
+            .is_none_or(|state| state.leaves.is_empty())
+    {
+        fork = graph.node(fork).forward;
+    }
+
     match graph.state(fork) {
         Some(state) if !state.leaves.is_empty() => state.leaves.to_vec(),
         Some(state) => vec![Leaf {
@@ -213,9 +250,9 @@ pub(crate) fn leaves_of(graph: &Graph, fork: Node) -> Vec<Leaf> {
 }
 
 /// Gives one disjunction the same key in all forks of a node.
-pub(crate) fn unite_keys(graph: &Graph, leaf: &mut Leaf, known: &mut Vec<DisjunctionKey>) {
+pub(crate) fn unite_keys(graph: &Graph, leaf: &mut Leaf, known: &mut Vec<(ExprId, FrameId)>) {
     for mark in leaf.combinations.iter_mut().flatten() {
-        let disjunction = key(mark);
+        let disjunction = (mark.expr, mark.env);
         let united = if known.contains(&disjunction) {
             Some(disjunction)
         } else {

@@ -37,9 +37,11 @@ pub(crate) struct Effect {
     /// Whether it only applies to a member that something else adds.
     pub is_constraint: bool,
     /// Whether it only applies if a computed label happens to match.
-    is_by_chance: bool,
+    pub is_by_chance: bool,
     /// Whether it is assumed to add no fields.
     only_overrides: bool,
+    /// The effect on the enclosing value that this one is a member of, with its key there.
+    member_of: Option<Member<EffectId>>,
     expansion: Option<Arc<Expansion>>,
 }
 
@@ -89,6 +91,21 @@ impl Effects {
             .map_or(&[], |affected| &affected.effects)
     }
 
+    /// The labels that lead from the node of an effect's cause to the value that it affects, unless
+    /// one of them is computed.
+    pub fn path_of(&self, mut id: EffectId) -> Option<Vec<Label>> {
+        let mut path = Vec::new();
+        while let Some(member) = self.get(id).member_of {
+            let Key::Label(label) = member.key else {
+                return None;
+            };
+            path.push(label);
+            id = member.value;
+        }
+        path.reverse();
+        Some(path)
+    }
+
     /// Notes what the node of a cause might have been unified with.
     pub fn record(&mut self, graph: &mut Graph, cause: Cause, values: Vec<Potential>) {
         self.causes.push(cause);
@@ -99,6 +116,7 @@ impl Effects {
                 is_constraint: false,
                 is_by_chance: false,
                 only_overrides: false,
+                member_of: None,
                 expansion: None,
             };
             let id = self.push(graph, effect);
@@ -273,6 +291,11 @@ impl Effects {
                         value,
                         is_constraint,
                         is_by_chance,
+                        member_of: Some(Member {
+                            key,
+                            is_constraint,
+                            value: id,
+                        }),
                         expansion: None,
                         ..effect
                     },

@@ -6,12 +6,12 @@
 mod arithmetic;
 pub(crate) mod bounds;
 pub(crate) mod branches;
-pub(crate) mod choices;
 pub(crate) mod closedness;
 pub(crate) mod completion;
 pub(crate) mod conditionals;
 pub(crate) mod cycles;
 pub(crate) mod defaults;
+pub(crate) mod demands;
 pub(crate) mod effects;
 pub(crate) mod embedding;
 pub(crate) mod equality;

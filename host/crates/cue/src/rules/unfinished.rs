@@ -8,11 +8,11 @@ use super::errors;
 use super::requirements::targets;
 use super::variants::contains;
 use crate::graph::{
-    BottomData, BottomId, Conjunct, CycleType, DefaultMode, ErrorCode, Flags, Graph, Reason, spans,
-    versions,
+    BottomData, BottomId, Conjunct, CycleType, DefaultMode, ErrorCode, Flags, Graph, NO_NODE,
+    Reason, spans, versions,
 };
 use crate::program::{Declared, Expr, ExprId, Presence, StructId};
-use crate::{Map, Node, Set};
+use crate::{Kinds, Map, Node, Set};
 
 /// Why a variant could not be evaluated.
 #[derive(Clone, Copy, PartialEq)]
@@ -60,7 +60,21 @@ impl Loser<'_> {
             let members = arcs.filter(|arc| graph.node(**arc).presence != Presence::Optional);
             open.extend(members.map(|arc| (*arc, depth + 1)));
         }
-        found.filter(|_| self.adds_struct() || self.exhausted.contains_key(&fork))
+        found.filter(|found| {
+            self.adds_struct()
+                || self.exhausted.contains_key(&fork)
+                || self.has_failed_lookup_in_element(found.error)
+        })
+    }
+
+    /// Whether the fork is a list of structs, one of which has failed of a missing key or index.
+    fn has_failed_lookup_in_element(&self, error: BottomId) -> bool {
+        let graph = self.graph;
+        let list = graph.node(graph.deref(self.fork));
+        let is_struct = |element: &Node| !graph.node(graph.deref(*element)).structs.is_empty();
+        list.kinds == Kinds::LIST
+            && graph.bottom_data(error).is_some_and(is_failed_lookup)
+            && list.arcs.iter().any(is_struct)
     }
 
     /// Judges the error of a node in the fork.
@@ -74,10 +88,15 @@ impl Loser<'_> {
         let obstacle = match &data.reason {
             Reason::Disjunction(parts) => {
                 let inner = self.exhausted.get(&data.node).copied();
-                let mut parts = parts
+                let is_lookup =
+                    |part: &BottomId| graph.bottom_data(*part).is_some_and(is_failed_lookup);
+                let has_conflict = data.code.is_final() && !parts.iter().all(is_lookup);
+                if inner.is_some() || has_conflict || graph.has_structure(data.node) {
+                    return inner;
+                }
+                return parts
                     .iter()
-                    .filter(|_| !graph.has_structure(data.node) && !data.code.is_final());
-                return inner.or_else(|| parts.find_map(|part| self.classify_error(node, *part)));
+                    .find_map(|part| self.classify_error(node, *part));
             }
             _ if data.code == ErrorCode::Structural && self.ends_recursion(node) => return None,
             _ if is_cycle(data) => Obstacle::Cycle,
@@ -95,6 +114,7 @@ impl Loser<'_> {
                 Obstacle::Template
             }
             Reason::NotConcrete(_) | Reason::Uncomputable(_) => Obstacle::Value,
+            _ if is_failed_lookup(data) => Obstacle::Value,
             _ if data.code.is_final() => return None,
             _ if template.is_some() => Obstacle::Template,
             _ => Obstacle::Value,
@@ -134,9 +154,9 @@ impl Loser<'_> {
     fn is_fallback(&self, node: Node, error: &BottomData) -> bool {
         let (graph, fork) = (self.graph, self.graph.deref(self.fork));
         if node == fork {
-            return self.is_in_operand(self.branch, fork, error);
+            return is_in_operand(graph, self.branch, fork, error);
         }
-        let is_lookup = |one: &Conjunct| self.is_in_operand(one.expr, node, error);
+        let is_lookup = |one: &Conjunct| is_in_operand(graph, one.expr, node, error);
         if (graph.is_composite(node) || graph.has_structure(node))
             && !graph.node(node).conjuncts.iter().any(is_lookup)
         {
@@ -165,39 +185,6 @@ impl Loser<'_> {
         })
     }
 
-    /// Whether the error of a node is that of a reference or a call that an expression consists of.
-    fn is_in_operand(&self, expr: ExprId, node: Node, error: &BottomData) -> bool {
-        let (graph, code) = (self.graph, self.graph.code());
-        let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
-        let (mut open, mut followed) = (vec![expr], Set::default());
-        while let Some(expr) = open.pop() {
-            match code.expr(expr) {
-                Expr::Unify(all) => open.extend(code.operand_ids(all)),
-                Expr::Struct(id) => {
-                    if let [Declared::Embedding(only)] = code.declarations(StructId(id)) {
-                        open.push(*only);
-                    }
-                }
-                Expr::List(_) => {}
-                _ if (error.spans.iter()).any(|at| contains(spans::of_expr(graph, expr), *at)) => {
-                    return true;
-                }
-                // The lookup may have a name of its own.
-                _ => {
-                    for origin in origins.iter().filter(|origin| origin.expr == expr) {
-                        if let [only] = graph.node(origin.target).conjuncts[..]
-                            && !matches!(code.expr(only.expr), Expr::Unify(_))
-                            && followed.insert(only.expr)
-                        {
-                            open.push(only.expr);
-                        }
-                    }
-                }
-            }
-        }
-        false
-    }
-
     /// Whether a structural cycle leads through the choice itself, as in `#List: next: #List | null`.
     fn ends_recursion(&self, node: Node) -> bool {
         let graph = self.graph;
@@ -222,6 +209,44 @@ impl Loser<'_> {
             })
             || cyclic.flat_map(|at| targets(graph, at)).any(is_around)
     }
+}
+
+/// Whether the error of a node is that of a reference or a call that an expression consists of.
+pub(crate) fn is_in_operand(graph: &Graph, expr: ExprId, node: Node, error: &BottomData) -> bool {
+    let code = graph.code();
+    let origins = graph.state(node).map_or(&[][..], |state| &state.origins);
+    let (mut open, mut followed) = (vec![expr], Set::default());
+    while let Some(expr) = open.pop() {
+        match code.expr(expr) {
+            Expr::Unify(all) => open.extend(code.operand_ids(all)),
+            Expr::Struct(id) => {
+                if let [Declared::Embedding(only)] = code.declarations(StructId(id)) {
+                    open.push(*only);
+                }
+            }
+            Expr::List(_) => {}
+            _ if (error.spans.iter()).any(|at| contains(spans::of_expr(graph, expr), *at)) => {
+                return true;
+            }
+            // The lookup may have a name of its own.
+            _ => {
+                for origin in origins.iter().filter(|origin| origin.expr == expr) {
+                    if let [only] = graph.node(origin.target).conjuncts[..]
+                        && !matches!(code.expr(only.expr), Expr::Unify(_))
+                        && followed.insert(only.expr)
+                    {
+                        open.push(only.expr);
+                    }
+                }
+            }
+        }
+    }
+    false
+}
+
+/// Whether an error is that of a key that a closed struct lacks, or of an index out of range.
+pub(crate) fn is_failed_lookup(error: &BottomData) -> bool {
+    error.code.is_final() && matches!(error.reason, Reason::Undefined(_, whole) if whole != NO_NODE)
 }
 
 pub(crate) fn is_cycle(error: &BottomData) -> bool {

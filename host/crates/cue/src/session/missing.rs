@@ -16,6 +16,12 @@ impl Session {
         self.eval.missing.unset_tags = unset_tags;
     }
 
+    /// For a session that chooses variants as `cue` does: call this before anything is evaluated to
+    /// have [`Self::invalid_variants`] list the defaults that were dropped without a conflict.
+    pub fn note_unfinished_defaults(&mut self) {
+        self.eval.missing.notes_unfinished_defaults = true;
+    }
+
     /// The tags that are not set, have no default, and are not tested against `_|_`.
     pub fn required_tags(&self) -> Vec<(Span, String)> {
         let (graph, missing) = (&self.eval.graph, &self.eval.missing);
@@ -37,5 +43,10 @@ impl Session {
     /// The errors of the variants that are invalid whatever their inputs are, or unfinished.
     pub fn invalid_variants(&self) -> Vec<Diagnostic> {
         self.eval.invalid_variants()
+    }
+
+    /// The conflicts in `let`s whose fields have tested as absent. Nothing else reports them.
+    pub fn conflicts_in_tested_values(&self) -> Vec<Diagnostic> {
+        self.eval.conflicts_in_tested_values()
     }
 }

@@ -33,6 +33,7 @@ impl Missing {
             return Vec::new();
         }
         let (mut found, mut declarations) = (session.invalid_variants(), Set::default());
+        found.extend(session.conflicts_in_tested_values());
         for field in std::mem::take(&mut self.fields) {
             if declarations.insert(session.span(field)) {
                 found.push(session.missing_field(field));

@@ -95,6 +95,25 @@ fn a_policy_that_agrees_is_silent() {
 }
 
 #[test]
+fn a_rule_in_a_table_does_not_vanish_when_it_cannot_be_evaluated_alone() {
+    let lookup = "plan: resources: [string]: {type: string, if #Rules[type] != _|_ {#Rules[type]}}";
+    for rule in [
+        r#"{action: string, if action != "delete" {after: length: >=16}, ...}"#,
+        "{after: _, for key, _ in after {}, ...}",
+        "{limit: 1 & 2, ...}",
+    ] {
+        let report = judged(&format!("#Rules: random_pet: {rule}\n{lookup}"));
+        assert!(
+            report.contains("so this would test as absent"),
+            "{rule}\n{report}"
+        );
+    }
+
+    let other_type = r#"#Rules: other: {action: string, if action != "delete" {no: 1 & 2}}"#;
+    assert_eq!(judged(&format!("{other_type}\n{lookup}")), "");
+}
+
+#[test]
 fn violations_have_file_line_and_message() {
     let cases = [
         (

@@ -3,6 +3,7 @@
 mod agreement;
 mod codes;
 mod cycles;
+mod defaults;
 mod exports;
 mod hosted;
 mod hostile;

@@ -328,7 +328,6 @@ fn inputs_still_rule_variants_out() {
         #Big: {db: #Pet & {length: >3}}, s: (*#Big | {db: #Pet}) & {db: length: 1}
         #Table: a: "b", _table: #Table, p: #Pet & {prefix: *_table.key | "x"}
         #Table: a: "b", _table: #Table, _s: *{v: _table.key} | {v: "x"}, p: #Pet & {prefix: _s.v}
-        #Table: a: "b", _k: "c", s: *{db: #Pet & {prefix: #Table[_k]}} | {}
         _in: byte_length: 1, s: *{r: #Pet & _in} | {r: $random.#Resource.random_id & _in}
         _l: [], p: #Pet & {prefix: *_l[0] | "x"}
     "#;

@@ -18,6 +18,7 @@ mod reads;
 mod replace_triggers;
 mod resources;
 mod short_names;
+mod slips;
 mod unset;
 mod values;
 mod variants;
