@@ -57,6 +57,7 @@ pages! {
         encryption,
         cue_versions,
         dead_tests,
+        deletion_reasons,
         final_values,
         incomplete_code,
         files,

@@ -190,6 +190,11 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
         document["state"] = provenance.state.as_str().into();
         document["tags"] = provenance.tags.as_slice().into();
     }
+    crate::render::deletions::add_to_document(
+        &mut document,
+        &plan.document.changes,
+        plan.deletion_reasons(),
+    );
     if !plan.extra_reads().is_empty() {
         document["extra_reads"] = serde_json::json!(plan.extra_reads());
     }

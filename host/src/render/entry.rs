@@ -5,6 +5,7 @@ use pravo_model::plan::{Action, Drift, Invocation, Reason, ResourceChange};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
 
+use super::deletions::ShownReason;
 use super::diff::{Body, Diff, Style};
 use super::kubernetes;
 use super::line::{Line, Sign};
@@ -34,6 +35,8 @@ pub(super) struct Entry {
     pub details: String,
     /// The lines above the body, without their `#`.
     pub headers: Vec<String>,
+    /// The lines below the headers that say why a resource is deleted.
+    pub causes: Vec<String>,
     /// The resources that the entry stands for, if there are several.
     pub addresses: Vec<String>,
     /// The line that opens the body.
@@ -46,6 +49,15 @@ pub(super) struct Entry {
 
 impl Entry {
     pub fn of_change(change: &ResourceChange, format: Format) -> Self {
+        Self::with_reason(change, None, format)
+    }
+
+    /// The entry of a change, with the front end's reason if it is a deletion.
+    pub fn with_reason(
+        change: &ResourceChange,
+        reason: Option<ShownReason>,
+        format: Format,
+    ) -> Self {
         let (hidden, forces) = (
             format.view.hidden(&change.sensitive),
             Marks::new(&change.replace_paths),
@@ -107,7 +119,14 @@ impl Entry {
             Action::NoOp | Action::Forget => unchanged(type_name, body, format),
             _ => diff(type_name, body, Some(change), format),
         };
-        (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format);
+        match reason {
+            Some(reason) => {
+                entry.details = reason.summary;
+                entry.headers.extend(reason.terraform);
+                entry.causes = reason.lines;
+            }
+            None => (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format),
+        }
         if change.action != Action::NoOp {
             entry.about.extend(
                 change
@@ -303,6 +322,11 @@ impl Entry {
             .headers
             .iter()
             .map(header)
+            .chain(
+                self.causes
+                    .iter()
+                    .map(|text| Line::new(2, Sign::Keep, text)),
+            )
             .chain(self.address_lines(2))
             .collect();
         match &self.opening {

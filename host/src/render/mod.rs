@@ -8,6 +8,7 @@
 //! `html` for a browser.
 
 pub(crate) mod activity;
+pub(crate) mod deletions;
 pub mod diff;
 pub mod document;
 mod entry;

@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, HashMap};
 use pravo_model::Address;
 use pravo_model::plan::{Action, Drift, PlanDocument, ResourceChange};
 
+use super::deletions::{Extent, ReasonIndex};
 use super::entry::{DRIFT, Entry, is_brief_import};
 use super::line::Sign;
 use super::parallel;
@@ -36,7 +37,17 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
     let (imports, changes): (Vec<_>, Vec<_>) = changes
         .into_iter()
         .partition(|change| is_brief_import(change, format));
-    let changes = parallel::map(&changes, |change| Entry::of_change(change, format));
+    let extent = if format.full {
+        Extent::Whole
+    } else {
+        Extent::Brief
+    };
+    let reasons = values
+        .deletion_reasons
+        .map(|reasons| ReasonIndex::new(reasons, extent));
+    let changes = parallel::map(&changes, |change| {
+        explained_entry(change, reasons.as_ref(), format)
+    });
     let others = changes.into_iter().chain(
         plan.invocations
             .iter()
@@ -68,7 +79,13 @@ pub(super) fn unfolded(
     format: Format,
 ) -> Vec<Entry> {
     let drift = plan.drift.iter().map(|one| Entry::of_drift(one, format));
-    let changes = plan.changes.iter().map(|one| Entry::of_change(one, format));
+    let reasons = values
+        .deletion_reasons
+        .map(|reasons| ReasonIndex::new(reasons, Extent::Repeated));
+    let changes = plan
+        .changes
+        .iter()
+        .map(|one| explained_entry(one, reasons.as_ref(), format));
     let invocations = plan
         .invocations
         .iter()
@@ -78,6 +95,15 @@ pub(super) fn unfolded(
         .chain(invocations)
         .chain(values.entries(format.view))
         .collect()
+}
+
+fn explained_entry(
+    change: &ResourceChange,
+    reasons: Option<&ReasonIndex<'_>>,
+    format: Format,
+) -> Entry {
+    let reason = reasons.and_then(|reasons| reasons.of(change, format.wording));
+    Entry::with_reason(change, reason, format)
 }
 
 pub(super) fn drift_entries(drift: &[Drift], format: Format) -> Vec<Entry> {

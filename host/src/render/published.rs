@@ -4,6 +4,7 @@ use std::fmt::Write as _;
 
 use pravo_engine::{ExtraReads, PUBLISH, Plan, PublishAction, PublishedChange};
 use pravo_model::Value;
+use pravo_model::deletion_reasons::DeletionReasons;
 use pravo_workspace::values::marks_below;
 use serde_json::{Value as Json, json};
 
@@ -24,6 +25,7 @@ pub(crate) struct ValueChanges<'a> {
     pub(super) extra_reads: &'a [ExtraReads],
     /// How many skipped objects pravo has never read.
     pub(super) never_read: usize,
+    pub(super) deletion_reasons: Option<&'a DeletionReasons>,
 }
 
 impl<'a> ValueChanges<'a> {
@@ -33,6 +35,7 @@ impl<'a> ValueChanges<'a> {
             outputs: plan.outputs(),
             extra_reads: plan.extra_reads(),
             never_read: plan.never_read(),
+            deletion_reasons: Some(plan.deletion_reasons()),
         }
     }
 

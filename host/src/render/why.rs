@@ -7,6 +7,7 @@ use pravo_engine::Plan;
 use pravo_model::plan::ResourceChange;
 use pravo_model::{Address, Dependencies, Value};
 
+use super::deletions::{Extent, ReasonIndex, ShownReason};
 use super::diff::{Body, write_body};
 use super::entry::{explanation, headers};
 use super::kubernetes;
@@ -41,6 +42,7 @@ pub fn why_text(plan: &Plan, view: View) -> String {
         &document.changes,
         &gone,
         &plan.dependencies().collect(),
+        &ReasonIndex::new(plan.deletion_reasons(), Extent::Whole),
         view,
     );
     out
@@ -51,6 +53,7 @@ fn chain(
     changes: &[ResourceChange],
     gone: &BTreeSet<&Address>,
     dependencies: &BTreeMap<&Address, &Dependencies>,
+    reasons: &ReasonIndex<'_>,
     view: View,
 ) {
     let mut planned: BTreeMap<&Address, Vec<&ResourceChange>> = BTreeMap::new();
@@ -83,7 +86,8 @@ fn chain(
         }
         let causes = causes.get(address).map_or(&[][..], Vec::as_slice);
         for change in planned.get(address).into_iter().flatten() {
-            write_cause(out, change, gone.contains(address), causes, view);
+            let reason = reasons.of(change, Default::default());
+            write_cause(out, change, gone.contains(address), reason, causes, view);
         }
         open.extend(causes.iter().rev());
     }
@@ -93,6 +97,7 @@ fn write_cause(
     out: &mut String,
     change: &ResourceChange,
     gone: bool,
+    deletion: Option<ShownReason>,
     causes: &[Address],
     view: View,
 ) {
@@ -102,7 +107,11 @@ fn write_cause(
     for header in headers(change, Default::default()) {
         let _ = writeln!(out, "{}", view.paint.paint(Color::Bold, &header));
     }
-    if let Some(reason) = if gone {
+    if let Some(deletion) = deletion {
+        for line in deletion.terraform.iter().chain(&deletion.lines) {
+            let _ = writeln!(out, "    {line}");
+        }
+    } else if let Some(reason) = if gone {
         Some("its object has been deleted outside of pravo")
     } else {
         explanation(change.reason)
@@ -221,6 +230,7 @@ mod tests {
             &changes,
             &BTreeSet::from([&gone]),
             &edges,
+            &ReasonIndex::new(&Default::default(), Extent::Whole),
             View::default(),
         );
         assert_eq!(

@@ -5,8 +5,8 @@ use super::source::{sources, upward_uses};
 /// From the bottom up.
 const LAYERS: &[&str] = &[
     "map", "intern", "suggest", "builtin", "program", "graph", "check", "limits", "order",
-    "hosting", "schedule", "rules", "report", "eval", "inspect", "session", "packages", "compile",
-    "export", "compat",
+    "hosting", "schedule", "rules", "report", "eval", "inspect", "session", "absence", "packages",
+    "compile", "export", "compat",
 ];
 
 /// The upward uses that the public API requires.

@@ -1,5 +1,6 @@
 //! What plans and applies say and do, through the command line.
 
+mod deletion_reasons;
 mod drift;
 mod html;
 mod passed_instances;

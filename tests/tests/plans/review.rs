@@ -76,7 +76,7 @@ fn the_summary_starts_with_what_is_destroyed_and_why() {
     let root = Root::new("b: #Pet, c: #Pet, d: #Pet, z: #Pet");
     root.run(APPLY);
     root.set(r#"a: #Pet, b: #Pet & {length: 3}, c: #Pet, e: #Pet & {$from: "d"}"#);
-    let expected = "  - delete  z (random_pet): it is no longer in the specification
+    let expected = "  - delete  z (random_pet): nothing declares it any more
 -/+ replace b (random_pet): forced by length
 -/+ replace c (random_pet): --replace asks for it
   + create  a (random_pet)

@@ -24,7 +24,7 @@ fn a_former_dependency_stays() {
     );
     let plan = project.pravo("plan").exits(0).stdout;
     assert!(
-        plan.contains("{ # it is no longer in the specification\n"),
+        plan.contains("  # (because terraform_data.old is not in configuration)\n"),
         "{plan}"
     );
 }

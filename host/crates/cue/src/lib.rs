@@ -43,6 +43,7 @@
 //! | What might a loop have added that is incomplete or depends on an unknown? | `eval::skipped`, `rules::effects`, `schedule::potential`, `inspect::gaps` |
 //! | When does an unknown leave a choice, or the order of fields, undecided? | `eval::{unknown_choices, unknown_order}`, `rules::demands` |
 //! | Why does a member whose code is incomplete not test as absent? | `eval::member_tests` |
+//! | Why is there no resource at a path? | `absence`, `eval::probes` |
 //! | Why can a policy not add to the data that it checks? | `hosting::given`, `rules::completion` |
 //! | How does an unknown value keep its type? | `rules::unknowns` |
 //! | Why is a dependency set that many nodes share stored only once? | `graph::sets` |
@@ -121,7 +122,9 @@
 
 // The modules are layers; each uses only those before it, which tests/tests/layers checks:
 // program, graph, check, limits, order, hosting, schedule, rules, report, eval, inspect, session,
-// packages, compile, export, compat.
+// absence, packages, compile, export, compat.
+#[doc(hidden)]
+pub mod absence;
 pub mod builtin;
 mod check;
 mod compat;

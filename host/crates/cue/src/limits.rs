@@ -344,6 +344,13 @@ impl Budget {
             .saturating_add((bytes / BYTES_PER_STEP) as u64);
     }
 
+    /// Replaces the limit on steps, for further work after the evaluation. That work may take as
+    /// many steps as the evaluation has taken, and `spare` more.
+    pub(crate) fn renew_steps(&mut self, spare: u64) {
+        self.limits.steps = self.stats.steps.saturating_mul(2).saturating_add(spare);
+        self.next_check = 0;
+    }
+
     /// Whether the steps are used up.
     pub(crate) fn is_out_of_steps(&self) -> bool {
         self.stats.steps > self.limits.steps

@@ -27,6 +27,7 @@ use pravo_diag::{Diagnostic, SourceMap, Span};
 
 pub use self::language::{Language, Remedy};
 use self::provisioner::Provisioner;
+use crate::deletion_reasons::{DeletionQuery, DeletionReasons};
 use crate::pattern::AddressPattern;
 use crate::settings::EngineSettings;
 use crate::specification::{
@@ -289,6 +290,13 @@ pub trait Conversation: Send {
     #[doc(hidden)]
     fn resolve_false_cycles(&mut self, _needs: Needs) -> bool {
         false
+    }
+
+    /// Says why there are no bodies at the addresses that a plan deletes. This may evaluate more of
+    /// the specification, so nothing else is asked of the conversation afterwards.
+    #[doc(hidden)]
+    fn explain_deletions(&mut self, _query: &DeletionQuery<'_>) -> DeletionReasons {
+        DeletionReasons::default()
     }
 
     /// Connects addresses with source code. The default is for a specification that has none.

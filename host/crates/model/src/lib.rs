@@ -44,6 +44,9 @@ pub mod codec;
 mod compat;
 pub mod contract;
 #[cfg(feature = "host")]
+#[doc(hidden)]
+pub mod deletion_reasons;
+#[cfg(feature = "host")]
 pub mod dependencies;
 #[cfg(feature = "host")]
 #[doc(hidden)]

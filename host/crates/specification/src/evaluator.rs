@@ -310,6 +310,10 @@ impl RootEvaluator {
         self.imported.get(&span.file).map(String::as_str)
     }
 
+    pub(crate) fn generated_files(&self) -> &Set<FileId> {
+        &self.generated
+    }
+
     pub(crate) fn is_written(&self, span: Span) -> bool {
         !self.generated.contains(&span.file)
     }

@@ -29,6 +29,7 @@
 //! | Is this struct a resource, an alias or a copy, and of which provider instance? | `nodes`, `conversation::{walk, copies, template}` |
 //! | How are bodies and questions exchanged with the engine? | `conversation` |
 //! | Which commands does an unknown or incomplete loop stop? | `conversation::{presence, incomplete, kept}`, `settings::fields` |
+//! | Why is a resource that a plan deletes gone? | `conversation::deletions` |
 //! | Which tests against `_\|_` can never find their field? | `dead_tests` |
 //! | What if a data source waits for the loop over it? | `conversation::false_cycles` |
 //! | What does a resource depend on, and how are large dependency sets shared? | `conversation::body`, `conversation::edges` |

@@ -177,6 +177,11 @@ impl Memory {
         self.contents().peer()
     }
 
+    /// Whether a pattern is among the [`Remembered::modules`].
+    pub(crate) fn has_had_module(&self, pattern: &str) -> bool {
+        self.contents().stored.modules.contains(pattern)
+    }
+
     pub(crate) fn note_evaluation(&self) {
         self.contents().is_evaluated = true;
     }

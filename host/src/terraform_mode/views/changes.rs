@@ -23,7 +23,7 @@ pub(super) struct Change {
     before: Object,
     after: Object,
     previous_address: Option<String>,
-    reason: Option<&'static str>,
+    reason: Option<String>,
     replace_paths: Vec<Json>,
     import: Option<String>,
 }
@@ -63,6 +63,10 @@ pub(super) fn of_resources(
             let mut entry = Change::of(change, listing, types)?;
             if let Some(path) = moved.get(&change.address) {
                 entry.move_to(path);
+            }
+            if change.action == Action::Delete {
+                let reason = plan.deletion_reasons().terraform.get(&change.address);
+                entry.reason = reason.map(|reason| reason.action_reason.clone());
             }
             changes.push(entry);
             changed.extend(change.deposed.is_none().then_some(&change.address));
@@ -167,7 +171,7 @@ impl Change {
         });
         Ok(Self {
             previous_address: previous.transpose()?.as_ref().map(ToString::to_string),
-            reason: replacement_reason(change),
+            reason: replacement_reason(change).map(str::to_owned),
             replace_paths: change.replace_paths.iter().map(up_to_set).collect(),
             import: change.import.clone(),
             ..Self::new(change.action, object(&change.before), object(&change.after))

@@ -43,7 +43,7 @@ fn a_reader_can_search_and_fold_the_page_in_a_browser() {
     Ran::from(output.unwrap()).exits(0).prints(&[r#"
 title: Plan: 52 to add, 0 to change, 2 to destroy
 counts: 1 delete | 1 replace | 51 create
-first: delete old random_pet it is no longer in the specification | replace name random_pet forced by length
+first: delete old random_pet nothing declares it any more | replace name random_pet forced by length
 graph: - old | ± name | + "<img src=x>&lt;" | ▸ many · 50; 2 edges
 style sheets: 1
 scripts, images and links: 1

@@ -73,7 +73,12 @@ impl Fields {
             let is_allowed = match (ours, theirs) {
                 (None, Some(Value::Object(_) | Value::Array(_))) => is_in_mask(path),
                 (None, Some(reason)) if path.ends_with("/action_reason") => {
-                    reason != "replace_because_cannot_update"
+                    let action = peer
+                        .0
+                        .get(&path.replace("/action_reason", "/change/actions/0"));
+                    let is_deletion = action.is_some_and(|action| action == "delete")
+                        && reason.as_str().unwrap().starts_with("delete_because_");
+                    reason != "replace_because_cannot_update" && !is_deletion
                 }
                 _ => ours == theirs || self.hides(path),
             };

@@ -66,6 +66,7 @@ mod operators;
 mod patterns;
 mod pointers;
 mod predeclared;
+mod probes;
 mod recheck;
 mod references;
 mod replay;

@@ -23,6 +23,7 @@ mod context;
 mod copies;
 mod deadlock;
 mod deciding;
+mod deletions;
 mod edges;
 mod false_cycles;
 mod groups;
@@ -54,6 +55,7 @@ use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap, Span};
+use pravo_model::deletion_reasons::{DeletionQuery, DeletionReasons};
 use pravo_model::front_end::{
     Batch, Conversation, Event, Inputs, Language, Locator, Needs, Outputs, ProjectOutputs, Purpose,
 };
@@ -325,6 +327,10 @@ impl Conversation for CueConversation {
         let question = pravo_cue::QuestionId(question.0);
         self.questions.answer(&mut self.cx, question, answer);
         self.bodies.wake(question);
+    }
+
+    fn explain_deletions(&mut self, query: &DeletionQuery<'_>) -> DeletionReasons {
+        deletions::explain(&mut self.cx, &self.mounts, &self.root.packages, query)
     }
 
     fn locator(&self) -> &dyn Locator {

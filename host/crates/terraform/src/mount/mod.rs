@@ -30,6 +30,7 @@
 //! | What does the console evaluate? | `console` |
 //! | When is a mount too large? | `usage` |
 //! | Where is an address written, and why is nothing left to do? | `explain` |
+//! | Why is an instance gone that a plan deletes? | `deletions` |
 //! | What is noted for importing or exporting a state? | `inventory` |
 
 mod arguments;
@@ -40,6 +41,7 @@ mod conditions;
 pub mod console;
 mod create_first;
 mod declared_values;
+mod deletions;
 mod dialect;
 mod evaluation;
 mod expansion;
@@ -81,6 +83,7 @@ pub use self::arguments::block_labels;
 #[doc(hidden)]
 pub use self::compatibility::{INCOMPATIBLE, ONLY_IN_A_ROOT};
 use self::create_first::CreateFirst;
+pub use self::deletions::Removal;
 use self::expansion::Repeats;
 use self::explain::Origin;
 use self::functions::{Call, Calls};

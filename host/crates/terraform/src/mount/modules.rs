@@ -84,6 +84,11 @@ impl Modules {
     pub(super) fn get(&self, id: ModuleId) -> &ModuleInstance {
         &self.instances[id.0]
     }
+
+    /// The instances of a call, as far as they are known.
+    pub(super) fn instances_of(&self, call: NodeId) -> &[ModuleId] {
+        self.called.get(&call).map_or(&[], Vec::as_slice)
+    }
 }
 
 impl Mount {

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 
 use pravo_diag::{Diagnostic, SourceMap};
+use pravo_model::deletion_reasons::DeletionReasons;
 use pravo_model::front_end::Purpose;
 use pravo_model::front_end::provisioner::Pin;
 use pravo_model::plan::{Action, PlanDocument, Reason};
@@ -104,6 +105,12 @@ impl Plan {
     #[doc(hidden)]
     pub fn has_first_reads(&self) -> bool {
         self.content.never_read.is_due
+    }
+
+    /// Why the resources that it deletes are no longer in the specification.
+    #[doc(hidden)]
+    pub fn deletion_reasons(&self) -> &DeletionReasons {
+        &self.content.deletion_reasons
     }
 
     /// The outputs of a Terraform project that change.
@@ -397,6 +404,8 @@ pub(crate) struct Content {
     pub(crate) extra_reads: Vec<ExtraReads>,
     #[serde(default, skip_serializing_if = "NeverRead::is_empty")]
     pub(crate) never_read: NeverRead,
+    #[serde(default, skip_serializing_if = "DeletionReasons::is_empty")]
+    pub(crate) deletion_reasons: DeletionReasons,
     /// `None` if the state has the same ones.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) provider_settings: Option<ProviderSettings>,

@@ -14,7 +14,7 @@
 //! | What does `--also-at` do? | `also_at`, `confirmed_addresses` |
 //! | What if an option names the copy of a provider instance? | `copies` |
 //! | How do the decided nodes become a plan? | `finish` |
-//! | What is shown? | `document`, `warnings`, `extra_reads` |
+//! | What is shown? | `document`, `warnings`, `extra_reads`, `deletion_reasons` |
 
 mod accounts;
 mod affected;
@@ -22,6 +22,7 @@ mod also_at;
 mod change;
 mod confirmed_addresses;
 mod copies;
+mod deletion_reasons;
 mod destroy;
 mod destroy_order;
 mod document;

@@ -26,7 +26,7 @@ use pravo_model::specification::Output;
 use super::planner::{Halt, Planner};
 use super::request::PlanRun;
 use super::surveyed::resolve_aliases;
-use super::{also_at, change, copies, destroy, finish};
+use super::{also_at, change, copies, deletion_reasons, destroy, finish};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
@@ -203,6 +203,13 @@ fn complete(
         .map_err(|failure| located(failure, specification.as_ref()))?;
     }
     let secrets = planner.secrets.take().unwrap_or_default();
+    let mut credentials = ConfiguredSecrets::default();
+    if planner.draft.graph.iter().any(|(_, node)| !node.walked) {
+        // The reason for a deletion must not show these, and `secrets` is not always collected.
+        for instance in planner.dispatcher.instances.specified() {
+            credentials.add_instance(planner.dispatcher.pool.providers(), instance);
+        }
+    }
     let values = request
         .publishes(mode)
         .then(|| values_to_publish(specification.as_mut(), &secrets))
@@ -239,8 +246,10 @@ fn complete(
         &secrets,
     )
     .map_err(|failure| located(failure, specification.as_ref()))?;
-    plan.logins = secrets.logins;
     plan.sources = specification.sources().clone();
+    plan.content.deletion_reasons =
+        deletion_reasons::explain(&plan, specification.as_mut(), &[&secrets, &credentials]);
+    plan.logins = secrets.logins;
     tracing::debug!(
         target: "pravo_engine::plan",
         graph = %plan.document.graph,

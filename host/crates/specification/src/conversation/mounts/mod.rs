@@ -16,11 +16,12 @@ use std::sync::Arc;
 use pravo_cue::session::{Answer as CueAnswer, Marks};
 use pravo_cue::{Node, QuestionId as CueQuestionId};
 use pravo_diag::Diagnostic;
+use pravo_model::deletion_reasons::{DeletedResource, DeletionQuery};
 use pravo_model::front_end::Event;
 use pravo_model::specification::{Answer, InstanceId, QuestionId, QuestionKind};
 use pravo_model::{self as model, Address, Path};
 use pravo_terraform::hcl::value::{Name, Value};
-use pravo_terraform::mount::{Mount, Numbers, Slot, Trace, Traced, Turn};
+use pravo_terraform::mount::{Mount, Numbers, Removal, Slot, Trace, Traced, Turn};
 use pravo_terraform::values::{MarkedPaths, to_model};
 
 use self::claims::Claims;
@@ -287,6 +288,25 @@ impl Mounts {
         let mut started = self.started.iter();
         let (_, mount) = started.find(|(id, _)| cx.registry.mount(**id).called.is_none())?;
         mount.as_ref()
+    }
+
+    /// Why the mount that an address may belong to has no such resource. A module that CUE calls
+    /// takes precedence over the project, whose addresses have no prefix.
+    pub(super) fn explain_deletion(
+        &self,
+        cx: &Context,
+        deleted: &DeletedResource,
+        query: &DeletionQuery<'_>,
+    ) -> Option<Removal> {
+        let called = self.started.iter().find(|(id, _)| {
+            let registered = cx.registry.mount(**id);
+            registered.called.is_some() && registered.address.contains(&deleted.address)
+        });
+        let mount = match called {
+            Some((_, mount)) => mount.as_ref(),
+            None => self.project(cx),
+        };
+        mount?.explain_deletion(deleted, &cx.sources, query.is_secret)
     }
 
     pub(super) fn wake_all(&mut self) {

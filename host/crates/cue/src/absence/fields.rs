@@ -1,0 +1,370 @@
+//! Chooses the obstacles that explain a missing resource, or a missing field of any other value.
+
+use std::sync::Arc;
+
+use super::hints::SimilarFields;
+use super::names::{self, Piece};
+use super::obstacles::Obstacle;
+use super::outline::{InactiveCode, Outline, constraining};
+use super::values::Interest;
+use super::{AbsenceSearch, FindingKind};
+use crate::graph::{ROOT, Run, Scalar, StructInfo, paths};
+use crate::intern::Label;
+use crate::program::{Declared, Presence};
+use crate::{Node, Set};
+
+/// How many reasons are given if several are equally likely.
+const MOST_REASONS: usize = 3;
+
+/// How many pieces of code that declare a missing field are checked for the resource.
+const MOST_CANDIDATES: usize = 24;
+
+/// The arguments of `@host` for a resource, and for a struct that has resources of its own.
+const RESOURCE: &str = "resource";
+const MODULE: &str = "module";
+
+/// Whether some inactive code would put the resource at its path.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum Fit {
+    Certain,
+    Possible,
+    Impossible,
+}
+
+/// The resource that is looked for, relative to some field.
+#[derive(Clone, Copy)]
+struct Wanted<'w> {
+    path: &'w [Label],
+    type_name: &'w str,
+}
+
+impl AbsenceSearch<'_> {
+    pub(super) fn explain_resource(&mut self, mut path: &[Label], type_name: &str) -> Run<()> {
+        let mut field = ROOT;
+        while let [label, rest @ ..] = path {
+            let parent = self.value_node(field)?;
+            let Some(child) = self.eval.graph.field(parent, *label) else {
+                let wanted = Wanted {
+                    path: rest,
+                    type_name,
+                };
+                return self.explain_missing_step(field, *label, wanted);
+            };
+            field = child;
+            path = rest;
+        }
+        self.explain_other_value(field, type_name)
+    }
+
+    /// Explains a resource whose path ends at `field`, because that has no member `label`.
+    fn explain_missing_step(&mut self, field: Node, label: Label, wanted: Wanted<'_>) -> Run<()> {
+        let node = self.value_node(field)?;
+        let outline = self.outline_of_node(node)?;
+        let mut constraints = self.active_constraints(node, label);
+        constraints.extend(constraining(&outline, label));
+
+        let candidates = self.candidates(&outline, label)?;
+        let reasons = self.best_fitting(candidates, &constraints, wanted)?;
+        let is_certain = reasons.iter().any(|code| code.assumptions == 0);
+        let missing = [&[label], wanted.path].concat();
+        if !is_certain && self.explain_exclusion(node, &missing, "declared") {
+            return Ok(());
+        }
+        if is_certain {
+            return self.explain_obstacles(&reasons, None);
+        }
+
+        if !reasons.is_empty() {
+            self.explain_obstacles(&reasons, None)?;
+        } else if self.explain_exclusion_of_computed_name(node, label) {
+            return Ok(());
+        } else {
+            let renamed = self.other_names(node, label);
+            let renamed = self.best_fitting(renamed, &constraints, wanted)?;
+            if renamed.is_empty() {
+                self.explain_undeclared(field, label, wanted.path.is_empty())?;
+            } else {
+                self.explain_obstacles(&renamed, None)?;
+            }
+        }
+        self.below(|search| search.point_to_similar(node, label, SimilarFields::NewOrStray))
+    }
+
+    fn explain_undeclared(&mut self, field: Node, label: Label, is_resource: bool) -> Run<()> {
+        let node = self.value_node(field)?;
+        let name = self.name_of_node(node);
+
+        let interest = if label.is_index() {
+            let text = format!("{name} has no element at index");
+            self.add_with_last_word(FindingKind::Undeclared, text, label.id().to_string(), &[]);
+            Interest::Members
+        } else if is_resource {
+            let text = "nothing declares it any more".to_owned();
+            self.add(FindingKind::Undeclared, text, &[]);
+            Interest::Place
+        } else {
+            let missing = self.name_of_member(node, label);
+            let text = format!("nothing declares {missing} any more");
+            self.add(FindingKind::Undeclared, text, &[]);
+            Interest::Place
+        };
+
+        if field == ROOT {
+            return Ok(());
+        }
+        self.below(|search| {
+            search.describe_field(field, &name, &interest)?;
+            search.explain_exclusion(node, &[], "extended");
+            Ok(())
+        })
+    }
+
+    /// Explains a path that exists, but is not that of a resource.
+    fn explain_other_value(&mut self, field: Node, type_name: &str) -> Run<()> {
+        let node = self.value_node(field)?;
+        let places = self.places_of_field(node);
+        let at = self.in_parentheses(&places);
+
+        let state = self.eval.graph.state(node);
+        let is_hosted = state.is_some_and(|own| own.host.is_some());
+        let owner = state.and_then(|own| own.owner);
+        if let Some(owner) = owner.filter(|owner| self.eval.graph.deref(*owner) != node) {
+            let original = self.name_of_node(owner);
+            let text = format!("it is now only another name for {original}{at}");
+            self.add(FindingKind::Undeclared, text, &places);
+            return Ok(());
+        }
+
+        if !is_hosted {
+            let outline = self.outline_of_node(node)?;
+            let wanted = Wanted {
+                path: &[],
+                type_name,
+            };
+            let fitting = self.code_with_resource(&outline, wanted);
+            let mut reasons = self.plausible(fitting);
+            keep_most_likely(&mut reasons);
+            if !reasons.is_empty() {
+                return self.explain_obstacles(&reasons, None);
+            }
+        }
+
+        let text = format!("the field is no longer a resource of the type {type_name}{at}");
+        self.add(FindingKind::Undeclared, text, &places);
+        self.below(|search| {
+            search.explain_exclusion(node, &[], "extended");
+            search.point_to_similar_ancestors(node)
+        })
+    }
+
+    /// Explains why a value that something reads has no field `label`.
+    pub(super) fn explain_missing_field(
+        &mut self,
+        field: Node,
+        name: &str,
+        label: Label,
+        similar: SimilarFields,
+    ) -> Run<()> {
+        let node = self.value_node(field)?;
+        let outline = self.outline_of_node(node)?;
+        let mut reasons = self.candidates(&outline, label)?;
+        keep_most_likely(&mut reasons);
+
+        self.explain_obstacles(&reasons, Some("declared"))?;
+        let is_excluded = self.explain_exclusion(node, &[label], "declared");
+        if !is_excluded && reasons.iter().all(|code| code.assumptions > 0) {
+            let interest = if label.is_index() {
+                Interest::Members
+            } else {
+                Interest::Place
+            };
+            if field != ROOT {
+                self.describe_field(field, name, &interest)?;
+            }
+            self.point_to_similar(node, label, similar)?;
+        }
+        Ok(())
+    }
+
+    /// The inactive code that would declare a field, the most likely first.
+    fn candidates(&mut self, outline: &Outline, label: Label) -> Run<Vec<InactiveCode>> {
+        let declaring = self.declaring(outline, label)?;
+        Ok(self.plausible(declaring))
+    }
+
+    /// Drops the code whose obstacle cannot be a reason, and puts the most likely first.
+    pub(super) fn plausible(&self, mut found: Vec<InactiveCode>) -> Vec<InactiveCode> {
+        found.retain(|code| match self.obstacle_of(code) {
+            _ if code.is_also_active => false,
+            // A further iteration could only add a name that depends on the loop's variables.
+            Some(Obstacle::Loop(obstacle)) => obstacle.is_empty || !code.needed.is_empty(),
+            other => other.is_some(),
+        });
+
+        // A loop that runs is a better reason than one that is behind a false condition as well.
+        found.sort_by_key(|code| {
+            let is_loop = matches!(self.obstacle_of(code), Some(Obstacle::Loop(_)));
+            (code.assumptions, !is_loop, code.obstacle)
+        });
+        found
+    }
+
+    /// The candidates that would bring the resource back with the fewest assumptions.
+    fn best_fitting(
+        &mut self,
+        candidates: Vec<InactiveCode>,
+        constraints: &[InactiveCode],
+        wanted: Wanted<'_>,
+    ) -> Run<Vec<InactiveCode>> {
+        let mut best = Vec::new();
+        let mut best_rank = None;
+        for candidate in candidates.into_iter().take(MOST_CANDIDATES) {
+            let code = [std::slice::from_ref(&candidate), constraints].concat();
+            let fit = self.fit_of(code, wanted)?;
+            let rank = (candidate.assumptions, fit);
+            if fit == Fit::Impossible || best_rank.is_some_and(|best| best < rank) {
+                continue;
+            }
+            if best_rank != Some(rank) {
+                best.clear();
+                best_rank = Some(rank);
+            }
+            best.push(candidate);
+        }
+        keep_most_likely(&mut best);
+        Ok(best)
+    }
+
+    fn fit_of(&mut self, mut code: Vec<InactiveCode>, mut wanted: Wanted<'_>) -> Run<Fit> {
+        let mut fit = Fit::Impossible;
+        loop {
+            let outline = self.outline_of(&code)?;
+            if !self.code_with_resource(&outline, wanted).is_empty() {
+                return Ok(Fit::Certain);
+            }
+            if !outline.opaque.is_empty() {
+                fit = Fit::Possible;
+            }
+
+            let [label, rest @ ..] = wanted.path else {
+                return Ok(fit);
+            };
+            code = self.declaring(&outline, *label)?;
+            if code.is_empty() {
+                return Ok(fit);
+            }
+            code.extend(constraining(&outline, *label));
+            wanted.path = rest;
+        }
+    }
+
+    /// The code in an outline that is the wanted resource, or a module that may contain it.
+    fn code_with_resource(&self, outline: &Outline, wanted: Wanted<'_>) -> Vec<InactiveCode> {
+        let graph = &self.eval.graph;
+        let mut found = Vec::new();
+        for hosted in &outline.hosted {
+            let kind: &str = graph.scalars.texts.get(hosted.kind);
+            let fits = if wanted.path.is_empty() {
+                kind == RESOURCE && paths::label_name(graph, hosted.type_label) == wanted.type_name
+            } else {
+                kind == MODULE
+            };
+            if fits {
+                found.push(hosted.code.clone());
+            }
+        }
+        found
+    }
+
+    /// The patterns, optional fields and element types of a node that would apply to a new field.
+    fn active_constraints(&mut self, node: Node, label: Label) -> Vec<InactiveCode> {
+        let mut found = Vec::new();
+        let Some(state) = self.eval.graph.state(node) else {
+            return self.optional_declarations(node, label);
+        };
+        let patterns = state.patterns.clone();
+        let rests = state.list.iter().flat_map(|list| &list.rests);
+        for rest in rests.filter_map(|(_, rest)| *rest) {
+            found.push(InactiveCode::constraint(rest.expr, rest.env));
+        }
+
+        for pattern in patterns {
+            if label.is_regular() && self.eval.matches(&pattern.matcher, label) {
+                let env = self.env_of_slot(pattern.slot, pattern.env, label);
+                found.push(InactiveCode::constraint(pattern.slot.value, env));
+            }
+        }
+        found.extend(self.optional_declarations(node, label));
+        found
+    }
+
+    fn optional_declarations(&mut self, node: Node, label: Label) -> Vec<InactiveCode> {
+        let program = Arc::clone(&self.program);
+        let mut found = Vec::new();
+        if !self.eval.graph.node(node).has_constraints {
+            return found;
+        }
+        for StructInfo { literal, frame, .. } in self.written_literals(node) {
+            self.eval.graph.count_visits(1);
+            for declared in program.code.declarations(literal) {
+                if let Declared::Field(field) = declared
+                    && field.label == label
+                    && field.presence != Presence::Member
+                {
+                    let env = self.env_of_slot(field.slot, frame, label);
+                    found.push(InactiveCode::constraint(field.slot.value, env));
+                }
+            }
+        }
+        found
+    }
+
+    /// The computed labels of a node that could give a name if their operands had other values.
+    fn other_names(&mut self, node: Node, missing: Label) -> Vec<InactiveCode> {
+        let literals = self.eval.graph.node(node).structs.len();
+        if !missing.is_regular() || !self.may_compare(literals) {
+            return Vec::new();
+        }
+        let program = Arc::clone(&self.program);
+        let name = paths::label_name(&self.eval.graph, missing);
+
+        let mut seen = Set::default();
+        let mut found = Vec::new();
+        for StructInfo { literal, frame, .. } in self.written_literals(node) {
+            if !seen.insert(literal) {
+                continue;
+            }
+            for declared in program.code.declarations(literal) {
+                let Declared::Dynamic { label, slot, .. } = declared else {
+                    continue;
+                };
+                let pieces: Vec<Piece> = self
+                    .parts_of_label(*label)
+                    .into_iter()
+                    .map(|part| match Scalar::literal(program.code.expr(part)) {
+                        Some(scalar) => Piece::Text(self.text_in_name(scalar)),
+                        None => Piece::Unknown(part, frame),
+                    })
+                    .filter(|piece| !matches!(piece, Piece::Text(text) if text.is_empty()))
+                    .collect();
+                if names::solve(&pieces, &name).is_some() {
+                    let obstacle = Obstacle::OtherName {
+                        label: *label,
+                        env: frame,
+                    };
+                    let env = self.env_of_slot(*slot, frame, missing);
+                    found.push(self.behind(obstacle, slot.value, env));
+                }
+            }
+        }
+        found
+    }
+}
+
+/// Keeps a few of the sorted candidates that need no more assumptions than the first.
+pub(super) fn keep_most_likely(candidates: &mut Vec<InactiveCode>) {
+    let fewest = candidates.first().map_or(0, |first| first.assumptions);
+    let mut obstacles = Set::default();
+    candidates.retain(|code| code.assumptions == fewest && obstacles.insert(code.obstacle));
+    candidates.truncate(MOST_REASONS);
+}

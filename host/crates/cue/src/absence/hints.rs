@@ -1,0 +1,281 @@
+//! Finds what an author may have meant to declare: a field with a similar name, or one in a file
+//! that is left out.
+
+use pravo_diag::nearest;
+
+use super::wording::Secrecy;
+use super::{AbsenceSearch, ExcludedField, FindingKind};
+use crate::Node;
+use crate::graph::{Flags, NO_NODE, Run, paths};
+use crate::intern::Label;
+use crate::program::Presence;
+
+/// How many of the structs around a field may have the misspelt name.
+const ENCLOSING_LEVELS: usize = 6;
+
+/// Any two shorter names are similar.
+const SHORTEST_TELLING_NAME: usize = 3;
+
+/// How many nodes below a field are searched for a resource.
+const NODES_SEARCHED: usize = 200;
+
+/// How many paths may lead to one field, through the definitions that it is an instance of.
+const MOST_PATHS: usize = 16;
+
+/// Which fields with a similar name are worth a mention. Numbered siblings, such as `web1` and
+/// `web2`, are similar on purpose.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum SimilarFields {
+    /// Those that appear in the path of a new resource.
+    New,
+    /// Also those that hold no resource.
+    NewOrStray,
+}
+
+impl AbsenceSearch<'_> {
+    /// Takes some comparisons from the budget for hints. Returns whether there were enough.
+    pub(super) fn may_compare(&mut self, count: usize) -> bool {
+        let left = self.comparisons_left.checked_sub(count);
+        self.comparisons_left = left.unwrap_or(self.comparisons_left);
+        left.is_some()
+    }
+
+    /// Points to a field whose name resembles a missing one, or that of a struct around it.
+    pub(super) fn point_to_similar(
+        &mut self,
+        parent: Node,
+        missing: Label,
+        which: SimilarFields,
+    ) -> Run<()> {
+        if self.point_to_similar_sibling(parent, missing, which) {
+            return Ok(());
+        }
+        self.point_to_similar_ancestors(parent)
+    }
+
+    pub(super) fn point_to_similar_ancestors(&mut self, field: Node) -> Run<()> {
+        let which = SimilarFields::NewOrStray;
+        let graph = &self.eval.graph;
+        let enclosing: Vec<Node> = graph.ancestors(field).take(ENCLOSING_LEVELS).collect();
+        for node in enclosing {
+            let parent = self.eval.graph.node(node).parent;
+            let label = self.eval.graph.node(node).label;
+            if parent != NO_NODE && self.point_to_similar_sibling(parent, label, which) {
+                break;
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns whether there is such a field.
+    fn point_to_similar_sibling(
+        &mut self,
+        parent: Node,
+        meant: Label,
+        which: SimilarFields,
+    ) -> bool {
+        let is_hopeless = which == SimilarFields::New && self.surroundings.new_names.is_empty();
+        let count = self.eval.graph.node(parent).arcs.len();
+        if is_hopeless || meant.is_index() || meant == Label::NONE || !self.may_compare(count) {
+            return false;
+        }
+
+        let name = paths::label_name(&self.eval.graph, meant);
+        for sibling in self.eval.graph.node(parent).arcs.to_vec() {
+            let data = self.eval.graph.node(sibling);
+            if data.label == meant || data.label.is_index() || data.presence != Presence::Member {
+                continue;
+            }
+            let other = paths::label_name(&self.eval.graph, data.label);
+            if !are_similar(&name, &other) || self.secrecy_of_label(sibling) != Secrecy::Public {
+                continue;
+            }
+
+            let is_stray = which != SimilarFields::New
+                && name.chars().count() >= SHORTEST_TELLING_NAME
+                && self.is_stray(sibling, meant);
+            if is_stray || self.is_new_name(&other) {
+                self.add_similar("name", &other, sibling);
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Whether a field holds no resource, and comes from other code than the one that was meant.
+    fn is_stray(&self, field: Node, meant: Label) -> bool {
+        let graph = &self.eval.graph;
+        let data = graph.node(field);
+        let original = graph.find_arc(data.parent, meant);
+        let shares_code = original.is_some_and(|original| {
+            let own = &graph.node(original).conjuncts;
+            let mut others = data.conjuncts.iter().take(ENCLOSING_LEVELS);
+            others.any(|other| own.iter().any(|own| own.expr == other.expr))
+        });
+
+        // A definition and its instance are often called `#Store` and `store`.
+        let is_type_of_meant = data.label.is_definition() != meant.is_definition()
+            && original.is_some()
+            || data.label.is_definition() && graph.has(field, Flags::HOSTED);
+        !shares_code && !is_type_of_meant && !self.holds_resource(field)
+    }
+
+    fn holds_resource(&self, field: Node) -> bool {
+        let graph = &self.eval.graph;
+        let mut open = vec![field];
+        for _ in 0..NODES_SEARCHED {
+            let Some(node) = open.pop() else { break };
+            let node = graph.deref(node);
+            let node = graph.default_node(node).unwrap_or(node);
+            if graph.has(node, Flags::HOSTED) {
+                return true;
+            }
+            open.extend(graph.node(node).arcs.iter().take(NODES_SEARCHED));
+        }
+        false
+    }
+
+    /// Whether a name is in the path of a new resource, alone or as a word of a computed name.
+    fn is_new_name(&mut self, name: &str) -> bool {
+        let new_names = self.surroundings.new_names;
+        let has_word = |whole: &String| {
+            whole.match_indices(name).any(|(at, _)| {
+                let before = whole.get(..at).unwrap_or_default();
+                let after = whole.get(at + name.len()..).unwrap_or_default();
+                !before.ends_with(char::is_alphanumeric)
+                    && !after.starts_with(char::is_alphanumeric)
+            })
+        };
+        self.may_compare(new_names.len()) && new_names.iter().any(has_word)
+    }
+
+    /// Points to a member of a loop's source, or a field of one, that has a similar and new value.
+    pub(super) fn point_to_similar_value(&mut self, source: Node, missing: &str) -> Run<()> {
+        let members = self.eval.graph.data_arcs(source);
+        if self.surroundings.new_names.is_empty() || !self.may_compare(members.len()) {
+            return Ok(());
+        }
+
+        for member in members {
+            let fields = self.eval.graph.data_arcs(self.eval.graph.deref(member));
+            for node in std::iter::once(member).chain(fields) {
+                let scalar = self.eval.graph.node(self.eval.graph.deref(node)).scalar;
+                let Some(value) = scalar.map(|scalar| self.text_in_name(scalar)) else {
+                    continue;
+                };
+                if are_similar(missing, &value)
+                    && self.secrecy_of_label(node) == Secrecy::Public
+                    && self.is_new_name(&value)
+                {
+                    self.add_similar("value", &value, node);
+                    return Ok(());
+                }
+            }
+        }
+        Ok(())
+    }
+
+    fn add_similar(&mut self, what: &str, text: &str, field: Node) {
+        let places = self.places_of_field(field);
+        let text = format!(
+            "there is a similar {what}, {}{}",
+            self.shown_name(text),
+            self.in_parentheses(&places)
+        );
+        if self.draft.findings.iter().all(|known| known.text != text) {
+            self.add(FindingKind::Similar, text, &places);
+        }
+    }
+
+    /// Names a file that is left out and has a field at `below` in `node`, or failing that at the
+    /// start of `below`. Returns whether there is one.
+    pub(super) fn explain_exclusion(&mut self, node: Node, below: &[Label], verb: &str) -> bool {
+        let shortest = below.len().min(1);
+        for length in (shortest..=below.len()).rev() {
+            let is_wanted = |field: &ExcludedField| {
+                length == 0 || field.path.iter().rev().take(length).any(Option::is_some)
+            };
+            let labels = below.get(..length).unwrap_or_default();
+            if let Some(field) = self.excluded_field(node, labels, &is_wanted) {
+                self.add_exclusion(&field, verb);
+                return true;
+            }
+        }
+        false
+    }
+
+    /// Names a file that is left out and has a computed label, which could give any name.
+    pub(super) fn explain_exclusion_of_computed_name(&mut self, node: Node, label: Label) -> bool {
+        let field = self.excluded_field(node, &[label], &|field| !field.is_pattern);
+        if let Some(field) = &field {
+            self.add_exclusion(field, "declared");
+        }
+        field.is_some()
+    }
+
+    fn excluded_field(
+        &mut self,
+        node: Node,
+        below: &[Label],
+        is_wanted: &dyn Fn(&ExcludedField) -> bool,
+    ) -> Option<ExcludedField> {
+        let excluded = self.surroundings.excluded;
+        if excluded.is_empty() || !self.may_compare(excluded.len() / 16) {
+            return None;
+        }
+
+        let paths = self.paths_to(node, below);
+        let has_path = |field: &ExcludedField, path: &Vec<String>| {
+            let mut names = field.path.iter().zip(path);
+            field.path.len() == path.len()
+                && names.all(|(own, name)| own.as_ref().is_none_or(|own| own == name))
+        };
+        excluded
+            .iter()
+            .find(|field| is_wanted(field) && paths.iter().any(|path| has_path(field, path)))
+            .cloned()
+    }
+
+    /// The paths at which a file could declare a field: its own, and that in each definition or
+    /// other field that one of the structs around it refers to.
+    fn paths_to(&self, node: Node, below: &[Label]) -> Vec<Vec<String>> {
+        let graph = &self.eval.graph;
+        let mut found = Vec::new();
+        for above in graph.ancestors(node).take(ENCLOSING_LEVELS) {
+            let rest = [graph.labels_below(above, node).as_slice(), below].concat();
+            let own = (above == node).then_some(node);
+            for start in own.into_iter().chain(self.referenced_by(above)) {
+                let mut labels: Vec<Label> = graph
+                    .ancestors(start)
+                    .map(|at| graph.node(at).label)
+                    .collect();
+                labels.retain(|label| *label != Label::NONE);
+                labels.reverse();
+                labels.extend(&rest);
+                let names = labels.iter().map(|label| paths::label_name(graph, *label));
+                found.push(names.collect());
+            }
+        }
+        found.truncate(MOST_PATHS);
+        found
+    }
+
+    fn add_exclusion(&mut self, field: &ExcludedField, verb: &str) {
+        let attribute = self.quote_span(field.attribute);
+        let text = format!(
+            "{} at {} leaves out the file in which it is {verb} ({})",
+            attribute.as_deref().unwrap_or("the attribute"),
+            self.place(field.attribute),
+            self.place(field.span),
+        );
+        self.add(
+            FindingKind::ExcludedFile,
+            text,
+            &[field.attribute, field.span],
+        );
+    }
+}
+
+fn are_similar(meant: &str, other: &str) -> bool {
+    nearest(meant, [other]).is_some()
+}

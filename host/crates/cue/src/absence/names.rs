@@ -1,0 +1,85 @@
+//! Matches the name of a missing field against a computed label whose parts are not all known.
+
+use crate::graph::FrameId;
+use crate::program::ExprId;
+
+/// How many ways to split a name are tried.
+const ATTEMPTS: usize = 256;
+
+#[derive(Clone, Debug)]
+pub(super) enum Piece {
+    Text(String),
+    /// An expression without a value, such as the key of an element that does not exist.
+    Unknown(ExprId, FrameId),
+}
+
+/// The text that an unknown piece would need in order to give the name.
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct NeededText {
+    pub expr: ExprId,
+    pub env: FrameId,
+    pub text: String,
+}
+
+/// The texts for the unknown pieces with which the pieces spell a name, if there are any.
+pub(super) fn solve(pieces: &[Piece], name: &str) -> Option<Vec<NeededText>> {
+    let mut attempts = ATTEMPTS;
+    solve_within(pieces, name, &mut attempts)
+}
+
+fn solve_within(pieces: &[Piece], name: &str, attempts: &mut usize) -> Option<Vec<NeededText>> {
+    *attempts = attempts.checked_sub(1)?;
+    let (expr, env, rest) = match pieces {
+        [] => return name.is_empty().then(Vec::new),
+        [Piece::Text(text), rest @ ..] => {
+            return solve_within(rest, name.strip_prefix(text.as_str())?, attempts);
+        }
+        [Piece::Unknown(expr, env), rest @ ..] => (*expr, *env, rest),
+    };
+
+    let ends: Vec<usize> = match rest.first() {
+        None => vec![name.len()],
+        Some(Piece::Text(next)) => name
+            .match_indices(next.as_str())
+            .map(|(at, _)| at)
+            .collect(),
+        Some(Piece::Unknown(..)) => name.char_indices().skip(1).map(|(at, _)| at).collect(),
+    };
+    ends.into_iter().find_map(|end| {
+        let (text, after) = name.split_at_checked(end)?;
+        let mut needed = solve_within(rest, after, attempts)?;
+        let text = text.to_owned();
+        needed.insert(0, NeededText { expr, env, text });
+        Some(needed)
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    /// Each `*` in the pattern is an unknown piece.
+    fn solved(pattern: &str, name: &str) -> Option<Vec<String>> {
+        let piece = |text: &str| match text {
+            "*" => Piece::Unknown(ExprId::NONE, FrameId::NONE),
+            text => Piece::Text(text.to_owned()),
+        };
+        let pieces: Vec<Piece> = pattern.split(' ').map(piece).collect();
+        let needed = solve(&pieces, name)?;
+        Some(needed.into_iter().map(|one| one.text).collect())
+    }
+
+    #[test]
+    fn unknown_pieces_take_what_the_known_ones_leave() {
+        assert_eq!(solved("web- *", "web-eu-1"), Some(vec!["eu-1".into()]));
+        assert_eq!(solved("* -db", "a-db-db"), Some(vec!["a-db".into()]));
+        assert_eq!(solved("* - *", "é-b"), Some(vec!["é".into(), "b".into()]));
+        assert_eq!(solved("web- *", "db-eu"), None);
+    }
+
+    #[test]
+    fn many_unknown_pieces_take_bounded_work() {
+        let pattern = format!("{}x", "* ".repeat(30));
+        assert_eq!(solved(&pattern, &"a".repeat(200)), None);
+    }
+}

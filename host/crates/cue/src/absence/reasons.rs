@@ -1,0 +1,370 @@
+//! Puts an obstacle into words, and goes on to the values that have decided it.
+
+use std::sync::Arc;
+
+use pravo_diag::Span;
+
+use super::hints::SimilarFields;
+use super::names::NeededText;
+use super::obstacles::{LoopObstacle, Obstacle, VariantObstacle};
+use super::outline::InactiveCode;
+use super::values::Interest;
+use super::wording::contains;
+use super::{AbsenceSearch, FindingKind};
+use crate::graph::{
+    BottomId, Datum, DefaultMode, FrameId, NO_NODE, Operand, Run, Target, paths, spans, versions,
+};
+use crate::intern::Label;
+use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause};
+use crate::{Kinds, Node};
+
+/// The words before a reason, as in "it would be set at main.cue:4, but ", and their places.
+#[derive(Default)]
+pub(super) struct Lead {
+    text: String,
+    spans: Vec<Span>,
+}
+
+impl Lead {
+    pub(super) fn new(text: &str) -> Self {
+        Self {
+            text: text.to_owned(),
+            spans: Vec::new(),
+        }
+    }
+
+    fn places_with(&self, span: Span) -> Vec<Span> {
+        [&[span], self.spans.as_slice()].concat()
+    }
+}
+
+/// What the source of a loop would need for the iteration that is missing.
+enum Lacking {
+    /// The source is empty, and any member would do.
+    Anything,
+    Key(Label),
+    Element(String),
+    /// A member from which an expression computes this text.
+    Computed(NeededText),
+}
+
+impl AbsenceSearch<'_> {
+    /// With a `verb`, each reason starts by saying where the inactive code would do that.
+    pub(super) fn explain_obstacles(
+        &mut self,
+        reasons: &[InactiveCode],
+        verb: Option<&str>,
+    ) -> Run<()> {
+        for code in reasons {
+            let span = self.span(code.expr);
+            let lead = match verb {
+                Some(verb) if self.is_written(span) => Lead {
+                    text: format!("it would be {verb} at {}, but ", self.place(span)),
+                    spans: vec![span],
+                },
+                _ => Lead::default(),
+            };
+            self.nested(|search| search.explain_obstacle(code, &lead))?;
+        }
+        Ok(())
+    }
+
+    pub(super) fn explain_obstacle(&mut self, code: &InactiveCode, lead: &Lead) -> Run<()> {
+        match self.obstacle_of(code) {
+            Some(Obstacle::Condition { condition, env }) => {
+                self.explain_condition(condition, env, false, lead)
+            }
+            Some(Obstacle::Attempt { expr, env }) => self.explain_attempt(expr, env, lead),
+            Some(Obstacle::Loop(obstacle)) => self.explain_loop(obstacle, &code.needed, lead),
+            Some(Obstacle::Fallback { id, env }) => self.explain_fallback(id, env, lead),
+            Some(Obstacle::Variant(variant)) => self.explain_variant(variant, lead),
+            Some(Obstacle::OtherName { label, env }) => self.explain_other_name(label, env, lead),
+            Some(Obstacle::Pattern { value, field }) => {
+                let span = self.span(value);
+                let text = format!(
+                    "{}the pattern at {} does not match",
+                    lead.text,
+                    self.place(span)
+                );
+                let name = self.shown_name(&paths::label_name(&self.eval.graph, field));
+                self.add_with_last_word(FindingKind::Name, text, name, &lead.places_with(span));
+                Ok(())
+            }
+            None => Ok(()),
+        }
+    }
+
+    pub(super) fn explain_condition(
+        &mut self,
+        condition: ExprId,
+        env: FrameId,
+        outcome: bool,
+        lead: &Lead,
+    ) -> Run<()> {
+        let span = self.span(condition);
+        let quoted = self.quote_unless_secret(condition, env)?;
+        let text = format!(
+            "{}the condition {quoted}at {} is {outcome}",
+            lead.text,
+            self.place(span)
+        );
+        self.add(FindingKind::Condition, text, &lead.places_with(span));
+        self.below(|search| search.explain_expression(condition, env, &Interest::Members))
+    }
+
+    fn explain_attempt(&mut self, expr: ExprId, env: FrameId, lead: &Lead) -> Run<()> {
+        let span = self.span(expr);
+        let text = format!(
+            "{}the `try` at {} refers to a field that does not exist",
+            lead.text,
+            self.place(span)
+        );
+        self.add(FindingKind::Condition, text, &lead.places_with(span));
+        self.below(|search| search.explain_expression(expr, env, &Interest::Place))
+    }
+
+    fn explain_fallback(&mut self, id: ComprehensionId, env: FrameId, lead: &Lead) -> Run<()> {
+        let program = Arc::clone(&self.program);
+        let Some(comprehension) = program.code.comprehension(id) else {
+            return Ok(());
+        };
+        let span = self.span(comprehension.fallback.unwrap_or(comprehension.value));
+        let text = format!(
+            "{}the fallback at {} is not used",
+            lead.text,
+            self.place(span)
+        );
+        self.add(FindingKind::Condition, text, &lead.places_with(span));
+
+        self.below(|search| match comprehension.clauses.first() {
+            Some(LoweredClause::If(condition)) => {
+                search.explain_condition(*condition, env, true, &Lead::default())
+            }
+            Some(LoweredClause::For { source: expr } | LoweredClause::TryLet(expr)) => {
+                search.explain_expression(*expr, env, &Interest::Place)
+            }
+            _ => Ok(()),
+        })
+    }
+
+    fn explain_other_name(&mut self, label: ExprId, env: FrameId, lead: &Lead) -> Run<()> {
+        let span = self.span(label);
+        let quoted = self.quote_unless_secret(label, env)?;
+        let text = format!(
+            "{}the label {quoted}at {} now gives another name",
+            lead.text,
+            self.place(span)
+        );
+        self.add(FindingKind::Name, text, &lead.places_with(span));
+        self.below(|search| search.explain_expression(label, env, &Interest::Place))
+    }
+
+    fn explain_loop(
+        &mut self,
+        obstacle: LoopObstacle,
+        needed: &[NeededText],
+        lead: &Lead,
+    ) -> Run<()> {
+        let LoopObstacle { source, env, .. } = obstacle;
+        let span = self.span(source);
+        let places = lead.places_with(span);
+        let name = self.quote(source).unwrap_or_else(|| "a value".to_owned());
+        let start = format!(
+            "{}the loop at {} runs over {name}",
+            lead.text,
+            self.place(span)
+        );
+
+        let over = match self.eval.probe_expression(source, env)?.result {
+            Some(Operand::Node(over)) => over,
+            _ => NO_NODE,
+        };
+        let lacking = self.lacking_in(over, obstacle, needed);
+        match &lacking {
+            Lacking::Anything => {
+                self.add(FindingKind::Loop, start + ", which is empty", &places);
+            }
+            Lacking::Key(label) => {
+                let key = self.shown_name(&paths::label_name(&self.eval.graph, *label));
+                let text = if label.is_index() {
+                    start + ", which has no element at index"
+                } else {
+                    start + ", which has no key"
+                };
+                self.add_with_last_word(FindingKind::Loop, text, key, &places);
+            }
+            Lacking::Element(element) => {
+                let text = start + ", which does not contain";
+                self.add_with_last_word(FindingKind::Loop, text, self.shown_name(element), &places);
+            }
+            Lacking::Computed(needed) => {
+                let computed = self.quote(needed.expr);
+                let computed = computed.as_deref().unwrap_or("the name");
+                let text = format!("{start}, in which {computed} is never");
+                let value = self.shown_name(&needed.text);
+                let places = [places.as_slice(), &[self.span(needed.expr)]].concat();
+                self.add_with_last_word(FindingKind::Loop, text, value, &places);
+            }
+        }
+
+        self.below(|search| match lacking {
+            Lacking::Key(label) if search.program.code.is_reference(source) => {
+                match search.eval.probe_reference(source, env)?.result {
+                    Some(Target::Node(field, _)) => {
+                        search.explain_missing_field(field, &name, label, SimilarFields::New)?;
+                        search.explain_indexes(source, env)
+                    }
+                    _ => Ok(()),
+                }
+            }
+            Lacking::Anything | Lacking::Key(_) => {
+                search.explain_expression(source, env, &Interest::Members)
+            }
+            Lacking::Element(text) | Lacking::Computed(NeededText { text, .. }) => {
+                search.explain_expression(source, env, &Interest::Member(text.clone()))?;
+                search.point_to_similar_value(over, &text)
+            }
+        })
+    }
+
+    fn lacking_in(&mut self, over: Node, obstacle: LoopObstacle, needed: &[NeededText]) -> Lacking {
+        let is_list = self.eval.graph.kinds(over) == Kinds::LIST;
+        for one in needed.iter().rev() {
+            let is_of_this_loop = |up| self.eval.graph.frame_up(one.env, up) == obstacle.binding;
+            match self.program.code.expr(one.expr) {
+                Expr::This { up } if is_of_this_loop(up) => {
+                    return Lacking::Element(one.text.clone());
+                }
+                Expr::FrameLabel { up } if is_of_this_loop(up) => {
+                    let label = match one.text.parse::<u16>() {
+                        Ok(index) if is_list => Label::index(index.into()),
+                        _ => self.eval.graph.scalars.texts.regular(&one.text),
+                    };
+                    if self.eval.graph.field(over, label).is_none() {
+                        return Lacking::Key(label);
+                    }
+                }
+                _ => {}
+            }
+        }
+        match needed.last() {
+            Some(last) if !obstacle.is_empty => Lacking::Computed(last.clone()),
+            _ => Lacking::Anything,
+        }
+    }
+
+    fn explain_variant(&mut self, variant: VariantObstacle, lead: &Lead) -> Run<()> {
+        let VariantObstacle {
+            node,
+            disjunction,
+            branch,
+        } = variant;
+        let original = versions::canonical(&self.eval.graph, node);
+        let span = self.span_of_branch(variant);
+        let quoted = if self.program.code.is_reference(branch.expr) {
+            self.quote(branch.expr).map(|name| name + " ")
+        } else {
+            None
+        };
+        let start = format!(
+            "{}the variant {}at {}",
+            lead.text,
+            quoted.unwrap_or_default(),
+            self.place(span)
+        );
+        let mut places = lead.places_with(span);
+
+        let Some(error) = self.eval.probe_branch(original, disjunction, branch)? else {
+            let text = if branch.mode == DefaultMode::Not {
+                start + " is not the default, and nothing selects it"
+            } else {
+                start + " is not chosen, and nothing selects it"
+            };
+            self.add(FindingKind::Variant, text, &places);
+            return self.below(|search| search.explain_lack_of_selection(original, span));
+        };
+
+        // The conflict is best fixed where the node itself is written, and not in the variant.
+        let mut conflict = self.places_of_error(error);
+        let own = spans::of_conjuncts(&self.eval.graph, original);
+        conflict
+            .sort_by_key(|at| contains(span, *at) || !own.iter().any(|one| contains(*one, *at)));
+        let text = match conflict.first() {
+            Some(at) if self.eval.graph.is_final(error) => {
+                format!(
+                    "{start} lost, because of the conflict at {}",
+                    self.place(*at)
+                )
+            }
+            Some(at) => format!(
+                "{start} lost, because it is incomplete at {}",
+                self.place(*at)
+            ),
+            None => format!("{start} lost, because of an error"),
+        };
+        places.extend(conflict.first());
+        self.add(FindingKind::Variant, text, &places);
+
+        self.below(|search| {
+            let message = search.message_of(error);
+            let text = format!("{message}{}", search.in_parentheses(&conflict));
+            search.add(FindingKind::Error, text, &conflict);
+
+            match search.field_with_conflict(node, error)? {
+                Some(field) => {
+                    let name = search.name_of_node(field);
+                    search.describe_field(field, &name, &Interest::Place)
+                }
+                None => Ok(()),
+            }
+        })
+    }
+
+    /// The branch of an `or` is an element of a list, which is written somewhere else.
+    fn span_of_branch(&self, variant: VariantObstacle) -> Span {
+        let graph = &self.eval.graph;
+        let whole = self.span(self.written_disjunction(variant.disjunction.expr));
+        match graph.datum_of(variant.branch.expr) {
+            Some(Datum::Node(element)) => spans::of_node(graph, *element).unwrap_or(whole),
+            Some(_) => whole,
+            None => self.span(variant.branch.expr),
+        }
+    }
+
+    /// The field of the chosen value that corresponds to the one with the error in a lost variant.
+    fn field_with_conflict(&mut self, chosen: Node, error: BottomId) -> Run<Option<Node>> {
+        let graph = &self.eval.graph;
+        let failed = graph.bottom_data(error).map_or(NO_NODE, |data| data.node);
+        let fork = graph
+            .ancestors(failed)
+            .find(|at| versions::same_node(graph, *at, chosen));
+        let Some(fork) = fork else {
+            return Ok(None);
+        };
+
+        let mut field = chosen;
+        for label in graph.labels_below(fork, failed) {
+            let parent = self.value_node(field)?;
+            match self.eval.graph.field(parent, label) {
+                Some(child) => field = child,
+                None => return Ok(None),
+            }
+        }
+        Ok(Some(field))
+    }
+
+    /// Shows the code that could select a variant which is valid, but not the default.
+    fn explain_lack_of_selection(&mut self, field: Node, variant: Span) -> Run<()> {
+        let node = self.value_node(field)?;
+        let name = self.name_of_node(node);
+        let mut places = self.places_of_field(field);
+        places.retain(|place| !contains(*place, variant));
+        if places.is_empty() {
+            self.explain_unset(field, variant)?;
+        } else {
+            let text = format!("{name} is set at {}", self.places(&places));
+            self.add(FindingKind::Value, text, &places);
+        }
+        self.explain_inactive_setters(node).map(drop)
+    }
+}

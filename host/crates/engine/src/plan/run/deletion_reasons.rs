@@ -1,0 +1,108 @@
+//! Asks the front end why the resources that a plan deletes have left the specification.
+
+use std::cell::RefCell;
+use std::collections::{BTreeSet, HashMap};
+use std::panic::{AssertUnwindSafe, catch_unwind};
+
+use pravo_model::Address;
+use pravo_model::deletion_reasons::{DeletedResource, DeletionQuery, DeletionReasons};
+use pravo_model::front_end::Conversation;
+use pravo_model::plan::{Action, Reason};
+use pravo_secrets::overlap;
+
+use crate::front_end::configured_secrets::ConfiguredSecrets;
+use crate::plan::data::plan::Plan;
+use crate::plan::data::withheld::may_be_withheld;
+use crate::secrets::marks;
+
+/// How often a string may be compared with a secret, for all reasons of a plan together.
+const MOST_COMPARISONS: u64 = 100_000_000;
+
+/// Call this last, since the conversation is of no use afterwards. The reasons only add to what a
+/// plan shows, so a plan without them is still complete.
+pub(super) fn explain(
+    plan: &Plan,
+    specification: &mut dyn Conversation,
+    configured: &[&ConfiguredSecrets],
+) -> DeletionReasons {
+    let changes = &plan.document.changes;
+    let deleted: Vec<DeletedResource> = changes
+        .iter()
+        .filter(|change| {
+            change.action == Action::Delete && change.reason == Reason::LeftSpecification
+        })
+        .map(|change| DeletedResource {
+            address: change.address.clone(),
+            type_name: change.type_name.clone(),
+        })
+        .collect();
+    if deleted.is_empty() {
+        return DeletionReasons::default();
+    }
+
+    let created: Vec<Address> = changes
+        .iter()
+        .filter(|change| change.action == Action::Create)
+        .map(|change| change.address.clone())
+        .collect();
+
+    let check = SecretCheck::new(plan, configured);
+    let query = DeletionQuery {
+        deleted: &deleted,
+        created: &created,
+        is_secret: &|text| check.is_secret(text),
+    };
+    catch_unwind(AssertUnwindSafe(|| specification.explain_deletions(&query))).unwrap_or_default()
+}
+
+/// Recognises secrets by their values.
+struct SecretCheck<'a> {
+    plan: &'a Plan,
+    configured: &'a [&'a ConfiguredSecrets],
+    /// A deleted resource has no body any more that would show which values are its secrets.
+    recorded: BTreeSet<&'a str>,
+    answers: RefCell<HashMap<String, bool>>,
+}
+
+impl<'a> SecretCheck<'a> {
+    fn new(plan: &'a Plan, configured: &'a [&'a ConfiguredSecrets]) -> Self {
+        let mut recorded = BTreeSet::new();
+        for change in &plan.document.changes {
+            let values = change
+                .sensitive
+                .iter()
+                .filter_map(|path| change.before.get(path));
+            recorded.extend(values.flat_map(marks::texts));
+        }
+        Self {
+            plan,
+            configured,
+            recorded,
+            answers: RefCell::default(),
+        }
+    }
+
+    fn is_secret(&self, text: &str) -> bool {
+        let mut answers = self.answers.borrow_mut();
+        if let Some(known) = answers.get(text) {
+            return *known;
+        }
+
+        // Any resource may have a secret. Once the comparisons are used up, nothing new is shown.
+        let compared = self
+            .plan
+            .document
+            .graph
+            .total
+            .saturating_mul(answers.len() as u64);
+        if compared > MOST_COMPARISONS {
+            return true;
+        }
+
+        let is_secret = self.configured.iter().any(|secrets| secrets.overlap(text))
+            || self.recorded.iter().any(|secret| overlap(text, secret))
+            || may_be_withheld(&self.plan.sources, text);
+        answers.insert(text.to_owned(), is_secret);
+        is_secret
+    }
+}

@@ -1,0 +1,280 @@
+//! Follows the references of a `count`, a `for_each` or an `enabled` to the variables and local
+//! values behind it.
+
+use std::collections::HashSet;
+
+use pravo_diag::{SourceMap, Span};
+use pravo_hcl::syntax::{Expression, Reference};
+use pravo_hcl::value::{Name, Value};
+use pravo_model::deletion_reasons::{CodePlace, ReasonChain, ReasonStep, StepKind};
+
+use crate::address::Quoted;
+use crate::mount::Mount;
+use crate::mount::graph::Item;
+use crate::mount::modules::ModuleId;
+use crate::mount::references::item;
+
+const MOST_STEPS: usize = 24;
+const MAXIMUM_DEPTH: u8 = 12;
+
+/// Longer strings are only called a string.
+const LONGEST_STRING: usize = 80;
+
+pub(super) struct ChainWriter<'a> {
+    mount: &'a Mount,
+    sources: &'a SourceMap,
+    is_secret: &'a dyn Fn(&str) -> bool,
+    chain: ReasonChain,
+    depth: u8,
+    described: HashSet<(ModuleId, String)>,
+    /// Set below an expression that reads a secret, since its other operands may equal that.
+    hides_values: bool,
+}
+
+/// What a reference has read.
+struct Read<'a> {
+    /// The reference as far as it consists of names: `var.config.backups`.
+    name: String,
+    item: Item,
+    value: Option<&'a Value>,
+    is_secret: bool,
+    /// A provider does not mark every secret that it reads.
+    is_from_provider: bool,
+}
+
+/// Where the value of a reference comes from.
+#[derive(Default)]
+struct Definition<'a> {
+    spans: Vec<Span>,
+    is_default: bool,
+    expression: Option<(ModuleId, &'a Expression)>,
+}
+
+impl<'a> ChainWriter<'a> {
+    pub(super) fn new(
+        mount: &'a Mount,
+        sources: &'a SourceMap,
+        is_secret: &'a dyn Fn(&str) -> bool,
+    ) -> Self {
+        Self {
+            mount,
+            sources,
+            is_secret,
+            chain: ReasonChain::default(),
+            depth: 0,
+            described: HashSet::new(),
+            hides_values: false,
+        }
+    }
+
+    pub(super) fn finish(self) -> ReasonChain {
+        self.chain
+    }
+
+    pub(super) fn place(&self, span: Span) -> String {
+        CodePlace::of(self.sources, span)
+            .map_or_else(|| "an unknown place".to_owned(), |place| place.to_string())
+    }
+
+    fn step(&self, kind: StepKind, text: String, spans: &[Span]) -> ReasonStep {
+        let places = spans
+            .iter()
+            .filter_map(|span| CodePlace::of(self.sources, *span));
+        ReasonStep {
+            depth: self.depth,
+            kind,
+            text,
+            places: places.collect(),
+        }
+    }
+
+    pub(super) fn add(&mut self, kind: StepKind, text: String, spans: &[Span]) {
+        self.chain.push(self.step(kind, text, spans), None);
+    }
+
+    pub(super) fn add_with_key(&mut self, text: String, key: String, span: Span) {
+        let step = self.step(StepKind::Loop, text, &[span]);
+        self.chain.push(step, Some(key));
+    }
+
+    /// Adds steps for the references of an expression, below the last step.
+    pub(super) fn explain_expression(&mut self, module: ModuleId, expression: &Expression) {
+        if self.depth >= MAXIMUM_DEPTH {
+            return;
+        }
+        let reads: Vec<Read<'a>> = expression
+            .references()
+            .iter()
+            .filter_map(|reference| self.read(module, reference))
+            .collect();
+
+        let hid_values = self.hides_values;
+        self.hides_values |= reads.iter().any(|read| read.is_secret);
+        self.depth += 1;
+        for read in reads {
+            if self.chain.len() < MOST_STEPS && self.described.insert((module, read.name.clone())) {
+                self.describe(module, &read);
+            }
+        }
+        self.depth -= 1;
+        self.hides_values = hid_values;
+    }
+
+    fn read(&self, module: ModuleId, reference: &Reference<'_>) -> Option<Read<'a>> {
+        let mount = self.mount;
+        let (item, own_steps) = item(&mount.modules.get(module).tree.module, reference).ok()?;
+        let node = mount.graph.find(module, item.clone())?;
+        let result = mount.graph.result(node)?;
+
+        let names: Vec<&str> = reference
+            .steps
+            .iter()
+            .map_while(|step| step.name())
+            .collect();
+        let mut value = Some(&result.value);
+        let mut is_secret = false;
+        for name in names.iter().skip(own_steps) {
+            is_secret |= value.is_some_and(|whole| whole.marks().any());
+            value = value.and_then(|whole| whole.as_mapping()?.get(*name));
+        }
+        is_secret |= value.is_some_and(|part| part.marks().any());
+
+        Some(Read {
+            name: [&[reference.root], names.as_slice()].concat().join("."),
+            item,
+            value,
+            is_secret,
+            is_from_provider: !result.trace.resources.is_empty(),
+        })
+    }
+
+    fn describe(&mut self, module: ModuleId, read: &Read<'_>) {
+        let definition = self.definition_of(module, &read.item).unwrap_or_default();
+        let places: Vec<String> = definition
+            .spans
+            .iter()
+            .map(|span| self.place(*span))
+            .collect();
+        let at = if places.is_empty() {
+            String::new()
+        } else {
+            format!(" ({})", places.join(", "))
+        };
+
+        let name = &read.name;
+        let value = self.shown(read);
+        if definition.is_default {
+            let text = format!("`{name}` has its default, {value}{at}");
+            self.add(StepKind::Default, text, &definition.spans);
+        } else {
+            let text = format!("`{name}` is {value}{at}");
+            self.add(StepKind::Value, text, &definition.spans);
+        }
+
+        // The operands of a secret would give it away.
+        let has_secret_part = read.value.is_some_and(|value| value.all_marks().any());
+        if let Some((module, expression)) = definition.expression
+            && !read.is_secret
+            && !has_secret_part
+        {
+            self.explain_expression(module, expression);
+        }
+    }
+
+    fn definition_of(&self, module: ModuleId, item: &Item) -> Option<Definition<'a>> {
+        let mount = self.mount;
+        let declarations = &mount.modules.get(module).tree.module;
+        let at = |span: Span| Definition {
+            spans: vec![span],
+            ..Definition::default()
+        };
+        let computed = |module, expression: &'a Expression| Definition {
+            expression: Some((module, expression)),
+            ..at(expression.span)
+        };
+
+        Some(match item {
+            Item::Variable(name) | Item::ValidVariable(name) => self.variable(module, name)?,
+            Item::Local(name) => computed(module, &declarations.locals.get(name)?.value),
+            Item::CallOutputs(call, output) => {
+                let called = mount.called_instance(module, call, None);
+                match called.zip(output.as_ref()) {
+                    Some((called, output)) => {
+                        let outputs = &mount.modules.get(called).tree.module.outputs;
+                        computed(called, &outputs.get(output)?.value)
+                    }
+                    None => at(declarations.calls.get(call)?.span),
+                }
+            }
+            Item::Objects(name) => at(declarations.resources.get(name)?.span),
+            _ => return None,
+        })
+    }
+
+    fn variable(&self, module: ModuleId, name: &Name) -> Option<Definition<'a>> {
+        let mount = self.mount;
+        let instance = mount.modules.get(module);
+        let declared = instance.tree.module.variables.get(name)?.span;
+
+        let Some(caller) = &instance.caller else {
+            let input = mount.inputs.get(name);
+            let mut spans: Vec<Span> = input.and_then(|(_, span)| *span).into_iter().collect();
+            spans.retain(|span| self.is_in_file(*span));
+            spans.push(declared);
+            return Some(Definition {
+                spans,
+                is_default: input.is_none(),
+                expression: None,
+            });
+        };
+        Some(match caller.call.arguments.get(name) {
+            Some(argument) => Definition {
+                spans: vec![argument.value.span],
+                is_default: false,
+                expression: Some((caller.module, &argument.value)),
+            },
+            None => Definition {
+                spans: vec![declared, caller.call.span],
+                is_default: true,
+                expression: None,
+            },
+        })
+    }
+
+    /// A value from the command line or the environment is in a source that is no file.
+    fn is_in_file(&self, span: Span) -> bool {
+        let source = self.sources.get(span.file);
+        let extension = source.and_then(|source| source.path().extension()?.to_str());
+        matches!(extension, Some("tfvars" | "json" | "cue" | "hcl"))
+    }
+
+    fn shown(&self, read: &Read<'_>) -> String {
+        let value = match read.value {
+            _ if read.is_secret || self.hides_values => return "hidden".to_owned(),
+            Some(value) if value.is_known() => value,
+            _ => return "not known".to_owned(),
+        };
+
+        let members = value
+            .as_sequence()
+            .map(<[Value]>::len)
+            .or_else(|| value.as_mapping().map(|entries| entries.len()));
+        match members {
+            Some(0) => return "empty".to_owned(),
+            Some(1) => return "a collection of 1 element".to_owned(),
+            Some(count) => return format!("a collection of {count} elements"),
+            None => {}
+        }
+
+        let number = value.as_number().map(ToString::to_string);
+        match (number.as_deref().or(value.as_str()), value.as_bool()) {
+            (None, Some(truth)) => truth.to_string(),
+            (None, None) => "null".to_owned(),
+            (Some(text), _) if !text.is_empty() && (self.is_secret)(text) => "hidden".to_owned(),
+            (Some(text), _) if number.is_some() => text.to_owned(),
+            (Some(_), _) if read.is_from_provider => "a string from a provider".to_owned(),
+            (Some(text), _) if text.len() > LONGEST_STRING => "a long string".to_owned(),
+            (Some(text), _) => Quoted(text).to_string(),
+        }
+    }
+}
