@@ -1,5 +1,7 @@
 //! An object keeps its record when its address changes.
 
+use pravo_tests::support::sandbox::Sandbox;
+
 use super::cluster::{APPLY, CHECK, Cluster, DESTROY, declare, object, run};
 
 const NOTHING_CHANGED: &str = "0 added, 0 changed, 0 destroyed";
@@ -353,4 +355,83 @@ fn a_generated_value_moves_only_with_a_group_that_is_renamed() {
         &["backend.login has moved to orders.login", NOTHING_CHANGED],
     );
     run(&project, CHECK, 0, &[]);
+}
+
+const DATABASE: &str = r#"
+import "pravo.dev/providers/hashicorp/random"
+
+$random: random.#Provider
+#Object: $k8s.#Resource.kubernetes_object
+#Database: {
+	name: string
+	let Name = name
+	login: $random.#Resource.random_password & {length: 24}
+	secret: #Object & {manifest: {apiVersion: "v1", kind: "Secret", metadata: name: Name, stringData: password: login.result}}
+	settings: #Object & {manifest: {apiVersion: "v1", kind: "ConfigMap", metadata: name: Name}}
+}
+"#;
+
+/// A root in which `#Database` has a generated password, and a Secret that holds it.
+fn with_databases(cluster: &Cluster, declarations: &str) -> Sandbox {
+    let project = cluster.project("");
+    declare(&project, declarations);
+    let package = super::HEAD.lines().next().unwrap();
+    project.write("database.cue", format!("{package}\n{DATABASE}"));
+    run(&project, "init --approve", 0, &[]);
+    run(&project, APPLY, 0, &[]);
+    project
+}
+
+fn password(cluster: &Cluster, secret: &str) -> String {
+    let password = cluster.kubectl(&format!(
+        "get secret {secret} -o jsonpath={{.data.password}}"
+    ));
+    assert_ne!(password, "");
+    password
+}
+
+#[test]
+fn the_tenants_in_a_list_keep_their_passwords() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let tenants = |names: &[&str]| {
+        format!(r#"tenants: [for t in {names:?} {{#Database & {{name: "tenant-\(t)"}}}}]"#)
+    };
+    let of = |tenant: &str| password(cluster, &format!("tenant-{tenant}"));
+    let project = with_databases(cluster, &tenants(&["red", "green", "blue"]));
+    let [red, green, blue] = ["red", "green", "blue"].map(of);
+
+    declare(&project, &tenants(&["green", "blue"]));
+    run(&project, APPLY, 0, &["0 added, 0 changed, 3 destroyed"]);
+    assert_eq!([of("green"), of("blue")], [green.as_str(), blue.as_str()]);
+
+    declare(&project, &tenants(&["green", "yellow"]));
+    let warning = "tenants[1].login gets a new value, because it has a new owner";
+    run(&project, APPLY, 0, &[warning]);
+    assert_eq!(of("green"), green);
+    assert!(![&red, &green, &blue].contains(&&of("yellow")));
+    run(&project, CHECK, 0, &[]);
+
+    run(&project, "undo 3 --auto-approve", 0, &[]);
+    assert_eq!([of("green"), of("blue")], [green, blue]);
+}
+
+#[test]
+fn a_new_customer_gets_a_new_password() {
+    let Some(cluster) = &Cluster::shared() else {
+        return;
+    };
+    let trial = |customer: &str| {
+        let banner = object("ConfigMap", "trial-banner", "");
+        format!(
+            r#"trials: {customer}: {{database: #Database & {{name: "trial-{customer}"}}, banner: {banner}}}"#
+        )
+    };
+    let project = with_databases(cluster, &trial("red"));
+    let red = password(cluster, "trial-red");
+
+    declare(&project, &trial("green"));
+    run(&project, APPLY, 0, &["3 added, 0 changed, 3 destroyed"]);
+    assert_ne!(password(cluster, "trial-green"), red);
 }

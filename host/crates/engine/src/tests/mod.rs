@@ -23,6 +23,7 @@ mod drift;
 mod failures;
 mod first_reads;
 mod front_end;
+mod generated_values;
 mod growth;
 mod implied_moves;
 mod instances;

@@ -69,6 +69,8 @@ pub(super) struct World {
     pub(super) volatile: Vec<Name>,
     /// The features of `thing`. If it identifies its objects, a new name forces a replacement.
     pub(super) features: ResourceFeatures,
+    /// Whether the objects of `other` exist only in the state, like a password.
+    pub(super) generates_others: bool,
     /// Whether `look` is declared to be pure. Its result still depends on `generation`.
     pub(super) is_pure: bool,
     /// Whether `look` is declared to read local files.
@@ -171,6 +173,11 @@ fn fake_schema(world: &World) -> ProviderSchema {
         ..ProviderSchema::default()
     };
     provider.set_features("thing", world.features.clone());
+    if world.generates_others {
+        let mut features = ResourceFeatures::default();
+        features.self_contained = true;
+        provider.set_features("other", features);
+    }
     if world.is_pure {
         provider.set_pure("look");
     }

@@ -1,5 +1,5 @@
-//! Groups that have become other groups. A generated value has no identity, so only the objects next
-//! to it can show where it belongs.
+//! Groups that seem to have become other groups. Warnings use this to suggest one `$from` for a whole
+//! group. It never moves a record.
 
 use std::collections::{BTreeSet, HashMap};
 

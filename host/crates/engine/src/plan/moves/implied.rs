@@ -13,17 +13,18 @@ use pravo_model::front_end::Language;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
-use super::groups::{RenamedGroups, generates};
+use super::generated::{GeneratedValues, RecordMove};
 use super::undone;
 use crate::diagnostics::some_of;
 use crate::objects::{Description, ObjectName, Side, names};
 use crate::plan::graph::canonical::KnownProviders;
+use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Visited};
 use crate::plan::graph::recovery::{Recovery, recover};
 use crate::providers::subject::Subject;
 use crate::run::failure::state_diagnostic;
-use crate::run::options::Departures;
+use crate::run::options::{Departures, PlanOptions};
 
 /// The moves that earlier passes of one plan have found.
 #[derive(Default)]
@@ -33,6 +34,7 @@ pub(crate) struct ImpliedMoves {
     /// The resources that were given the record of their object. They do not get another, so the
     /// passes come to an end.
     matched: HashSet<Address>,
+    values: GeneratedValues,
 }
 
 impl ImpliedMoves {
@@ -41,84 +43,40 @@ impl ImpliedMoves {
         &mut self,
         draft: &mut Draft<'_>,
         providers: KnownProviders<'_>,
-        departures: &Departures,
+        options: &PlanOptions,
         language: Language,
     ) -> Result<Vec<Address>, Diagnostic> {
+        let departures = &options.departures;
         let mut sources = self.find(draft, providers, departures)?;
         if sources.is_empty() && !departures.is_undo {
             sources = undone::find(draft).map_err(|error| state_diagnostic(&error))?;
         }
+        let mut moves = with_displaced_records(&draft.graph, &sources);
+
         // Terraform would generate new values, so its projects get only a warning.
         if language == Language::Cue && !departures.is_undo {
-            self.follow_groups(draft, departures, &mut sources)?;
+            let values = self
+                .values
+                .follow(draft, providers.pool, &sources, &options.replace);
+            moves.extend(values.map_err(|error| state_diagnostic(&error))?);
         }
-        let (graph, givers): (_, HashSet<NodeId>) =
-            (&draft.graph, sources.values().copied().collect());
-        let mut moves: Vec<(NodeId, NodeId)> =
-            sources.iter().map(|(new, old)| (*new, *old)).collect();
-        // A resource may receive a record while its own is not wanted anywhere. That one takes the
-        // address which the chain of moves has vacated, and is deleted or replaced there.
-        for &first in sources
-            .keys()
-            .filter(|new| graph.node(**new).head.is_some() && !givers.contains(new))
-        {
-            let vacated =
-                std::iter::successors(Some(first), |new| sources.get(new).copied()).last();
-            moves.extend(vacated.map(|vacated| (vacated, first)));
-        }
-        for (_, old) in &moves {
-            self.origins.remove(&graph.node(*old).address);
-        }
-        self.origins.extend(moves.iter().map(|(new, old)| {
-            (
-                graph.node(*new).address.clone(),
-                graph.node(*old).stored_address().clone(),
-            )
-        }));
-        self.origins.retain(|new, old| new != old);
-        self.matched
-            .extend(sources.keys().map(|new| graph.node(*new).address.clone()));
-        Ok(moves
-            .iter()
-            .flat_map(|(new, old)| [new, old])
-            .map(|id| graph.node(*id).address.clone())
-            .collect())
-    }
 
-    /// Adds the generated values of the groups that the moves so far prove to be renamed.
-    fn follow_groups(
-        &self,
-        draft: &mut Draft<'_>,
-        departures: &Departures,
-        sources: &mut HashMap<NodeId, NodeId>,
-    ) -> Result<(), Diagnostic> {
         let graph = &draft.graph;
-        let found = sources
-            .iter()
-            .map(|(new, old)| (graph.node(*old).stored_address(), &graph.node(*new).address));
-        let moves = Vec::from_iter(found.chain(self.origins.iter().map(|(new, old)| (old, new))));
-        if moves.is_empty() {
-            return Ok(());
+        let mut changed = Vec::new();
+        for RecordMove { record, address } in &moves {
+            let old = &graph.node(*record).address;
+            self.origins.remove(old);
+            changed.extend([address.clone(), old.clone()]);
         }
-        let groups = RenamedGroups::new(graph, &moves);
-        let mut givers: HashSet<NodeId> = sources.values().copied().collect();
-        for (id, node) in graph.iter() {
-            if let Some(new) = generates(node)
-                && !self.matched.contains(&node.address)
-                && !sources.contains_key(&id)
-                && let Some(old) = groups
-                    .origin(&node.address)
-                    .and_then(|old| graph.find(&old))
-                && loses_object(graph.node(old), departures)
-                && let Some(record) = draft.prior.load(graph.node(old))?
-                && *record.type_name == *new.subject.type_name
-                && record.binding.package == new.subject.package()
-                && givers.insert(old)
-            {
-                sources.insert(id, old);
+        for RecordMove { record, address } in moves {
+            let stored = graph.node(record).stored_address();
+            if address != *stored {
+                self.origins.insert(address, stored.clone());
             }
         }
-        Ok(())
+        self.matched
+            .extend(sources.keys().map(|new| graph.node(*new).address.clone()));
+        Ok(changed)
     }
 
     /// For each resource that gains an object, the resource that loses it.
@@ -172,6 +130,33 @@ impl ImpliedMoves {
         }
         Ok(sources)
     }
+}
+
+/// The moves in `sources`, and one for each record that they displace.
+///
+/// A resource may receive a record while its own is not wanted anywhere. That one takes the address
+/// which the chain of moves has vacated, and is deleted or replaced there.
+fn with_displaced_records(graph: &Graph, sources: &HashMap<NodeId, NodeId>) -> Vec<RecordMove> {
+    let givers: HashSet<NodeId> = sources.values().copied().collect();
+    let mut moves = Vec::new();
+    for (id, node) in graph.iter() {
+        let Some(&record) = sources.get(&id) else {
+            continue;
+        };
+        moves.push(RecordMove {
+            record,
+            address: node.address.clone(),
+        });
+
+        if node.head.is_some() && !givers.contains(&id) {
+            let chain = std::iter::successors(Some(id), |new| sources.get(new).copied());
+            moves.extend(chain.last().map(|vacated| RecordMove {
+                record: id,
+                address: graph.node(vacated).address.clone(),
+            }));
+        }
+    }
+    moves
 }
 
 /// An object whose configuration does not say where it is stays where it was created, but a new one

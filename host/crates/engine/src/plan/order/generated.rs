@@ -21,13 +21,17 @@ const MOST_LISTED: usize = 10;
 const MOST_COMPARED: usize = 64;
 
 pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> Option<Diagnostic> {
-    let deleted = Vec::from_iter(graph.iter().filter_map(|(_, node)| node.visited()).filter(
-        |old| {
+    // A record that has moved before its deletion was in the way of another owner's value.
+    let deleted: Vec<&Visited> = graph
+        .iter()
+        .filter(|(_, node)| node.previous.is_none())
+        .filter_map(|(_, node)| node.visited())
+        .filter(|old| {
             old.action == Action::Delete
                 && old.subject.storage() == Storage::State
                 && !old.subject.is_disposable()
-        },
-    ));
+        })
+        .collect();
     if deleted.is_empty() {
         return None;
     }

@@ -162,7 +162,7 @@ async fn plan(
                     .extend(
                         &mut planner.draft,
                         planner.dispatcher.providers(),
-                        &request.options.departures,
+                        &request.options,
                         settings.language,
                     )
                     .map_err(Failure::of)?;

@@ -1,0 +1,296 @@
+//! Decides about a generated value that stays with its body while all its users change.
+//!
+//! An element of a list that holds only new objects gets new values. A value with a name of its own
+//! is never discarded on such evidence: the plan warns or stops instead.
+
+use std::collections::{HashMap, HashSet};
+
+use pravo_diag::Diagnostic;
+use pravo_model::front_end::{Language, Remedy};
+use pravo_model::state::StateError;
+use pravo_model::{Address, Segment};
+
+use super::neighbours::{GroupObjects, Neighbours, enclosing};
+use super::usage::{Fate, Object, Usage, declares_value, is_positional, without_positions};
+use crate::plan::graph::node::{Node, NodeId};
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+
+/// An object that reads more resources than this does not vouch for any of them. The limit keeps
+/// the work linear.
+const MOST_READ: usize = 256;
+
+pub(super) enum Verdict {
+    /// The record is deleted and a new value is generated, possibly with a warning.
+    Regenerate(Option<Diagnostic>),
+    /// The record stays. This is a warning or an error.
+    Report(Diagnostic),
+}
+
+/// A value that would pass from some objects to others.
+struct Handover<'u> {
+    value: NodeId,
+    node: &'u Node,
+    givers: Vec<&'u Object<'u>>,
+    takers: Vec<&'u Object<'u>>,
+    /// Whether an object goes on using it, together with its counterparts in a list.
+    is_still_collected: bool,
+}
+
+pub(super) fn review<'u>(
+    usage: &'u Usage<'u>,
+    neighbours: &Neighbours<'u>,
+    pool: &Pool,
+) -> Result<Vec<(NodeId, Verdict)>, StateError> {
+    let mut handovers = Vec::new();
+    for &value in &usage.records {
+        if let Some(handover) = Handover::find(usage, neighbours, value)
+            && !is_disposable(usage, handover.node, pool)?
+        {
+            handovers.push(handover);
+        }
+    }
+    if handovers.is_empty() {
+        return Ok(Vec::new());
+    }
+
+    let readers = readers_by_address(usage);
+    handovers.retain(|handover| !handover.is_new_version(&readers));
+
+    let whole_lists = whole_lists(usage, &handovers);
+    let verdicts = handovers.iter().map(|handover| {
+        let is_whole_list = whole_lists.contains(&without_positions(&handover.node.address));
+        (handover.value, handover.judge(neighbours, is_whole_list))
+    });
+    Ok(verdicts.collect())
+}
+
+impl<'u> Handover<'u> {
+    fn find(usage: &'u Usage<'u>, neighbours: &Neighbours<'u>, value: NodeId) -> Option<Self> {
+        let node = usage.graph.node(value);
+        let is_renamed =
+            |origin: &Address| origin.segments().pop() != node.address.segments().pop();
+        let is_settled = node.visited().is_some_and(|new| new.creates())
+            || usage.is_replaced(node)
+            || usage.is_placed(node)
+            || usage.declared_origin(node).is_some_and(is_renamed);
+        if is_settled || !declares_value(node) || node.language != Language::Cue {
+            return None;
+        }
+
+        let mut handover = Self {
+            value,
+            node,
+            givers: Vec::new(),
+            takers: Vec::new(),
+            is_still_collected: false,
+        };
+        for user in usage.users_of(value) {
+            match (user.former_use(value), user.present_use(value)) {
+                _ if user.fate == Fate::Unplanned => return None,
+                _ if user.fate == Fate::Unidentified => {}
+                (Some(old), Some(new)) if !old.is_collected && !new.is_collected => return None,
+                (Some(_), Some(_)) => handover.is_still_collected = true,
+                (Some(_), None) => handover.givers.push(user),
+                (None, _) => handover.takers.push(user),
+            }
+        }
+
+        // A collector that comes or goes takes nothing away from another collector.
+        if handover.is_still_collected {
+            let is_owner = |user: &&Object<'_>| {
+                let used = user.former_use(value).or(user.present_use(value));
+                used.is_some_and(|one| !one.is_collected)
+            };
+            handover.givers.retain(is_owner);
+            handover.takers.retain(is_owner);
+        }
+
+        // A value that no object owns, such as an output, belongs to its element of a list.
+        if handover.givers.is_empty()
+            && handover.takers.is_empty()
+            && let Some(element) = neighbours.element_of(&node.address)
+            && element.is_new()
+        {
+            handover.givers.clone_from(&element.lost);
+            handover.takers.clone_from(&element.gained);
+        }
+        if handover.givers.is_empty() || handover.takers.is_empty() {
+            return None;
+        }
+        Some(handover)
+    }
+
+    /// Whether an object that continues reads the new user in place of the old one. That is how a
+    /// Deployment switches to a Secret whose name has a version or a hash in it.
+    fn is_new_version(&self, readers: &HashMap<&Address, Vec<&Object<'_>>>) -> bool {
+        let is_in_list = is_positional(&self.node.address);
+        let olds: HashSet<&Address> = self
+            .givers
+            .iter()
+            .filter(|giver| giver.fate == Fate::Lost)
+            .filter_map(|giver| giver.address())
+            .collect();
+
+        let vouches = |reader: &Object<'_>, new: &Address| {
+            let (Some(head), Some(body)) = (reader.old.and_then(|n| n.head.as_ref()), reader.new)
+            else {
+                return false;
+            };
+            if !is_in_list {
+                return head.dependencies.iter().any(|old| olds.contains(old));
+            }
+
+            // A reader of several elements cannot tell a new version from a new element.
+            let pattern = without_positions(new);
+            let is_counterpart =
+                |other: &Address| other != new && without_positions(other) == pattern;
+            olds.contains(new)
+                && head.dependencies.contains(new)
+                && !body.references.iter().any(is_counterpart)
+                && !head.dependencies.iter().any(is_counterpart)
+        };
+        let gained = self.takers.iter().filter(|new| new.fate == Fate::Gained);
+        gained.filter_map(|new| new.address()).any(|new| {
+            let mut readers = readers.get(new).into_iter().flatten();
+            readers.any(|reader| vouches(reader, new))
+        })
+    }
+
+    /// `is_whole_list` says that the same happens in every element of the value's list.
+    fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> Verdict {
+        let is_lost = |giver: &&Object<'_>| giver.fate == Fate::Lost;
+        let is_gained = |taker: &&Object<'_>| taker.fate == Fate::Gained;
+        if self.takers.iter().any(|taker| taker.fate == Fate::Moves) {
+            return Verdict::Report(self.error());
+        }
+        // The code of objects that stay where they are has been changed on purpose.
+        if !self.givers.iter().any(is_lost) || !self.takers.iter().any(is_gained) {
+            return Verdict::Report(self.warning());
+        }
+
+        let segments = self.node.address.segments();
+        let loses_only_users = |objects: &GroupObjects<'_>| objects.lost.len() <= self.givers.len();
+        let element = neighbours.element_of(&self.node.address);
+        let is_new_element = match element {
+            Some(objects) => objects.is_new(),
+            None => is_positional(&self.node.address) && !self.is_still_collected,
+        };
+        // An edit of the template renames the users in all elements, and changes nothing else.
+        let may_be_renamed = is_whole_list && element.is_none_or(loses_only_users);
+        if is_new_element
+            && !may_be_renamed
+            && !self.node.is_protected
+            && self.givers.iter().all(is_lost)
+            && self.takers.iter().all(is_gained)
+        {
+            return Verdict::Regenerate(Some(self.regenerated()));
+        }
+
+        // If the other objects next to it stay, they may know the value, as a database's volume does.
+        let group = enclosing(&segments).find_map(|group| neighbours.below(group));
+        let is_renamed = group.is_some_and(|one| one.staying > 0 && loses_only_users(one));
+        if is_renamed && (element.is_some() || !is_positional(&self.node.address)) {
+            Verdict::Report(self.warning())
+        } else {
+            Verdict::Report(self.error())
+        }
+    }
+
+    fn describe(&self) -> String {
+        let name = |objects: &[&Object<'_>]| {
+            let address = objects.first().and_then(|object| object.address());
+            address.map_or_else(String::new, Address::to_string)
+        };
+        let giver = name(&self.givers);
+        let taker = name(&self.takers);
+        if giver == taker {
+            format!("{taker} is a different object from the one that has used the value so far.")
+        } else {
+            format!("So far {giver} has used the value, and now {taker} does.")
+        }
+    }
+
+    fn warning(&self) -> Diagnostic {
+        let address = &self.node.address;
+        Diagnostic::warning(
+            "plan.handover",
+            format!("the generated value of {address} passes to another object"),
+        )
+        .with_detail(self.describe())
+        .with_path(address.to_string())
+        .with_help(format!(
+            "if that object needs a value of its own, use --replace '{address}'"
+        ))
+    }
+
+    fn error(&self) -> Diagnostic {
+        let address = &self.node.address;
+        Diagnostic::error(
+            "plan.handover",
+            format!("the generated value of {address} would pass to another owner"),
+        )
+        .with_detail(self.describe())
+        .with_path(address.to_string())
+        .with_help(format!(
+            "to generate a new value, use --replace '{address}'\n{}",
+            self.how_to_keep()
+        ))
+    }
+
+    fn regenerated(&self) -> Diagnostic {
+        let address = &self.node.address;
+        Diagnostic::warning(
+            "plan.regenerated",
+            format!("{address} gets a new value, because it has a new owner"),
+        )
+        .with_detail(self.describe())
+        .with_path(address.to_string())
+        .with_help(self.how_to_keep())
+    }
+
+    /// A `$from` cannot name the address that it is on, so the value needs another one.
+    fn how_to_keep(&self) -> String {
+        let from = Language::Cue.spell(Remedy::MoveFrom(self.node.stored_address()));
+        format!(
+            "to keep the value, give {} another name, and add {from} to it",
+            self.node.address
+        )
+    }
+}
+
+/// Whether the code determines all of a value, so that it is nobody's secret.
+fn is_disposable(usage: &Usage<'_>, node: &Node, pool: &Pool) -> Result<bool, StateError> {
+    let record = usage.load(node)?;
+    let subject = record.and_then(|record| Subject::of_record(pool, &record).ok());
+    Ok(subject.is_none_or(|subject| subject.is_disposable()))
+}
+
+/// The objects that continue, by each address that they read.
+fn readers_by_address<'u>(usage: &'u Usage<'u>) -> HashMap<&'u Address, Vec<&'u Object<'u>>> {
+    let mut readers: HashMap<&Address, Vec<&Object<'_>>> = HashMap::new();
+    for object in usage.objects.iter().filter(|object| object.continues()) {
+        let references = object.new.map(|new| &new.references);
+        let few = references.filter(|references| references.len() <= MOST_READ);
+        for address in few.into_iter().flat_map(|references| references.iter()) {
+            readers.entry(address).or_default().push(object);
+        }
+    }
+    readers
+}
+
+/// The values, without their positions, that change their users in each of several elements.
+fn whole_lists(usage: &Usage<'_>, handovers: &[Handover<'_>]) -> HashSet<Vec<Segment>> {
+    let mut counts: HashMap<Vec<Segment>, usize> = HashMap::new();
+    for handover in handovers {
+        let pattern = without_positions(&handover.node.address);
+        *counts.entry(pattern).or_default() += 1;
+    }
+
+    let changing: HashSet<NodeId> = handovers.iter().map(|handover| handover.value).collect();
+    for value in usage.records.iter().filter(|id| !changing.contains(*id)) {
+        counts.remove(&without_positions(&usage.graph.node(*value).address));
+    }
+    counts.retain(|_, count| *count > 1);
+    counts.into_keys().collect()
+}

@@ -1,0 +1,503 @@
+//! Finds out which objects used each generated value, and which use it now.
+
+use std::collections::{BTreeSet, HashMap, HashSet};
+
+use pravo_model::dependencies::Parts;
+use pravo_model::provider::Storage;
+use pravo_model::specification::Kind;
+use pravo_model::state::StateError;
+use pravo_model::{Address, Dependencies, JunctionId, Segment, Value};
+
+use crate::plan::graph::dependencies::Graph;
+use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Reading};
+use crate::plan::graph::prior::Prior;
+use crate::providers::pool::Pool;
+use crate::providers::subject::Subject;
+use crate::records::{Load, Record};
+
+/// An object that depends on more values and data sources than this owns none of them. The limit
+/// keeps the work linear.
+const MOST_USED: usize = 256;
+
+/// What a plan does with an object.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Fate {
+    Stays,
+    Moves,
+    /// Its identity is no longer in the specification.
+    Lost,
+    /// Its identity is known, and no record has it.
+    Gained,
+    /// It is deleted or created, but nothing shows whether it is the same as another object.
+    Unidentified,
+    /// It is outside the targets or held back.
+    Unplanned,
+}
+
+/// An object, with the generated values that it depends on. Those may be behind data sources and
+/// other generated values, as a key is behind its certificate.
+pub(super) struct Object<'g> {
+    pub(super) fate: Fate,
+    /// The node that holds its record.
+    pub(super) old: Option<&'g Node>,
+    /// The node that has its body.
+    pub(super) new: Option<&'g Node>,
+    /// The nodes that hold the records of the values that it used.
+    pub(super) used: Vec<UsedValue>,
+    /// The nodes of the values that its body reads.
+    pub(super) uses: Vec<UsedValue>,
+}
+
+#[derive(Clone, Copy)]
+pub(super) struct UsedValue {
+    pub(super) value: NodeId,
+    /// Whether the object also uses this value of another element of the same list, as a proxy
+    /// does that knows the passwords of all tenants. Such an object owns none of them.
+    pub(super) is_collected: bool,
+}
+
+impl Object<'_> {
+    pub(super) fn continues(&self) -> bool {
+        matches!(self.fate, Fate::Stays | Fate::Moves)
+    }
+
+    pub(super) fn former_use(&self, record: NodeId) -> Option<UsedValue> {
+        self.used.iter().copied().find(|one| one.value == record)
+    }
+
+    pub(super) fn present_use(&self, value: NodeId) -> Option<UsedValue> {
+        self.uses.iter().copied().find(|one| one.value == value)
+    }
+
+    /// Its address in the specification or, if it has none, in the state.
+    pub(super) fn address(&self) -> Option<&Address> {
+        let declared = self.new.map(|node| &node.address);
+        declared.or(self.old.map(Node::stored_address))
+    }
+}
+
+/// The generated values and the objects of one pass.
+pub(super) struct Usage<'g> {
+    pub(super) graph: &'g Graph,
+    prior: &'g Prior<'g>,
+    replaced: HashSet<&'g Address>,
+    /// The nodes that give or receive the record of an object in this pass.
+    busy: HashSet<NodeId>,
+    /// The nodes that hold the record of a generated value.
+    pub(super) records: BTreeSet<NodeId>,
+    pub(super) objects: Vec<Object<'g>>,
+    /// For each value, the indexes of the objects that used its record or use it now.
+    users: HashMap<NodeId, BTreeSet<usize>>,
+}
+
+impl<'g> Usage<'g> {
+    /// Returns `None` if no value can change its owner, which is so in most plans.
+    pub(super) fn find(
+        graph: &'g Graph,
+        prior: &'g Prior<'g>,
+        pool: &Pool,
+        sources: &HashMap<NodeId, NodeId>,
+        replaced: &'g [Address],
+    ) -> Result<Option<Self>, StateError> {
+        let nodes = || graph.iter().map(|(_, node)| node);
+        if !nodes().any(declares_value) || !nodes().any(may_have_other_values) {
+            return Ok(None);
+        }
+
+        let mut usage = Self {
+            graph,
+            prior,
+            replaced: replaced.iter().collect(),
+            busy: sources.keys().chain(sources.values()).copied().collect(),
+            records: BTreeSet::new(),
+            objects: Vec::new(),
+            users: HashMap::new(),
+        };
+        for (id, node) in graph.iter() {
+            if usage.holds_value(node, pool)? {
+                usage.records.insert(id);
+            }
+        }
+        usage.add_objects(sources)?;
+        usage.add_uses();
+        Ok(Some(usage))
+    }
+
+    /// The objects that used the record of this node, or that read the node now.
+    pub(super) fn users_of(&self, value: NodeId) -> impl Iterator<Item = &Object<'g>> {
+        let indexes = self.users.get(&value).into_iter().flatten();
+        indexes.filter_map(|index| self.objects.get(*index))
+    }
+
+    /// Whether the record of one node can become that of the generated value at another.
+    pub(super) fn may_move(&self, record: NodeId, to: NodeId) -> Result<bool, StateError> {
+        let old = self.graph.node(record);
+        let new = self.graph.node(to);
+        let is_decided = |node: &Node| {
+            matches!(
+                node.outcome,
+                Some(NodeOutcome::Visited(_) | NodeOutcome::Recorded)
+            )
+        };
+        let is_free = |id: NodeId| !self.busy.contains(&id) && !self.is_placed(self.graph.node(id));
+
+        let is_possible = declares_value(new)
+            && (new.head.is_none() || self.records.contains(&to))
+            && new.visited().is_none_or(|new| new.import.is_none())
+            && !self.is_replaced(new)
+            && is_decided(old)
+            && is_decided(new)
+            && is_free(record)
+            && is_free(to);
+        Ok(is_possible && self.have_same_type(old, new)?)
+    }
+
+    fn have_same_type(&self, old: &Node, new: &Node) -> Result<bool, StateError> {
+        let Some(record) = self.load(old)? else {
+            return Ok(false);
+        };
+        let has_type = |package: &str, type_name: &str| {
+            record.binding.package == package && record.type_name == type_name
+        };
+        Ok(match new.visited() {
+            Some(new) => has_type(new.subject.package(), &new.subject.type_name),
+            None => self
+                .load(new)?
+                .is_some_and(|own| has_type(&own.binding.package, &own.type_name)),
+        })
+    }
+
+    /// Whether the user has asked for a new value at this node.
+    pub(super) fn is_replaced(&self, node: &Node) -> bool {
+        self.replaced.contains(&node.address)
+    }
+
+    /// The address from which a `$from` has brought the record of a node.
+    pub(super) fn declared_origin<'n>(&self, node: &'n Node) -> Option<&'n Address> {
+        if self.prior.origins.contains_key(&node.address) {
+            None
+        } else {
+            node.previous.as_ref()
+        }
+    }
+
+    /// Whether a `$from` has settled where a record belongs. A `$from` that keeps the positions in
+    /// a list, such as one on the list itself, says nothing about which element is which.
+    pub(super) fn is_placed(&self, node: &Node) -> bool {
+        self.declared_origin(node).is_some_and(|origin| {
+            let positions = positions(&node.address);
+            positions.is_empty() || positions != self::positions(origin)
+        })
+    }
+
+    /// Loads the record of a node, without making the plan depend on it.
+    pub(super) fn load(&self, node: &Node) -> Result<Option<Record>, StateError> {
+        if node.head.is_none() {
+            return Ok(None);
+        }
+        self.prior.view.load(node.stored_address())
+    }
+
+    fn holds_value(&self, node: &Node, pool: &Pool) -> Result<bool, StateError> {
+        if node.kind != Kind::Resource || node.head.is_none() {
+            return Ok(false);
+        }
+        match node.visited() {
+            Some(visited) if visited.replaces_type.is_none() => {
+                Ok(visited.subject.storage() == Storage::State)
+            }
+            None if node.walked => Ok(node.storage == Storage::State),
+            _ => Ok(self.load(node)?.is_some_and(|record| {
+                Subject::of_record(pool, &record)
+                    .is_ok_and(|subject| subject.storage() == Storage::State)
+            })),
+        }
+    }
+
+    /// Pairs the record of each object with its body.
+    fn add_objects(&mut self, sources: &HashMap<NodeId, NodeId>) -> Result<(), StateError> {
+        let graph = self.graph;
+        let givers: HashSet<NodeId> = sources.values().copied().collect();
+        let mut olds = Vec::new();
+        let mut news = Vec::new();
+        for (id, node) in graph.iter().filter(|(_, node)| node.kind == Kind::Resource) {
+            let has_record =
+                node.head.is_some() && !self.records.contains(&id) && !givers.contains(&id);
+            let has_body = node.walked && !declares_value(node);
+            let source = sources.get(&id).map(|old| graph.node(*old));
+
+            if let Some(old) = source {
+                self.add_continuing(old, node);
+            } else if has_record && has_body && is_unplanned(node) {
+                self.add_object(Fate::Unplanned, Some(node), Some(node));
+                continue;
+            } else if has_record && has_body && keeps_its_object(node) {
+                self.add_continuing(node, node);
+                continue;
+            } else if has_body {
+                news.push(node);
+            }
+            if has_record {
+                olds.push(node);
+            }
+        }
+        self.add_unmatched(olds, news)
+    }
+
+    /// Adds the records that have no body, and the bodies that have no record. An object that was
+    /// deleted by hand has both, because its record does not move. It still owns its values.
+    fn add_unmatched(
+        &mut self,
+        olds: Vec<&'g Node>,
+        news: Vec<&'g Node>,
+    ) -> Result<(), StateError> {
+        let mut vanished: HashMap<Vec<Value>, &'g Node> = HashMap::new();
+        for &node in &olds {
+            if let Some(old) = node.visited().filter(|old| old.before.is_null())
+                && identifies_objects(node)
+            {
+                let recorded = old.subject.restore_current(self.load(node)?.as_ref());
+                vanished.extend(old.subject.identity(&recorded).map(|key| (key, node)));
+            }
+        }
+
+        let mut recreated = HashSet::new();
+        for node in news {
+            let identity = match node.visited() {
+                Some(new) if identifies_objects(node) => new.subject.identity(&new.after),
+                _ => None,
+            };
+            match identity.map(|identity| vanished.remove(&identity)) {
+                Some(Some(old)) => {
+                    recreated.insert(&old.address);
+                    self.add_continuing(old, node);
+                }
+                Some(None) => self.add_object(Fate::Gained, None, Some(node)),
+                None => self.add_object(Fate::Unidentified, None, Some(node)),
+            }
+        }
+
+        for node in olds {
+            if recreated.contains(&node.address) {
+                continue;
+            }
+            let fate = if identifies_objects(node) {
+                Fate::Lost
+            } else {
+                Fate::Unidentified
+            };
+            self.add_object(fate, Some(node), None);
+        }
+        Ok(())
+    }
+
+    fn add_continuing(&mut self, old: &'g Node, new: &'g Node) {
+        let fate = if *old.stored_address() == new.address {
+            Fate::Stays
+        } else {
+            Fate::Moves
+        };
+        self.add_object(fate, Some(old), Some(new));
+    }
+
+    fn add_object(&mut self, fate: Fate, old: Option<&'g Node>, new: Option<&'g Node>) {
+        self.objects.push(Object {
+            fate,
+            old,
+            new,
+            used: Vec::new(),
+            uses: Vec::new(),
+        });
+    }
+
+    fn add_uses(&mut self) {
+        let graph = self.graph;
+        let mut stored = ValueSearch::new(graph, Side::State);
+        let mut declared = ValueSearch::new(graph, Side::Specification);
+        for (id, node) in graph.iter() {
+            let is_data = node.kind == Kind::Data;
+            if self.records.contains(&id) || is_data && node.head.is_some() {
+                stored.candidates.insert(node.stored_address(), id);
+            }
+            if declares_value(node) || is_data && node.walked {
+                declared.candidates.insert(&node.address, id);
+            }
+        }
+
+        for (index, object) in self.objects.iter_mut().enumerate() {
+            if let Some(old) = object.old {
+                object.used = stored.values_of(old);
+            }
+            if let Some(new) = object.new {
+                object.uses = declared.values_of(new);
+            }
+            for one in object.used.iter().chain(&object.uses) {
+                self.users.entry(one.value).or_default().insert(index);
+            }
+        }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Side {
+    State,
+    Specification,
+}
+
+/// Follows the dependencies of objects to their generated values.
+struct ValueSearch<'g> {
+    graph: &'g Graph,
+    side: Side,
+    /// The generated values and the data sources, by their addresses on this side.
+    candidates: HashMap<&'g Address, NodeId>,
+    junctions: HashMap<JunctionId, Option<Vec<NodeId>>>,
+}
+
+impl<'g> ValueSearch<'g> {
+    fn new(graph: &'g Graph, side: Side) -> Self {
+        Self {
+            graph,
+            side,
+            candidates: HashMap::new(),
+            junctions: HashMap::new(),
+        }
+    }
+
+    fn values_of(&mut self, object: &Node) -> Vec<UsedValue> {
+        let graph = self.graph;
+        let mut values = self.reachable_from(object).unwrap_or_default();
+        values.retain(|id| graph.node(*id).kind == Kind::Resource);
+
+        let patterns: Vec<Vec<Segment>> = values
+            .iter()
+            .map(|id| match self.side {
+                Side::State => without_positions(graph.node(*id).stored_address()),
+                Side::Specification => without_positions(&graph.node(*id).address),
+            })
+            .collect();
+        let mut counts: HashMap<&[Segment], usize> = HashMap::new();
+        for pattern in &patterns {
+            *counts.entry(pattern.as_slice()).or_default() += 1;
+        }
+
+        let values = values.into_iter().zip(&patterns);
+        values
+            .map(|(value, pattern)| UsedValue {
+                value,
+                is_collected: counts.get(pattern.as_slice()) != Some(&1),
+            })
+            .collect()
+    }
+
+    /// Returns `None` if there are too many.
+    fn reachable_from(&mut self, object: &Node) -> Option<BTreeSet<NodeId>> {
+        let graph = self.graph;
+        let mut found = BTreeSet::new();
+        let mut open = self.read_by(object)?;
+        while let Some(id) = open.pop() {
+            if found.insert(id) {
+                open.extend(self.read_by(graph.node(id))?);
+            }
+            if found.len() > MOST_USED {
+                return None;
+            }
+        }
+        Some(found)
+    }
+
+    fn read_by(&mut self, node: &Node) -> Option<Vec<NodeId>> {
+        if self.side == Side::State {
+            return self.candidates_in(&node.head.as_ref()?.dependencies);
+        }
+
+        // What a body only waits for does not end up in its object.
+        let mut read = self.candidates_in(&node.edges)?;
+        read.retain(|id| {
+            let address = &self.graph.node(*id).address;
+            node.references.contains(address) || !node.depends_on.contains(address)
+        });
+        Some(read)
+    }
+
+    fn candidates_in(&mut self, dependencies: &Dependencies) -> Option<Vec<NodeId>> {
+        let junction = match dependencies.parts() {
+            Parts::Junction(junction) => junction,
+            Parts::Addresses(addresses) => {
+                let found = addresses.iter().filter_map(|one| self.candidates.get(one));
+                return Some(found.copied().collect());
+            }
+        };
+        if let Some(known) = self.junctions.get(&junction.id()) {
+            return known.clone();
+        }
+
+        let [left, right] = junction.halves();
+        let both = self.candidates_in(left).zip(self.candidates_in(right));
+        let found = both
+            .map(|(left, right)| [left, right].concat())
+            .filter(|found| found.len() <= MOST_USED);
+        self.junctions.insert(junction.id(), found.clone());
+        found
+    }
+}
+
+pub(super) fn declares_value(node: &Node) -> bool {
+    node.walked && node.kind == Kind::Resource && node.storage == Storage::State
+}
+
+/// Whether a resource is new, has moved, or has other dependencies than its record.
+fn may_have_other_values(node: &Node) -> bool {
+    let has_other_edges = |stored: &Dependencies| node.walked && *stored != node.edges;
+    node.kind != Kind::Ephemeral
+        && (node.previous.is_some()
+            || node.visited().is_some_and(|new| new.creates())
+            || node
+                .head
+                .as_ref()
+                .is_none_or(|head| has_other_edges(&head.dependencies)))
+}
+
+pub(super) fn identifies_objects(node: &Node) -> bool {
+    node.visited()
+        .is_some_and(|visited| visited.subject.features().identifies_objects)
+}
+
+fn is_unplanned(node: &Node) -> bool {
+    node.visited().is_none() && node.reading != Reading::Skipped
+}
+
+/// Whether the body of a node stands for the same thing as its record.
+fn keeps_its_object(node: &Node) -> bool {
+    let Some(visited) = node.visited() else {
+        return true;
+    };
+    let is_exchanged = visited.creates() || visited.keeps_object;
+    if !is_exchanged {
+        true
+    } else if identifies_objects(node) {
+        visited.keeps_identity()
+    } else {
+        // Without an identity, the name that the user has given it is all there is.
+        !is_positional(&node.address)
+    }
+}
+
+/// Whether an address is in a list, so that it changes when other elements come or go.
+pub(super) fn is_positional(address: &Address) -> bool {
+    !positions(address).is_empty()
+}
+
+fn positions(address: &Address) -> Vec<Segment> {
+    let mut segments = address.segments();
+    segments.retain(|segment| matches!(segment, Segment::Index(_)));
+    segments
+}
+
+/// What an address has in common with those of the other elements of its lists.
+pub(super) fn without_positions(address: &Address) -> Vec<Segment> {
+    let erase = |segment: Segment| match segment {
+        Segment::Index(_) => Segment::Index(0),
+        named => named,
+    };
+    address.segments().into_iter().map(erase).collect()
+}
