@@ -16,7 +16,7 @@ use sha2::{Digest, Sha256};
 use wasmtime::component::Component;
 
 use crate::bindings::ProviderWorldPre;
-use crate::files::{Files, Protected, Served};
+use crate::files::{FileSandbox, Protected, Served};
 use crate::guest::{RunContext, Shared};
 use crate::limits::Limits;
 use crate::machine::{Loaded, Machine};
@@ -375,7 +375,7 @@ impl LoadedComponent {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
-        let files = Files::new(root, grants)
+        let files = FileSandbox::new(root, grants)
             .bundled(self.is_bundled)
             .served(self.served.clone())
             .with_entries(entries)

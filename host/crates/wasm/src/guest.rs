@@ -21,7 +21,7 @@ use wasmtime::component::ResourceTable;
 use wasmtime_wasi::{Deterministic, WasiCtx, WasiCtxBuilder, WasiCtxView, WasiView};
 
 use crate::clock::Waiting;
-use crate::files::{Files, Inputs};
+use crate::files::{FileSandbox, InputRecorder};
 use crate::limits::{Exceeded, Limit, Limits};
 use crate::log_rate::LogRate;
 use crate::meter::Meter;
@@ -78,7 +78,7 @@ pub(crate) struct Shared {
     pub(crate) name: String,
     pub(crate) grants: Grants,
     pub(crate) limits: Limits,
-    pub(crate) files: Arc<Files>,
+    pub(crate) files: Arc<FileSandbox>,
     pub(crate) log_rate: LogRate,
     pub(crate) run: Arc<RunContext>,
     pub(crate) egress: Egress,
@@ -90,7 +90,7 @@ impl Shared {
         name: &str,
         grants: Grants,
         limits: Limits,
-        files: Files,
+        files: FileSandbox,
         run: Arc<RunContext>,
     ) -> Self {
         let (files, log_rate, interrupt) = (
@@ -152,7 +152,7 @@ pub(crate) struct Call {
     pub(crate) created: u64,
     pub(crate) has_read_file: bool,
     /// Set while the guest plans.
-    pub(crate) inputs: Option<Inputs>,
+    pub(crate) inputs: Option<InputRecorder>,
     pub(crate) effect: Effect,
     /// Whether the guest has asked to send a request that may be a write.
     pub(crate) has_tried_write: bool,

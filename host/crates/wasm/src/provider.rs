@@ -32,7 +32,7 @@ use pravo_net::activity::Caller;
 use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
-use crate::files::{CallFiles, Inputs};
+use crate::files::{CallFiles, InputRecorder};
 use crate::pool::{Pool, Purpose, Run};
 use crate::schema::TypedSchema;
 use crate::terraform::{self, Terraform};
@@ -484,7 +484,7 @@ impl Provider for WasmProvider {
         type_name: &str,
         requests: &[PlanRequest],
     ) -> Result<Vec<Reply<ObservedPlan>>, ProviderFailure> {
-        let inputs = Inputs::default();
+        let inputs = InputRecorder::default();
         let replies = self
             .plan_objects(type_name, requests, Some(&inputs))
             .await?;

@@ -4,8 +4,8 @@ use std::path::PathBuf;
 
 use pravo_model::capability::{Access, FileGrant, to_cue};
 
-use super::Files;
-use super::resolve::{Steps, grant_for, spellings};
+use super::FileSandbox;
+use super::resolve::{PathComponents, spellings, suggested_grant};
 
 /// How a component that Terraform or OpenTofu runs was installed.
 #[doc(hidden)]
@@ -17,17 +17,22 @@ pub struct Served {
     pub unit: Option<PathBuf>,
 }
 
-impl Files {
+impl FileSandbox {
     /// The grant for a target, which the guest has written as `path`.
-    pub(super) fn needed_grant(&self, path: &str, target: &Steps, access: Access) -> FileGrant {
-        let is_inside = |root: &Steps| target.normal().below(root).is_some();
+    pub(super) fn needed_grant(
+        &self,
+        path: &str,
+        target: &PathComponents,
+        access: Access,
+    ) -> FileGrant {
+        let is_inside = |root: &PathComponents| target.normalized().strip_prefix(root).is_some();
         if let Some(root) = spellings(self.root().as_ref()).into_iter().find(is_inside) {
-            return grant_for(path, target, &root, access);
+            return suggested_grant(path, target, &root, access);
         }
         match self.unit() {
             // Terragrunt's functions return absolute paths, which differ between checkouts.
-            Some(unit) if path.starts_with('/') => grant_for("", target, &unit, access),
-            _ => grant_for(path, target, &self.root, access),
+            Some(unit) if path.starts_with('/') => suggested_grant("", target, &unit, access),
+            _ => suggested_grant(path, target, &self.root, access),
         }
     }
 

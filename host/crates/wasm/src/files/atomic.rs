@@ -12,16 +12,16 @@ use std::sync::PoisonError;
 use cap_std::ambient_authority;
 use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt};
 
-use super::entry::{Entry, MODE};
-use super::error::{During, FileError, Step};
-use super::{CallFiles, Last, NAMES, hidden};
+use super::entry::{DirectoryEntry, PERMISSION_BITS};
+use super::error::{During, FailedOperation, FileError};
+use super::{CallFiles, FinalSymlink, RENAME_LOCK, hidden};
 use crate::bindings::files::ErrorCode;
 
 /// The new contents of a file, which are invisible until they are committed.
-pub(crate) struct Replacement {
+pub(crate) struct AtomicReplacement {
     /// The path as the guest wrote it.
     path: String,
-    holder: Dir,
+    parent: Dir,
     name: PathBuf,
     file: File,
     existed: bool,
@@ -39,38 +39,38 @@ impl CallFiles {
         &self,
         path: &str,
         mode: u32,
-    ) -> Result<Replacement, FileError> {
-        Replacement::begin(
+    ) -> Result<AtomicReplacement, FileError> {
+        AtomicReplacement::begin(
             path,
-            self.entry("open", path, Last::Followed)?,
+            self.writable_entry("open", path, FinalSymlink::Follow)?,
             mode,
             Path::new(&self.root()).join(".pravo"),
         )
-        .map_err(|step| step.about(path))
+        .map_err(|failed| failed.for_path(path))
     }
 }
 
-impl Replacement {
+impl AtomicReplacement {
     fn begin(
         path: &str,
-        Entry {
-            directory: holder,
+        DirectoryEntry {
+            directory: parent,
             name,
             real,
-        }: Entry,
+        }: DirectoryEntry,
         mode: u32,
         cache: PathBuf,
-    ) -> Result<Self, Step> {
-        let existing = match holder.symlink_metadata(&name) {
+    ) -> Result<Self, FailedOperation> {
+        let existing = match parent.symlink_metadata(&name) {
             Ok(metadata) if metadata.is_dir() => {
-                return Err(Step::host(
+                return Err(FailedOperation::host(
                     "open",
                     ErrorCode::IsADirectory,
                     "is a directory",
                 ));
             }
             Ok(metadata) if !metadata.is_file() => {
-                return Err(Step::host(
+                return Err(FailedOperation::host(
                     "open",
                     ErrorCode::Other,
                     "it is not a regular file, and only regular files can be read and written",
@@ -80,18 +80,18 @@ impl Replacement {
             Err(error) if error.kind() == ErrorKind::NotFound => None,
             Err(error) => return Err(error).during("open"),
         };
-        let (file, temporary) = match unnamed::create(&holder, mode) {
+        let (file, temporary) = match unnamed::create(&parent, mode) {
             Some(file) => (file, None),
             None => {
-                let temporary = beside(&name, &format!("{:016x}", fastrand::u64(..)));
+                let temporary = temporary_name(&name, &format!("{:016x}", fastrand::u64(..)));
                 (
-                    holder
+                    parent
                         .open_with(
                             &temporary,
                             OpenOptions::new()
                                 .write(true)
                                 .create_new(true)
-                                .mode(mode & MODE),
+                                .mode(mode & PERMISSION_BITS),
                         )
                         .during("open")?,
                     Some(temporary),
@@ -100,7 +100,7 @@ impl Replacement {
         };
         let replacement = Self {
             path: path.to_owned(),
-            holder,
+            parent,
             name,
             file,
             existed: existing.is_some(),
@@ -130,14 +130,14 @@ impl Replacement {
             .and_then(|()| self.file.sync_data().during("sync"));
         synced
             .and_then(|()| self.put_in_place())
-            .map_err(|step| step.about(&self.path))?;
+            .map_err(|failed| failed.for_path(&self.path))?;
         Ok(u64::from(!self.existed))
     }
 
-    fn put_in_place(&mut self) -> Result<(), Step> {
-        let _names = NAMES.write().unwrap_or_else(PoisonError::into_inner);
+    fn put_in_place(&mut self) -> Result<(), FailedOperation> {
+        let _rename_lock = RENAME_LOCK.write().unwrap_or_else(PoisonError::into_inner);
         if self.is_third_party {
-            hidden::check_new_entry("rename", &self.holder, &self.name)?;
+            hidden::check_new_entry("rename", &self.parent, &self.name)?;
         }
         self.rename().during("rename")
     }
@@ -145,23 +145,23 @@ impl Replacement {
     fn rename(&mut self) -> io::Result<()> {
         if let Some(temporary) = &self.temporary {
             return self
-                .holder
-                .rename(temporary, &self.holder, &self.name)
+                .parent
+                .rename(temporary, &self.parent, &self.name)
                 .map(|()| self.temporary = None);
         }
-        if !self.existed && unnamed::link(&self.file, &self.holder, &self.name).is_ok() {
+        if !self.existed && unnamed::link(&self.file, &self.parent, &self.name).is_ok() {
             return Ok(());
         }
         let (directory, staged) = self.stage()?;
         directory
-            .rename(&staged, &self.holder, &self.name)
+            .rename(&staged, &self.parent, &self.name)
             .inspect_err(|_| drop(directory.remove_file(&staged)))
     }
 
     /// Gives unnamed contents the name from which they are renamed.
     fn stage(&self) -> io::Result<(Dir, PathBuf)> {
         let target = [
-            &self.holder.dir_metadata()?.ino().to_le_bytes(),
+            &self.parent.dir_metadata()?.ino().to_le_bytes(),
             self.name.as_os_str().as_encoded_bytes(),
         ]
         .concat();
@@ -173,20 +173,20 @@ impl Replacement {
         };
         let in_cache = Dir::open_ambient_dir(&self.cache, ambient_authority())
             .and_then(|cache| link(cache, format!("staged-{mark}").into()));
-        in_cache.or_else(|_| link(self.holder.try_clone()?, beside(&self.name, &mark)))
+        in_cache.or_else(|_| link(self.parent.try_clone()?, temporary_name(&self.name, &mark)))
     }
 }
 
-impl Drop for Replacement {
+impl Drop for AtomicReplacement {
     fn drop(&mut self) {
         if let Some(temporary) = &self.temporary {
             // A failure here is ignored, because the error that ended the attempt matters more.
-            drop(self.holder.remove_file(temporary));
+            drop(self.parent.remove_file(temporary));
         }
     }
 }
 
-fn beside(name: &Path, mark: &str) -> PathBuf {
+fn temporary_name(name: &Path, mark: &str) -> PathBuf {
     PathBuf::from(format!(".{:.40}.{mark}.tmp", name.to_string_lossy()))
 }
 
@@ -202,9 +202,9 @@ mod unnamed {
         format!("/proc/self/fd/{}", file.as_raw_fd())
     }
 
-    pub(super) fn create(holder: &Dir, mode: u32) -> Option<File> {
+    pub(super) fn create(parent: &Dir, mode: u32) -> Option<File> {
         let file = rustix::fs::openat(
-            holder,
+            parent,
             ".",
             OFlags::TMPFILE | OFlags::WRONLY | OFlags::CLOEXEC,
             Mode::from_raw_mode(mode & 0o777),
@@ -214,11 +214,11 @@ mod unnamed {
             .filter(|file| Path::new(&descriptor(file)).exists())
     }
 
-    pub(super) fn link(file: &File, holder: &Dir, name: &Path) -> io::Result<()> {
+    pub(super) fn link(file: &File, parent: &Dir, name: &Path) -> io::Result<()> {
         Ok(rustix::fs::linkat(
             CWD,
             descriptor(file),
-            holder,
+            parent,
             name,
             AtFlags::SYMLINK_FOLLOW,
         )?)
@@ -247,7 +247,7 @@ mod tests {
         let root = tempfile::tempdir().unwrap();
         let (out, cache) = (root.path().join("out"), root.path().join(".pravo"));
         std::fs::create_dir(&cache).unwrap();
-        let files = crate::files::Files::new(
+        let files = crate::files::FileSandbox::new(
             root.path(),
             &serde_json::from_str(r#"{"fs": [{"path": "out", "access": "write"}]}"#).unwrap(),
         );

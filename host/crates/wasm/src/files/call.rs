@@ -8,102 +8,112 @@ use cap_std::fs::Dir;
 use pravo_model::capability::{Access, Mutation, Phase, has_hidden_name};
 use pravo_net::activity::{Caller, Recorder};
 
-use super::entry::Entry;
-use super::error::{During, FileError, Step};
-use super::resolve::Steps;
-use super::{Files, Granted, GrantedPath, Inputs, Last, MAX_LINKS, NAMES, check_text, hidden};
+use super::entry::DirectoryEntry;
+use super::error::{During, FailedOperation, FileError};
+use super::resolve::PathComponents;
+use super::{
+    FileSandbox, FinalSymlink, GrantedPath, InputRecorder, MAX_LINKS, RENAME_LOCK, ResolvedGrant,
+    check_path_syntax, hidden,
+};
 use crate::bindings::files::ErrorCode;
 
 /// A provider's files, as one of its calls may use them.
 pub(crate) struct CallFiles {
-    pub(crate) files: Arc<Files>,
+    pub(crate) files: Arc<FileSandbox>,
     pub(crate) caller: Caller,
     pub(crate) recorder: Option<Arc<Recorder>>,
-    pub(crate) inputs: Option<Inputs>,
+    pub(crate) inputs: Option<InputRecorder>,
 }
 
 impl Deref for CallFiles {
-    type Target = Files;
+    type Target = FileSandbox;
 
-    fn deref(&self) -> &Files {
+    fn deref(&self) -> &FileSandbox {
         &self.files
     }
 }
 
 /// A grant, the spelling of its path that leads to a target, and the rest of the way.
-type Match<'f> = (&'f Granted, &'f Steps, PathBuf);
+type Match<'f> = (&'f ResolvedGrant, &'f PathComponents, PathBuf);
 
 /// One use of a path, which is as the guest wrote it.
 #[derive(Clone, Copy)]
-struct Attempt<'a> {
+struct AccessAttempt<'a> {
     verb: &'static str,
     path: &'a str,
     access: Access,
-    last: Last,
+    final_symlink: FinalSymlink,
 }
 
 impl CallFiles {
     /// Runs an operation on a path inside its grant. Links from one grant into another are
     /// followed.
-    pub(super) fn at<T>(
+    pub(super) fn with_granted_path<T>(
         &self,
         verb: &'static str,
         path: &str,
         access: Access,
-        last: Last,
-        run: impl Fn(&Dir, &Path) -> Result<T, Step>,
+        final_symlink: FinalSymlink,
+        run: impl Fn(&Dir, &Path) -> Result<T, FailedOperation>,
     ) -> Result<T, FileError> {
-        self.at_real(verb, path, access, last, |directory, relative, _| {
-            run(directory, relative)
-        })
-    }
-
-    /// Like [`Self::at`]. For a third party's component, `run` also gets the real path.
-    pub(super) fn at_real<T>(
-        &self,
-        verb: &'static str,
-        path: &str,
-        access: Access,
-        last: Last,
-        run: impl Fn(&Dir, &Path, Option<PathBuf>) -> Result<T, Step>,
-    ) -> Result<T, FileError> {
-        check_text(verb, path)?;
-        let attempt = Attempt {
+        self.with_resolved_path(
             verb,
             path,
             access,
-            last,
+            final_symlink,
+            |directory, relative, _| run(directory, relative),
+        )
+    }
+
+    /// Like [`Self::with_granted_path`]. For a third party's component, `run` also gets the real path.
+    pub(super) fn with_resolved_path<T>(
+        &self,
+        verb: &'static str,
+        path: &str,
+        access: Access,
+        final_symlink: FinalSymlink,
+        run: impl Fn(&Dir, &Path, Option<PathBuf>) -> Result<T, FailedOperation>,
+    ) -> Result<T, FileError> {
+        check_path_syntax(verb, path)?;
+        let attempt = AccessAttempt {
+            verb,
+            path,
+            access,
+            final_symlink,
         };
-        let _names = NAMES.read().unwrap_or_else(PoisonError::into_inner);
+        let _rename_lock = RENAME_LOCK.read().unwrap_or_else(PoisonError::into_inner);
         let mut target = self.absolute(path);
         for _ in 0..MAX_LINKS {
             // This comes first, because opening a grant may create its directory.
             let (grant, spelling, relative) = self
                 .admit(attempt, &target)
-                .map_err(|step| step.about(path))?;
+                .map_err(|failed| failed.for_path(path))?;
             let found = self.open_grant(grant, spelling, relative, access)?;
             let checked = self.check_destination(attempt, grant, &found);
             match checked.and_then(|real| run(&found.directory, &found.relative, real)) {
-                Err(step) if step.is_escape() => match found.first_link(last) {
+                Err(failed) if failed.is_escape() => match found.expand_first_link(final_symlink) {
                     Some(next) => target = next,
-                    None => return Err(self.refusal(attempt, &target).about(path)),
+                    None => return Err(self.refusal(attempt, &target).for_path(path)),
                 },
-                outcome => return outcome.map_err(|step| step.about(path)),
+                outcome => return outcome.map_err(|failed| failed.for_path(path)),
             }
         }
-        Err(Step::host(verb, ErrorCode::Other, "too many levels of symbolic links").about(path))
+        Err(
+            FailedOperation::host(verb, ErrorCode::Other, "too many levels of symbolic links")
+                .for_path(path),
+        )
     }
 
     /// The narrowest grant that allows an access in this call, judging by the text of the path.
-    pub(super) fn grant_for(&self, target: &Steps, access: Access) -> Option<Match<'_>> {
+    pub(super) fn find_grant(&self, target: &PathComponents, access: Access) -> Option<Match<'_>> {
         let is_allowed = |(grant, _, relative): &Match<'_>| {
             access == Access::Read
-                || (self.caller.phase.allows(Mutation::File(&grant.written))
+                || (self.caller.phase.allows(Mutation::File(&grant.declared))
                     && (self.is_bundled || !has_hidden_name(relative)))
         };
         self.granted
             .iter()
-            .filter(|grant| grant.written.access >= access)
+            .filter(|grant| grant.declared.access >= access)
             .flat_map(|grant| {
                 grant.spellings.iter().filter_map(move |spelling| {
                     Some((grant, spelling, grant.relative(target, spelling)?))
@@ -115,29 +125,36 @@ impl CallFiles {
 
     /// Whether a grant to write covers a path.
     pub(super) fn is_writable(&self, path: &str) -> bool {
-        self.grant_for(&self.absolute(path), Access::Write)
+        self.find_grant(&self.absolute(path), Access::Write)
             .is_some()
     }
 
-    fn admit(&self, attempt: Attempt<'_>, target: &Steps) -> Result<Match<'_>, Step> {
-        let found = self.grant_for(target, attempt.access);
+    fn admit(
+        &self,
+        attempt: AccessAttempt<'_>,
+        target: &PathComponents,
+    ) -> Result<Match<'_>, FailedOperation> {
+        let found = self.find_grant(target, attempt.access);
         // The disk is not consulted about a path without a grant, so the answer reveals nothing.
         let is_git = || match found {
             Some(_) => hidden::belongs_to_git(
-                Path::new(&target.normal().absolute()),
+                Path::new(&target.normalized().to_absolute_path()),
                 Path::new(&self.root()),
             ),
             None => hidden::names_git(Path::new(attempt.path)),
         };
         if !self.is_bundled && is_git() {
-            return Err(Step::denied(attempt.verb, hidden::GIT));
+            return Err(FailedOperation::denied(attempt.verb, hidden::GIT_DENIAL));
         }
         let found = found.ok_or_else(|| self.refusal(attempt, target))?;
         if !self.is_bundled
             && attempt.access == Access::Write
-            && hidden::completes_repository(Path::new(&target.normal().absolute()))
+            && hidden::completes_repository(Path::new(&target.normalized().to_absolute_path()))
         {
-            return Err(Step::denied(attempt.verb, hidden::NEW_REPOSITORY));
+            return Err(FailedOperation::denied(
+                attempt.verb,
+                hidden::NEW_REPOSITORY_DENIAL,
+            ));
         }
         Ok(found)
     }
@@ -146,43 +163,51 @@ impl CallFiles {
     /// unless the provider is bundled.
     fn check_destination(
         &self,
-        attempt: Attempt<'_>,
-        grant: &Granted,
+        attempt: AccessAttempt<'_>,
+        grant: &ResolvedGrant,
         found: &GrantedPath,
-    ) -> Result<Option<PathBuf>, Step> {
-        let Attempt { verb, last, .. } = attempt;
+    ) -> Result<Option<PathBuf>, FailedOperation> {
+        let AccessAttempt {
+            verb,
+            final_symlink,
+            ..
+        } = attempt;
         self.scope
-            .check(&Path::new(&found.above.absolute()).join(&found.relative))
-            .map_err(|error| Step::denied(verb, error))?;
-        if self.is_bundled && !found.is_single {
+            .check(&Path::new(&found.directory_path.to_absolute_path()).join(&found.relative))
+            .map_err(|error| FailedOperation::denied(verb, error))?;
+        if self.is_bundled && !found.is_single_file {
             return Ok(None);
         }
-        let (entry, parent) =
-            Entry::find_with_parent(verb, &found.directory, &found.relative, last)?;
+        let (entry, parent) = DirectoryEntry::find_with_parent(
+            verb,
+            &found.directory,
+            &found.relative,
+            final_symlink,
+        )?;
         let above = grant
             .spellings
             .last()
-            .filter(|_| !found.is_single)
-            .unwrap_or(&found.above);
-        let real = Path::new(&above.absolute())
+            .filter(|_| !found.is_single_file)
+            .unwrap_or(&found.directory_path);
+        let real = Path::new(&above.to_absolute_path())
             .join(found.directory.canonicalize(parent).during(verb)?)
             .join(entry.name);
-        self.admit(attempt, &Steps::written(&real.to_string_lossy()))?;
+        self.admit(attempt, &PathComponents::parse(&real.to_string_lossy()))?;
         Ok((!self.is_bundled).then(|| real.components().collect()))
     }
 
     /// Why no grant allows an access, and which one would.
     fn refusal(
         &self,
-        Attempt {
+        AccessAttempt {
             verb, path, access, ..
-        }: Attempt<'_>,
-        target: &Steps,
-    ) -> Step {
-        let grant = |target: &Steps| self.needed_grant(path, target, access);
+        }: AccessAttempt<'_>,
+        target: &PathComponents,
+    ) -> FailedOperation {
+        let grant = |target: &PathComponents| self.needed_grant(path, target, access);
         let (itself, directory) = (grant(target), grant(&target.parent()));
         if access == Access::Read {
-            return Step::denied(
+            return FailedOperation::denied(
                 verb,
                 format!(
                     "it may not be read by this provider; {}",
@@ -200,13 +225,20 @@ impl CallFiles {
         };
         let (reason, wanted) = match self.caller.phase {
             _ if self.is_reserved(target) => {
-                return Step::host(verb, ErrorCode::Denied, pravo_model::reserved::DENIAL);
+                return FailedOperation::host(
+                    verb,
+                    ErrorCode::Denied,
+                    pravo_model::reserved::DENIAL,
+                );
             }
             _ if self.scope.top().is_some() => {
-                return Step::denied(verb, "the plan of a pull request cannot change files");
+                return FailedOperation::denied(
+                    verb,
+                    "the plan of a pull request cannot change files",
+                );
             }
             Phase::Plan => {
-                return Step::denied(
+                return FailedOperation::denied(
                     verb,
                     "a provider may change files only while it applies a change",
                 );
@@ -224,75 +256,81 @@ impl CallFiles {
             }
             Phase::Apply => ("it may not be written by this provider", wanted),
         };
-        Step::denied(verb, format!("{reason}; {}", self.advice(wanted)))
+        FailedOperation::denied(verb, format!("{reason}; {}", self.advice(wanted)))
     }
 
     /// Whether it is one of pravo's own files, for which no grant would help.
-    fn is_reserved(&self, target: &Steps) -> bool {
-        let target = target.normal();
-        let first = target.below(&self.root).and_then(<[String]>::first);
+    fn is_reserved(&self, target: &PathComponents) -> bool {
+        let target = target.normalized();
+        let first = target.strip_prefix(&self.root).and_then(<[String]>::first);
         first.is_some_and(|name| pravo_model::reserved::in_root(name.as_ref()))
     }
 
     /// The entry of a path that is about to be created or written.
-    pub(super) fn entry(
+    pub(super) fn writable_entry(
         &self,
         verb: &'static str,
         path: &str,
-        last: Last,
-    ) -> Result<Entry, FileError> {
-        self.at_real(
+        final_symlink: FinalSymlink,
+    ) -> Result<DirectoryEntry, FileError> {
+        self.with_resolved_path(
             verb,
             path,
             Access::Write,
-            last,
+            final_symlink,
             |directory, relative, real| {
-                let entry = Entry::find(verb, directory, relative, last)?;
+                let entry = DirectoryEntry::find(verb, directory, relative, final_symlink)?;
                 self.guard().check(verb, &entry)?;
-                self.check_use(verb, real.as_deref(), Access::Write)?;
-                Ok(Entry { real, ..entry })
+                self.check_project_rules(verb, real.as_deref(), Access::Write)?;
+                Ok(DirectoryEntry { real, ..entry })
             },
         )
     }
 
     /// The entry of a path that is about to be removed, renamed, or replaced by a rename. The change
-    /// has to be made in [`CallFiles::moving`].
-    pub(super) fn movable_entry(&self, verb: &'static str, path: &str) -> Result<Entry, FileError> {
-        check_text(verb, path)?;
+    /// has to be made in [`CallFiles::with_move_checks`].
+    pub(super) fn movable_entry(
+        &self,
+        verb: &'static str,
+        path: &str,
+    ) -> Result<DirectoryEntry, FileError> {
+        check_path_syntax(verb, path)?;
         if matches!(
             path.trim_end_matches('/').rsplit('/').next(),
             Some("" | "." | "..")
         ) {
-            return Err(Step::host(
+            return Err(FailedOperation::host(
                 verb,
                 ErrorCode::InvalidPath,
                 "invalid argument: the path has no name at its end",
             )
-            .about(path));
+            .for_path(path));
         }
-        let target = self.absolute(path).normal();
+        let target = self.absolute(path).normalized();
         if self
             .granted
             .iter()
             .any(|grant| grant.spellings.contains(&target) && grant.path.is_dir())
         {
-            return Err(
-                Step::denied(verb, "it is itself one of the allowed directories").about(path),
-            );
+            return Err(FailedOperation::denied(
+                verb,
+                "it is itself one of the allowed directories",
+            )
+            .for_path(path));
         }
-        self.entry(verb, path, Last::Itself)
+        self.writable_entry(verb, path, FinalSymlink::NoFollow)
     }
 
     /// Moves or removes entries, unless a granted or protected path would then lead elsewhere. No path
     /// leads through a regular file.
-    pub(super) fn moving(
+    pub(super) fn with_move_checks(
         &self,
         verb: &'static str,
-        entries: &[&Entry],
-        change: impl FnOnce() -> Result<(), Step>,
-    ) -> Result<(), Step> {
-        let _names = NAMES.write().unwrap_or_else(PoisonError::into_inner);
-        let is_plain = |entry: &&Entry| {
+        entries: &[&DirectoryEntry],
+        change: impl FnOnce() -> Result<(), FailedOperation>,
+    ) -> Result<(), FailedOperation> {
+        let _rename_lock = RENAME_LOCK.write().unwrap_or_else(PoisonError::into_inner);
+        let is_plain = |entry: &&DirectoryEntry| {
             entry
                 .directory
                 .symlink_metadata(&entry.name)

@@ -11,31 +11,31 @@ use std::sync::PoisonError;
 use cap_std::fs::{Dir, File};
 use rustix::fs::{Mode, OFlags, RawMode, openat};
 
-use super::error::{During, Step};
-use super::{Last, MAX_LINKS, NAMES, hidden};
+use super::error::{During, FailedOperation};
+use super::{FinalSymlink, MAX_LINKS, RENAME_LOCK, hidden};
 use crate::bindings::files::ErrorCode;
 
 /// Permission bits that a guest can ask for.
-pub(super) const MODE: u32 = 0o777;
+pub(super) const PERMISSION_BITS: u32 = 0o777;
 
 /// One name in a directory. It does not have to exist.
-pub(super) struct Entry {
+pub(super) struct DirectoryEntry {
     pub(super) directory: Dir,
     pub(super) name: PathBuf,
     /// Its real path, if a third party's component is about to change it.
     pub(super) real: Option<PathBuf>,
 }
 
-impl Entry {
+impl DirectoryEntry {
     /// Finds the entry for a path inside a granted directory. If the path does not end in a name,
     /// the entry is `.` in the directory that it refers to.
     pub(super) fn find(
         verb: &'static str,
         granted: &Dir,
         relative: &Path,
-        last: Last,
-    ) -> Result<Self, Step> {
-        Self::find_with_parent(verb, granted, relative, last).map(|(entry, _)| entry)
+        final_symlink: FinalSymlink,
+    ) -> Result<Self, FailedOperation> {
+        Self::find_with_parent(verb, granted, relative, final_symlink).map(|(entry, _)| entry)
     }
 
     /// Also returns a path from the granted directory to that of the entry.
@@ -43,8 +43,8 @@ impl Entry {
         verb: &'static str,
         granted: &Dir,
         relative: &Path,
-        last: Last,
-    ) -> Result<(Self, PathBuf), Step> {
+        final_symlink: FinalSymlink,
+    ) -> Result<(Self, PathBuf), FailedOperation> {
         let mut relative = Path::new(".").join(relative);
         for _ in 0..MAX_LINKS {
             let (parent, name) = relative
@@ -53,7 +53,9 @@ impl Entry {
                 .unwrap_or((&relative, ".".as_ref()));
             let directory = granted.open_dir(parent).during(verb)?;
             match directory.read_link_contents(name) {
-                Ok(target) if last == Last::Followed => relative = parent.join(target),
+                Ok(target) if final_symlink == FinalSymlink::Follow => {
+                    relative = parent.join(target)
+                }
                 _ => {
                     let name = name.into();
                     return Ok((
@@ -67,7 +69,7 @@ impl Entry {
                 }
             }
         }
-        Err(Step::host(
+        Err(FailedOperation::host(
             verb,
             ErrorCode::Other,
             "too many levels of symbolic links",
@@ -75,15 +77,15 @@ impl Entry {
     }
 
     /// Runs `create`, which may add this entry to its directory.
-    pub(super) fn creating<T>(
+    pub(super) fn with_creation_check<T>(
         &self,
         verb: &'static str,
-        create: impl FnOnce() -> Result<T, Step>,
-    ) -> Result<T, Step> {
+        create: impl FnOnce() -> Result<T, FailedOperation>,
+    ) -> Result<T, FailedOperation> {
         if self.real.is_none() || !hidden::marks_repository(&self.name) {
             return create();
         }
-        let _names = NAMES.write().unwrap_or_else(PoisonError::into_inner);
+        let _rename_lock = RENAME_LOCK.write().unwrap_or_else(PoisonError::into_inner);
         hidden::check_new_entry(verb, &self.directory, &self.name)?;
         create()
     }

@@ -21,14 +21,14 @@ pub(crate) struct FileError {
 
 /// The step of an operation that failed, such as `open` or `write`.
 #[derive(Debug)]
-pub(crate) struct Step {
+pub(crate) struct FailedOperation {
     pub(crate) verb: &'static str,
-    pub(crate) error: Fault,
+    pub(crate) error: FailureCause,
 }
 
 /// How it failed.
 #[derive(Debug)]
-pub(crate) enum Fault {
+pub(crate) enum FailureCause {
     /// An error from the operating system or the sandbox.
     System(io::Error),
     /// An error that pravo has detected itself.
@@ -37,23 +37,23 @@ pub(crate) enum Fault {
 
 /// Attaches the name of a step to an error.
 pub(crate) trait During<T> {
-    fn during(self, verb: &'static str) -> Result<T, Step>;
+    fn during(self, verb: &'static str) -> Result<T, FailedOperation>;
 }
 
 impl<T> During<T> for io::Result<T> {
-    fn during(self, verb: &'static str) -> Result<T, Step> {
-        self.map_err(|error| Step {
+    fn during(self, verb: &'static str) -> Result<T, FailedOperation> {
+        self.map_err(|error| FailedOperation {
             verb,
-            error: Fault::System(error),
+            error: FailureCause::System(error),
         })
     }
 }
 
-impl Step {
+impl FailedOperation {
     pub(crate) fn host(verb: &'static str, code: ErrorCode, text: impl Into<String>) -> Self {
         Self {
             verb,
-            error: Fault::Host(code, text.into()),
+            error: FailureCause::Host(code, text.into()),
         }
     }
 
@@ -68,15 +68,15 @@ impl Step {
     /// Whether a link, or `..`, led out of a granted directory.
     pub(crate) fn is_escape(&self) -> bool {
         // The sandbox creates this error itself, so it has no OS error code.
-        matches!(&self.error, Fault::System(error) if error.kind() == io::ErrorKind::PermissionDenied && error.raw_os_error().is_none())
+        matches!(&self.error, FailureCause::System(error) if error.kind() == io::ErrorKind::PermissionDenied && error.raw_os_error().is_none())
     }
 
     /// Converts this into an error that names a path.
-    pub(crate) fn about(self, path: &str) -> FileError {
-        let is_refusal = matches!(self.error, Fault::Host(ErrorCode::Denied, _));
+    pub(crate) fn for_path(self, path: &str) -> FileError {
+        let is_refusal = matches!(self.error, FailureCause::Host(ErrorCode::Denied, _));
         let (code, text) = match self.error {
-            Fault::System(error) => (code(&error), words(&error)),
-            Fault::Host(code, text) => (code, text),
+            FailureCause::System(error) => (error_code(&error), system_message(&error)),
+            FailureCause::Host(code, text) => (code, text),
         };
         FileError {
             code,
@@ -88,15 +88,15 @@ impl Step {
 }
 
 /// The error for a file that exceeds the transfer limit.
-pub(crate) fn too_large(verb: &'static str, exceeded: Exceeded) -> Step {
-    Step::host(
+pub(crate) fn too_large(verb: &'static str, exceeded: Exceeded) -> FailedOperation {
+    FailedOperation::host(
         verb,
         ErrorCode::TooLarge,
         format!("file too large: {exceeded}"),
     )
 }
 
-fn code(error: &io::Error) -> ErrorCode {
+fn error_code(error: &io::Error) -> ErrorCode {
     match error.kind() {
         io::ErrorKind::NotFound => ErrorCode::NotFound,
         io::ErrorKind::PermissionDenied | io::ErrorKind::ReadOnlyFilesystem => ErrorCode::Denied,
@@ -113,7 +113,7 @@ fn code(error: &io::Error) -> ErrorCode {
 }
 
 /// The system's error message, starting with a lowercase letter.
-fn words(error: &io::Error) -> String {
+fn system_message(error: &io::Error) -> String {
     let text = pravo_diag::reason(error);
     let mut characters = text.chars();
     characters

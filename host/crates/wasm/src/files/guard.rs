@@ -16,8 +16,8 @@ use rustix::fd::AsFd;
 use rustix::fs::{AtFlags, CWD, statat};
 
 use super::MAX_LINKS;
-use super::entry::Entry;
-use super::error::Step;
+use super::entry::DirectoryEntry;
+use super::error::FailedOperation;
 use crate::bindings::files::ErrorCode;
 
 /// How many levels above an entry the guard looks for a protected directory. Protected directories
@@ -159,12 +159,15 @@ impl Guard {
     }
 
     /// Refuses to create, write or remove a protected entry.
-    pub(super) fn check(&self, verb: &'static str, entry: &Entry) -> Result<(), Step> {
+    pub(super) fn check(
+        &self,
+        verb: &'static str,
+        entry: &DirectoryEntry,
+    ) -> Result<(), FailedOperation> {
         let name = fold(entry.name.as_os_str());
-        let is_reserved = self
-            .reserved
-            .iter()
-            .any(|(directory, pattern)| pattern.matches(&name) && lies_in(entry, directory));
+        let is_reserved = self.reserved.iter().any(|(directory, pattern)| {
+            pattern.matches(&name) && is_in_directory(entry, directory)
+        });
         // An inode may since have been freed and reused for another file.
         let is_protected = |id: FileId| {
             self.existing
@@ -172,31 +175,47 @@ impl Guard {
                 .is_some_and(|path| FileId::of(path) == Some(id))
         };
         if is_reserved
-            || identity(entry)
+            || file_id(entry)
                 .into_iter()
                 .chain(ancestors(entry).take(MAX_DEPTH))
                 .any(is_protected)
         {
-            return Err(Step::host(verb, ErrorCode::Denied, reserved::DENIAL));
+            return Err(FailedOperation::host(
+                verb,
+                ErrorCode::Denied,
+                reserved::DENIAL,
+            ));
         }
         Ok(())
     }
 
     /// Refuses to remove or replace a directory or link on the path to something that is protected
     /// or granted.
-    pub(super) fn check_move(&self, verb: &'static str, entry: &Entry) -> Result<(), Step> {
-        let (name, id) = (fold(entry.name.as_os_str()), identity(entry));
-        let is_entry = |step: &Path| match FileId::at(CWD, step, AtFlags::SYMLINK_NOFOLLOW) {
-            Some(found) => Some(found) == id,
-            None => {
-                step.file_name().is_some_and(|other| fold(other) == name)
-                    && step.parent().is_some_and(|parent| lies_in(entry, parent))
-            }
-        };
-        if steps(&self.pinned).iter().any(|step| is_entry(step)) {
+    pub(super) fn check_move(
+        &self,
+        verb: &'static str,
+        entry: &DirectoryEntry,
+    ) -> Result<(), FailedOperation> {
+        let (name, id) = (fold(entry.name.as_os_str()), file_id(entry));
+        let is_entry =
+            |traversed: &Path| match FileId::at(CWD, traversed, AtFlags::SYMLINK_NOFOLLOW) {
+                Some(found) => Some(found) == id,
+                None => {
+                    traversed
+                        .file_name()
+                        .is_some_and(|other| fold(other) == name)
+                        && traversed
+                            .parent()
+                            .is_some_and(|parent| is_in_directory(entry, parent))
+                }
+            };
+        if traversed_paths(&self.pinned)
+            .iter()
+            .any(|traversed| is_entry(traversed))
+        {
             let text = "permission denied: it leads to pravo's own files or to an allowed \
                         directory, and no provider may move it";
-            return Err(Step::host(verb, ErrorCode::Denied, text));
+            return Err(FailedOperation::host(verb, ErrorCode::Denied, text));
         }
         Ok(())
     }
@@ -218,16 +237,16 @@ pub(super) fn is_same_file(file: impl AsFd, path: &Path) -> bool {
         .is_ok_and(|stat| FileId::of(path) == Some(FileId(stat.st_dev.into(), stat.st_ino.into())))
 }
 
-fn identity(entry: &Entry) -> Option<FileId> {
+fn file_id(entry: &DirectoryEntry) -> Option<FileId> {
     FileId::at(&entry.directory, &entry.name, AtFlags::SYMLINK_NOFOLLOW)
 }
 
-fn lies_in(entry: &Entry, directory: &Path) -> bool {
+fn is_in_directory(entry: &DirectoryEntry, directory: &Path) -> bool {
     ancestors(entry).next() == FileId::of(directory)
 }
 
 /// The directory of an entry, and its ancestors.
-fn ancestors(entry: &Entry) -> impl Iterator<Item = FileId> {
+fn ancestors(entry: &DirectoryEntry) -> impl Iterator<Item = FileId> {
     let mut path = PathBuf::from(".");
     std::iter::successors(
         FileId::at(&entry.directory, &path, AtFlags::empty()),
@@ -239,17 +258,17 @@ fn ancestors(entry: &Entry) -> impl Iterator<Item = FileId> {
 }
 
 /// Every directory and link that the system passes when it resolves the paths.
-fn steps(paths: &[PathBuf]) -> HashSet<PathBuf> {
+fn traversed_paths(paths: &[PathBuf]) -> HashSet<PathBuf> {
     let mut found = HashSet::new();
-    let mut open: Vec<(PathBuf, usize)> = paths.iter().map(|path| (path.clone(), 0)).collect();
-    while let Some((path, links)) = open.pop() {
-        for step in path
+    let mut pending: Vec<(PathBuf, usize)> = paths.iter().map(|path| (path.clone(), 0)).collect();
+    while let Some((path, links)) = pending.pop() {
+        for traversed in path
             .ancestors()
-            .take_while(|step| found.insert(step.to_path_buf()))
+            .take_while(|traversed| found.insert(traversed.to_path_buf()))
         {
-            if let (Ok(target), true) = (step.read_link(), links < MAX_LINKS) {
-                open.push((
-                    step.with_file_name(target).components().collect(),
+            if let (Ok(target), true) = (traversed.read_link(), links < MAX_LINKS) {
+                pending.push((
+                    traversed.with_file_name(target).components().collect(),
                     links + 1,
                 ));
             }

@@ -8,7 +8,7 @@ use crate::guest::Guest;
 use crate::limits::Limit;
 
 use super::error::FileError;
-use super::{CallFiles, Operation};
+use super::{CallFiles, FileOperation};
 
 type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
@@ -33,7 +33,7 @@ impl Guest {
     }
 
     /// Runs an operation on a thread that may block.
-    async fn on_files<T: Send + 'static>(
+    async fn run_blocking<T: Send + 'static>(
         &mut self,
         run: impl FnOnce(&CallFiles) -> Result<T, FileError> + Send + 'static,
     ) -> Outcome<T> {
@@ -58,7 +58,7 @@ impl Guest {
 
     /// Counts files and directories after they were created, so the one that exceeds the limit
     /// already exists.
-    fn count_made(&mut self, outcome: Outcome<u64>) -> Outcome<()> {
+    fn count_created(&mut self, outcome: Outcome<u64>) -> Outcome<()> {
         let outcome = outcome?;
         self.call.created = self
             .call
@@ -79,9 +79,9 @@ impl Host for Guest {
     async fn read(&mut self, path: String) -> Outcome<Vec<u8>> {
         let limits = self.shared.limits.clone();
         self.call.has_read_file = true;
-        self.on_files(move |files| {
+        self.run_blocking(move |files| {
             files.note_input(FileQuery::Read, &path);
-            files.record(Operation::Read, &path, files.read(&path, &limits))
+            files.record(FileOperation::Read, &path, files.read(&path, &limits))
         })
         .await
     }
@@ -95,56 +95,58 @@ impl Host for Guest {
     ) -> Outcome<()> {
         self.count_written(&contents)?;
         let outcome = self
-            .on_files(move |files| {
+            .run_blocking(move |files| {
                 files.record(
-                    Operation::Write,
+                    FileOperation::Write,
                     &path,
                     files.write(&path, &contents, how, mode),
                 )
             })
             .await;
-        self.count_made(outcome)
+        self.count_created(outcome)
     }
 
     async fn stat(&mut self, path: String, follow: bool) -> Outcome<Metadata> {
-        self.on_files(move |files| {
+        self.run_blocking(move |files| {
             let query = if follow {
                 FileQuery::Stat
             } else {
                 FileQuery::Lstat
             };
             files.note_input(query, &path);
-            files.record(Operation::Stat, &path, files.stat(&path, follow))
+            files.record(FileOperation::Stat, &path, files.stat(&path, follow))
         })
         .await
     }
 
     async fn create_directory(&mut self, path: String, mode: u32, recursive: bool) -> Outcome<()> {
         let outcome = self
-            .on_files(move |files| {
+            .run_blocking(move |files| {
                 let outcome = files.create_directory(&path, mode, recursive);
                 // A directory that exists already has only been looked at.
                 let operation = if outcome == Ok(0) {
-                    Operation::Stat
+                    FileOperation::Stat
                 } else {
-                    Operation::CreateDirectory
+                    FileOperation::CreateDirectory
                 };
                 files.record(operation, &path, outcome)
             })
             .await;
-        self.count_made(outcome)
+        self.count_created(outcome)
     }
 
     async fn remove_file(&mut self, path: String) -> Outcome<()> {
         let checked = path.clone();
         let outcome = self
-            .on_files(move |files| files.record(Operation::Remove, &path, files.remove_file(&path)))
+            .run_blocking(move |files| {
+                files.record(FileOperation::Remove, &path, files.remove_file(&path))
+            })
             .await?;
         if let Err(error) = &outcome
             && !self.files().is_writable(&checked)
         {
             let found = self
-                .on_files(move |files| files.stat(&checked, false))
+                .run_blocking(move |files| files.stat(&checked, false))
                 .await?;
             if !found.is_err_and(|error| error.code == ErrorCode::NotFound) {
                 self.call.refused_removal = Some(error.message.clone());
@@ -154,9 +156,9 @@ impl Host for Guest {
     }
 
     async fn remove_directory(&mut self, path: String) -> Outcome<()> {
-        self.on_files(move |files| {
+        self.run_blocking(move |files| {
             files.record(
-                Operation::RemoveDirectory,
+                FileOperation::RemoveDirectory,
                 &path,
                 files.remove_directory(&path),
             )
@@ -165,16 +167,20 @@ impl Host for Guest {
     }
 
     async fn rename(&mut self, old: String, new: String) -> Outcome<()> {
-        self.on_files(move |files| {
-            files.record(Operation::RenameTo(&new), &old, files.rename(&old, &new))
+        self.run_blocking(move |files| {
+            files.record(
+                FileOperation::RenameTo(&new),
+                &old,
+                files.rename(&old, &new),
+            )
         })
         .await
     }
 
     async fn list_directory(&mut self, path: String) -> Outcome<Vec<String>> {
-        self.on_files(move |files| {
+        self.run_blocking(move |files| {
             files.note_input(FileQuery::List, &path);
-            files.record(Operation::List, &path, files.list_directory(&path))
+            files.record(FileOperation::List, &path, files.list_directory(&path))
         })
         .await
     }

@@ -13,9 +13,9 @@ const MAX_QUERIES: usize = 20_000;
 
 /// The queries of a call, each with the hash of its first answer.
 #[derive(Clone, Default)]
-pub(crate) struct Inputs(Arc<Mutex<BTreeMap<FileQuery, [u8; 32]>>>);
+pub(crate) struct InputRecorder(Arc<Mutex<BTreeMap<FileQuery, [u8; 32]>>>);
 
-impl Inputs {
+impl InputRecorder {
     fn answers(&self) -> MutexGuard<'_, BTreeMap<FileQuery, [u8; 32]>> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }

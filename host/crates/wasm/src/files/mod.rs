@@ -2,10 +2,10 @@
 //!
 //! These rules hold for every version of the world:
 //!
-//! - Every operation states the access that it needs and goes through [`CallFiles::at`], the only
+//! - Every operation states the access that it needs and goes through [`CallFiles::with_granted_path`], the only
 //!   code that uses the opened directories. It lets a change pass only if the phase of the call does.
 //! - A symbolic link is followed only if its target is granted.
-//! - Every change goes through [`CallFiles::entry`], whose guard protects pravo's own files.
+//! - Every change goes through [`CallFiles::writable_entry`], whose guard protects pravo's own files.
 //! - A third party's component is kept from Git's files and from hidden entries (`hidden`), and from
 //!   the states, plans and code of any root (`project`).
 //! - Only regular files are read and written, because a pipe or a device could block the host
@@ -47,29 +47,29 @@ use pravo_protected::{Kind, Project};
 
 use crate::bindings::files::ErrorCode;
 pub use advice::Served;
-pub(crate) use atomic::Replacement;
+pub(crate) use atomic::AtomicReplacement;
 pub(crate) use call::CallFiles;
 pub(crate) use error::FileError;
-use error::{During, Step};
+use error::{During, FailedOperation};
 use guard::Guard;
 pub use guard::Protected;
-pub(crate) use inputs::Inputs;
-pub(crate) use record::Operation;
-use resolve::{MAX_PATH, Steps, below, spellings};
+pub(crate) use inputs::InputRecorder;
+pub(crate) use record::FileOperation;
+use resolve::{MAX_PATH, PathComponents, relative_path, spellings};
 
 /// How many links are followed on the way to a file.
 const MAX_LINKS: usize = 40;
 
 /// Held for reading while a path is checked and opened, and for writing while a name is moved or
 /// removed. So no provider can swap a link in between, or open contents by their temporary name.
-static NAMES: RwLock<()> = RwLock::new(());
+static RENAME_LOCK: RwLock<()> = RwLock::new(());
 
 /// The granted directories of one provider.
 #[derive(Debug)]
-pub(crate) struct Files {
+pub(crate) struct FileSandbox {
     /// The root directory of the specification, which relative paths are resolved against.
-    root: Steps,
-    granted: Vec<Granted>,
+    root: PathComponents,
+    granted: Vec<ResolvedGrant>,
     protected: Vec<Protected>,
     /// Files that cannot be read.
     concealed: Vec<PathBuf>,
@@ -80,7 +80,7 @@ pub(crate) struct Files {
     /// Created before the first change.
     guard: OnceLock<Guard>,
     /// The states, keys and variable files that the run's settings name.
-    named: Vec<(PathBuf, Kind)>,
+    withheld: Vec<(PathBuf, Kind)>,
     environment: Environment,
     served: Option<Served>,
     /// Created when a third party's component first uses a file.
@@ -89,14 +89,14 @@ pub(crate) struct Files {
 
 /// A granted file or directory. A directory is opened when it is first needed.
 #[derive(Debug)]
-struct Granted {
+struct ResolvedGrant {
     path: PathBuf,
     /// Its absolute path, both as written and with links resolved.
-    spellings: Vec<Steps>,
+    spellings: Vec<PathComponents>,
     /// The grant as the operator wrote it.
-    written: FileGrant,
+    declared: FileGrant,
     /// If set, only this entry of the directory is granted.
-    only: Option<PathBuf>,
+    only_entry: Option<PathBuf>,
     directory: Mutex<Option<Arc<Dir>>>,
 }
 
@@ -104,30 +104,30 @@ struct Granted {
 struct GrantedPath {
     directory: Arc<Dir>,
     /// The granted directory's absolute path.
-    above: Steps,
+    directory_path: PathComponents,
     relative: PathBuf,
     /// Whether only one entry of the directory is granted.
-    is_single: bool,
+    is_single_file: bool,
 }
 
 /// Whether the last component of a path is followed if it is a link.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Last {
-    Followed,
-    Itself,
+pub(crate) enum FinalSymlink {
+    Follow,
+    NoFollow,
 }
 
-impl Files {
+impl FileSandbox {
     /// The directories of the grants. Nothing is opened yet.
     pub(crate) fn new(root_directory: &Path, grants: &Grants) -> Self {
         let root = spellings(root_directory)
             .into_iter()
             .next()
-            .unwrap_or_else(|| Steps::written("/"));
+            .unwrap_or_else(|| PathComponents::parse("/"));
         let granted = grants
             .fs
             .iter()
-            .map(|grant| Granted::new(&root, grant.clone()));
+            .map(|grant| ResolvedGrant::new(&root, grant.clone()));
         Self {
             granted: granted.collect(),
             root,
@@ -136,7 +136,7 @@ impl Files {
             scope: Scope::default(),
             is_bundled: false,
             guard: OnceLock::new(),
-            named: Vec::new(),
+            withheld: Vec::new(),
             served: None,
             environment: Environment::default(),
             project: OnceLock::new(),
@@ -148,7 +148,7 @@ impl Files {
     pub(crate) fn with_entries(mut self, entries: &[FileGrant]) -> Self {
         let granted = entries
             .iter()
-            .filter_map(|entry| Granted::of_entry(&self.root, entry));
+            .filter_map(|entry| ResolvedGrant::of_entry(&self.root, entry));
         self.granted.extend(granted);
         self
     }
@@ -160,7 +160,7 @@ impl Files {
             let in_unit = self
                 .grants()
                 .into_iter()
-                .map(|grant| Granted::new(&unit, grant));
+                .map(|grant| ResolvedGrant::new(&unit, grant));
             self.granted.extend(in_unit);
         }
         self
@@ -168,9 +168,9 @@ impl Files {
 
     /// The second directory at which relative grants start. A bundled provider has none, because only
     /// the guard restricts it, and that does not know the unit's files.
-    fn unit(&self) -> Option<Steps> {
+    fn unit(&self) -> Option<PathComponents> {
         let unit = self.served.as_ref()?.unit.as_ref()?.to_str()?;
-        (!self.is_bundled).then(|| Steps::written(unit))
+        (!self.is_bundled).then(|| PathComponents::parse(unit))
     }
 
     /// Protects these files in addition to pravo's own files in the root directory.
@@ -186,11 +186,11 @@ impl Files {
     /// Keeps a third party's component from the files that a run and its environment name.
     pub(crate) fn withholding(
         self,
-        named: Vec<(PathBuf, Kind)>,
+        withheld: Vec<(PathBuf, Kind)>,
         environment: &Environment,
     ) -> Self {
         Self {
-            named,
+            withheld,
             environment: environment.clone(),
             ..self
         }
@@ -210,7 +210,7 @@ impl Files {
     pub(crate) fn grants(&self) -> BTreeSet<FileGrant> {
         self.granted
             .iter()
-            .map(|grant| grant.written.clone())
+            .map(|grant| grant.declared.clone())
             .collect()
     }
 
@@ -228,7 +228,7 @@ impl Files {
 
     /// The absolute path of the root directory.
     pub(crate) fn root(&self) -> String {
-        self.root.absolute()
+        self.root.to_absolute_path()
     }
 
     fn is_root(&self, path: &str) -> bool {
@@ -236,31 +236,31 @@ impl Files {
     }
 
     /// The absolute form of a path.
-    fn absolute(&self, path: &str) -> Steps {
+    fn absolute(&self, path: &str) -> PathComponents {
         if path.starts_with('/') {
-            Steps::written(path)
+            PathComponents::parse(path)
         } else {
-            Steps::written(&format!("{}/{path}", self.root.absolute()))
+            PathComponents::parse(&format!("{}/{path}", self.root.to_absolute_path()))
         }
     }
 
     /// Opens the directory through which a grant reaches a path.
     fn open_grant(
         &self,
-        grant: &Granted,
-        spelling: &Steps,
+        grant: &ResolvedGrant,
+        spelling: &PathComponents,
         relative: PathBuf,
         access: Access,
     ) -> Result<GrantedPath, FileError> {
-        let failed = |step: Step| step.about(&grant.path.to_string_lossy());
-        if grant.only.is_none()
+        let failed = |step: FailedOperation| step.for_path(&grant.path.to_string_lossy());
+        if grant.only_entry.is_none()
             && relative == Path::new(".")
-            && let Some(file) = self.open_single(spelling, access)
+            && let Some(file) = self.open_single_file(spelling, access)
         {
             return file.during("open").map_err(failed);
         }
         let directory = self
-            .copy_of(grant, &relative)
+            .scratch_copy_of(grant, &relative)
             .map_or_else(
                 || grant.open(access),
                 |copy| open_granted(&copy).map(Arc::new),
@@ -269,32 +269,33 @@ impl Files {
             .map_err(failed)?;
         Ok(GrantedPath {
             directory,
-            above: spelling.clone(),
+            directory_path: spelling.clone(),
             relative,
-            is_single: false,
+            is_single_file: false,
         })
     }
 
     /// A granted path that is not a directory is reached through the directory above it.
-    fn open_single(
+    fn open_single_file(
         &self,
-        spelling: &Steps,
+        spelling: &PathComponents,
         access: Access,
     ) -> Option<std::io::Result<GrantedPath>> {
-        let path = Some(PathBuf::from(spelling.absolute())).filter(|path| !path.is_dir())?;
+        let path =
+            Some(PathBuf::from(spelling.to_absolute_path())).filter(|path| !path.is_dir())?;
         let (parent, name) = (pravo_files::real_path(path.parent()?)?, path.file_name()?);
         let opened = open_or_create(&self.scope.current(&parent), access);
         Some(opened.map(|directory| GrantedPath {
             directory: Arc::new(directory),
-            above: Steps::written(&parent.to_string_lossy()),
+            directory_path: PathComponents::parse(&parent.to_string_lossy()),
             relative: name.into(),
-            is_single: true,
+            is_single_file: true,
         }))
     }
 
     /// The counterpart of a granted directory, if a path below it is in a checkout that has a
     /// scratch copy. A binary may have written the file there.
-    fn copy_of(&self, grant: &Granted, relative: &Path) -> Option<PathBuf> {
+    fn scratch_copy_of(&self, grant: &ResolvedGrant, relative: &Path) -> Option<PathBuf> {
         let copy = self.scope.scratch_copy()?;
         let directory = pravo_files::real_path(&grant.path)?;
         self.scope
@@ -320,20 +321,20 @@ fn open_or_create(path: &Path, access: Access) -> std::io::Result<Dir> {
     }
 }
 
-impl Granted {
-    fn new(root: &Steps, written: FileGrant) -> Self {
-        let path = Path::new(&root.absolute()).join(written.path.as_str());
+impl ResolvedGrant {
+    fn new(root: &PathComponents, declared: FileGrant) -> Self {
+        let path = Path::new(&root.to_absolute_path()).join(declared.path.as_str());
         Self {
             spellings: spellings(&path),
             path,
-            written,
-            only: None,
+            declared,
+            only_entry: None,
             directory: Mutex::default(),
         }
     }
 
     /// Anything but an existing directory is reached through the directory above it.
-    fn of_entry(root: &Steps, entry: &FileGrant) -> Option<Self> {
+    fn of_entry(root: &PathComponents, entry: &FileGrant) -> Option<Self> {
         let whole = Self::new(root, entry.clone());
         if whole.path.is_dir() {
             return Some(whole);
@@ -344,18 +345,18 @@ impl Granted {
             access: entry.access,
         };
         Some(Self {
-            only: Some(name.into()),
+            only_entry: Some(name.into()),
             ..Self::new(root, above)
         })
     }
 
     /// The path from the directory to a target, if the grant includes that. It always includes the
     /// directory itself, which may have to be created.
-    fn relative(&self, target: &Steps, spelling: &Steps) -> Option<PathBuf> {
-        let Some(name) = &self.only else {
-            return below(target, spelling);
+    fn relative(&self, target: &PathComponents, spelling: &PathComponents) -> Option<PathBuf> {
+        let Some(name) = &self.only_entry else {
+            return relative_path(target, spelling);
         };
-        below(&target.normal(), spelling)
+        relative_path(&target.normalized(), spelling)
             .filter(|path| path == Path::new(".") || path.starts_with(name))
     }
 
@@ -376,31 +377,35 @@ impl Granted {
 impl GrantedPath {
     /// The path with its first link replaced by the link's target. The result has to be resolved
     /// from the beginning.
-    fn first_link(&self, last: Last) -> Option<Steps> {
-        let steps: Vec<_> = self.relative.components().collect();
-        let followed = if last == Last::Followed {
-            steps.len()
+    fn expand_first_link(&self, final_symlink: FinalSymlink) -> Option<PathComponents> {
+        let components: Vec<_> = self.relative.components().collect();
+        let followed = if final_symlink == FinalSymlink::Follow {
+            components.len()
         } else {
-            steps.len().saturating_sub(1)
+            components.len().saturating_sub(1)
         };
         (1..=followed).find_map(|end| {
-            let (way, rest) = steps.split_at_checked(end)?;
-            let way: PathBuf = way.iter().collect();
-            if !self.directory.symlink_metadata(&way).ok()?.is_symlink() {
+            let (prefix, rest) = components.split_at_checked(end)?;
+            let prefix: PathBuf = prefix.iter().collect();
+            if !self.directory.symlink_metadata(&prefix).ok()?.is_symlink() {
                 return None;
             }
-            let link = self.directory.read_link_contents(&way).ok()?;
-            let holder = Path::new(&self.above.absolute()).join(way.parent()?);
+            let link = self.directory.read_link_contents(&prefix).ok()?;
+            let link_directory =
+                Path::new(&self.directory_path.to_absolute_path()).join(prefix.parent()?);
             let rest: PathBuf = rest.iter().collect();
-            Some(Steps::written(holder.join(link).join(rest).to_str()?))
+            Some(PathComponents::parse(
+                link_directory.join(link).join(rest).to_str()?,
+            ))
         })
     }
 }
 
 /// Rejects a string that cannot be a path.
-fn check_text(verb: &'static str, path: &str) -> Result<(), FileError> {
-    let refuse =
-        |code, text| Err(Step::host(verb, code, text).about(&crate::text::one_line(path, 200)));
+fn check_path_syntax(verb: &'static str, path: &str) -> Result<(), FileError> {
+    let refuse = |code, text| {
+        Err(FailedOperation::host(verb, code, text).for_path(&crate::text::one_line(path, 200)))
+    };
     if path.is_empty() {
         return refuse(ErrorCode::NotFound, "no such file or directory");
     }

@@ -7,10 +7,10 @@ use cap_std::fs::{Dir, DirBuilder, File, Metadata, OpenOptions};
 use pravo_model::capability::Access;
 use rustix::fs::OFlags;
 
-use super::entry::{Entry, MODE};
-use super::error::{During, FileError, Step, too_large};
+use super::entry::{DirectoryEntry, PERMISSION_BITS};
+use super::error::{During, FailedOperation, FileError, too_large};
 use super::guard::is_same_file;
-use super::{CallFiles, Last};
+use super::{CallFiles, FinalSymlink};
 use crate::bindings::files::{self, ErrorCode, FileType, WriteMode};
 use crate::limits::{Limit, Limits};
 
@@ -20,14 +20,14 @@ const MAX_ENTRIES: usize = 100_000;
 impl CallFiles {
     /// A regular file, opened for reading.
     pub(crate) fn open(&self, path: &str) -> Result<std::fs::File, FileError> {
-        self.at_real(
+        self.with_resolved_path(
             "open",
             path,
             Access::Read,
-            Last::Followed,
+            FinalSymlink::Follow,
             |directory, relative, real| {
                 let file = directory
-                    .open_with(relative, &options(OpenOptions::new().read(true)))
+                    .open_with(relative, &nonblocking(OpenOptions::new().read(true)))
                     .during("open")?;
                 check_regular("read", &file, path)?;
                 if self
@@ -41,14 +41,14 @@ impl CallFiles {
                     })
                     .any(|concealed| is_same_file(&file, &concealed))
                 {
-                    return Err(Step::host(
+                    return Err(FailedOperation::host(
                         "open",
                         ErrorCode::Denied,
                         "permission denied: it supplies a provider's credential, which only pravo \
                          may read",
                     ));
                 }
-                self.check_use("open", real.as_deref(), Access::Read)?;
+                self.check_project_rules("open", real.as_deref(), Access::Read)?;
                 Ok(file.into_std())
             },
         )
@@ -56,15 +56,15 @@ impl CallFiles {
 
     /// The contents of a file.
     pub(crate) fn read(&self, path: &str, limits: &Limits) -> Result<Vec<u8>, FileError> {
-        let most = limits.get(Limit::Transfer);
+        let max_bytes = limits.get(Limit::Transfer);
         let mut contents = Vec::new();
         self.open(path)?
-            .take(most.saturating_add(1))
+            .take(max_bytes.saturating_add(1))
             .read_to_end(&mut contents)
             .during("read")
-            .map_err(|step| step.about(path))?;
-        if u64::try_from(contents.len()).is_ok_and(|length| length > most) {
-            return Err(too_large("read", limits.exceeded(Limit::Transfer)).about(path));
+            .map_err(|failed| failed.for_path(path))?;
+        if u64::try_from(contents.len()).is_ok_and(|length| length > max_bytes) {
+            return Err(too_large("read", limits.exceeded(Limit::Transfer)).for_path(path));
         }
         Ok(contents)
     }
@@ -79,13 +79,13 @@ impl CallFiles {
     ) -> Result<u64, FileError> {
         if path.ends_with('/') {
             let refused = |_: &Dir, _: &Path| {
-                Err(Step {
+                Err(FailedOperation {
                     verb: "open",
-                    error: super::error::Fault::System(io::ErrorKind::IsADirectory.into()),
+                    error: super::error::FailureCause::System(io::ErrorKind::IsADirectory.into()),
                 })
             };
             return self
-                .at("open", path, Access::Write, Last::Followed, refused)
+                .with_granted_path("open", path, Access::Write, FinalSymlink::Follow, refused)
                 .map_err(|error| is_a_directory(error, path));
         }
         if how == WriteMode::Atomic {
@@ -93,30 +93,30 @@ impl CallFiles {
         }
         // A link is kept, and its target is written. A file that must be new cannot have the name
         // of a link.
-        let entry = self.entry(
+        let entry = self.writable_entry(
             "open",
             path,
             if how == WriteMode::CreateNew {
-                Last::Itself
+                FinalSymlink::NoFollow
             } else {
-                Last::Followed
+                FinalSymlink::Follow
             },
         )?;
         let in_place = || {
-            let (mut file, made) =
-                entry.creating("open", || open_to_write(&entry, how, mode).during("open"))?;
+            let (mut file, created) = entry
+                .with_creation_check("open", || open_to_write(&entry, how, mode).during("open"))?;
             check_regular("open", &file, path)?;
-            file.write_all(contents).during("write").map(|()| made)
+            file.write_all(contents).during("write").map(|()| created)
         };
-        in_place().map_err(|step| step.about(path))
+        in_place().map_err(|failed| failed.for_path(path))
     }
 
     /// The metadata of a file.
     pub(crate) fn stat(&self, path: &str, follow: bool) -> Result<files::Metadata, FileError> {
-        let (verb, last) = if follow {
-            ("stat", Last::Followed)
+        let (verb, final_symlink) = if follow {
+            ("stat", FinalSymlink::Follow)
         } else {
-            ("lstat", Last::Itself)
+            ("lstat", FinalSymlink::NoFollow)
         };
         // Providers look at a file's directory before they write it. That must not take a grant for the
         // whole root.
@@ -125,22 +125,28 @@ impl CallFiles {
         {
             return Ok(describe(&Metadata::from_just_metadata(metadata)));
         }
-        self.at(verb, path, Access::Read, last, |directory, relative| {
-            let metadata = if follow {
-                directory.metadata(relative)
-            } else {
-                directory.symlink_metadata(relative)
-            }
-            .during(verb)?;
-            if path.ends_with('/') && !metadata.is_dir() {
-                return Err(Step::host(
-                    verb,
-                    ErrorCode::NotADirectory,
-                    "not a directory",
-                ));
-            }
-            Ok(describe(&metadata))
-        })
+        self.with_granted_path(
+            verb,
+            path,
+            Access::Read,
+            final_symlink,
+            |directory, relative| {
+                let metadata = if follow {
+                    directory.metadata(relative)
+                } else {
+                    directory.symlink_metadata(relative)
+                }
+                .during(verb)?;
+                if path.ends_with('/') && !metadata.is_dir() {
+                    return Err(FailedOperation::host(
+                        verb,
+                        ErrorCode::NotADirectory,
+                        "not a directory",
+                    ));
+                }
+                Ok(describe(&metadata))
+            },
+        )
     }
 
     /// Creates a directory. Returns the number of directories created.
@@ -151,7 +157,7 @@ impl CallFiles {
         recursive: bool,
     ) -> Result<u64, FileError> {
         if !recursive {
-            let entry = self.entry("mkdir", path, Last::Itself)?;
+            let entry = self.writable_entry("mkdir", path, FinalSymlink::NoFollow)?;
             let create = || {
                 entry
                     .directory
@@ -159,22 +165,24 @@ impl CallFiles {
                     .during("mkdir")
             };
             return entry
-                .creating("mkdir", create)
+                .with_creation_check("mkdir", create)
                 .map(|()| 1)
-                .map_err(|step| step.about(path));
+                .map_err(|failed| failed.for_path(path));
         }
         if !path.is_empty() {
-            super::check_text("mkdir", path)?;
+            super::check_path_syntax("mkdir", path)?;
         }
-        let mut made = 0;
+        let mut created = 0;
         for part in prefixes(path) {
             match self.stat(part, true) {
                 Ok(metadata) if metadata.file_type == FileType::Directory => continue,
                 Ok(_) => {
-                    return Err(
-                        Step::host("mkdir", ErrorCode::NotADirectory, "not a directory")
-                            .about(part),
-                    );
+                    return Err(FailedOperation::host(
+                        "mkdir",
+                        ErrorCode::NotADirectory,
+                        "not a directory",
+                    )
+                    .for_path(part));
                 }
                 // Directories above the granted one are not visible, and do not have to be created.
                 Err(error) if error.code == ErrorCode::Denied && part != path => continue,
@@ -185,7 +193,7 @@ impl CallFiles {
                         directory.symlink_metadata(relative).during("mkdir")
                     };
                     let refused = self
-                        .at("mkdir", part, Access::Write, Last::Followed, look)
+                        .with_granted_path("mkdir", part, Access::Write, FinalSymlink::Follow, look)
                         .err()
                         .unwrap_or(error);
                     return Err(FileError {
@@ -199,14 +207,14 @@ impl CallFiles {
                 Err(_) => {}
             }
             match self.create_directory(part, mode, false) {
-                Ok(count) => made += count,
+                Ok(count) => created += count,
                 // Another call has created it in the meantime.
                 Err(error) if error.code == ErrorCode::AlreadyExists && self.is_directory(part) => {
                 }
                 Err(error) => return Err(error),
             }
         }
-        Ok(made)
+        Ok(created)
     }
 
     fn is_directory(&self, path: &str) -> bool {
@@ -217,24 +225,27 @@ impl CallFiles {
     /// Removes a file or a link.
     pub(crate) fn remove_file(&self, path: &str) -> Result<(), FileError> {
         if path.ends_with('/') {
-            return Err(
-                Step::host("remove", ErrorCode::NotADirectory, "not a directory").about(path),
-            );
+            return Err(FailedOperation::host(
+                "remove",
+                ErrorCode::NotADirectory,
+                "not a directory",
+            )
+            .for_path(path));
         }
         let entry = self.movable_entry("remove", path)?;
-        self.moving("remove", &[&entry], || {
+        self.with_move_checks("remove", &[&entry], || {
             entry.directory.remove_file(&entry.name).during("remove")
         })
-        .map_err(|step| step.about(path))
+        .map_err(|failed| failed.for_path(path))
     }
 
     /// Removes an empty directory.
     pub(crate) fn remove_directory(&self, path: &str) -> Result<(), FileError> {
         let entry = self.movable_entry("remove", path)?;
-        self.moving("remove", &[&entry], || {
+        self.with_move_checks("remove", &[&entry], || {
             entry.directory.remove_dir(&entry.name).during("remove")
         })
-        .map_err(|step| step.about(path))
+        .map_err(|failed| failed.for_path(path))
     }
 
     /// Renames a file or a directory.
@@ -249,24 +260,24 @@ impl CallFiles {
                 .rename(&from.name, &to.directory, &to.name)
                 .during("rename")
         };
-        self.moving("rename", &[&from, &to], rename)
-            .map_err(|step| step.about(&format!("{old} {new}")))
+        self.with_move_checks("rename", &[&from, &to], rename)
+            .map_err(|failed| failed.for_path(&format!("{old} {new}")))
     }
 
     /// The names in a directory, sorted.
     pub(crate) fn list_directory(&self, path: &str) -> Result<Vec<String>, FileError> {
-        self.at(
+        self.with_granted_path(
             "open",
             path,
             Access::Read,
-            Last::Followed,
+            FinalSymlink::Follow,
             |directory, relative| {
                 let mut names = Vec::new();
                 for entry in directory.read_dir(relative).during("open")? {
                     let name = entry.during("read")?.file_name();
                     names.push(name.to_string_lossy().into_owned());
                     if names.len() > MAX_ENTRIES {
-                        return Err(Step::host(
+                        return Err(FailedOperation::host(
                             "read",
                             ErrorCode::TooLarge,
                             format!("the directory has more than {MAX_ENTRIES} entries"),
@@ -284,7 +295,7 @@ impl CallFiles {
 /// is missing or not granted.
 fn is_a_directory(error: FileError, path: &str) -> FileError {
     if error.code == ErrorCode::IsADirectory {
-        Step::host("open", ErrorCode::IsADirectory, "is a directory").about(path)
+        FailedOperation::host("open", ErrorCode::IsADirectory, "is a directory").for_path(path)
     } else {
         error
     }
@@ -303,7 +314,7 @@ fn prefixes(path: &str) -> impl Iterator<Item = &str> {
 }
 
 /// Options with which opening a file never blocks.
-fn options(options: &mut OpenOptions) -> OpenOptions {
+fn nonblocking(options: &mut OpenOptions) -> OpenOptions {
     #[cfg(unix)]
     cap_std::fs::OpenOptionsExt::custom_flags(
         options,
@@ -315,15 +326,15 @@ fn options(options: &mut OpenOptions) -> OpenOptions {
 fn directory_builder(mode: u32) -> DirBuilder {
     let mut builder = DirBuilder::new();
     #[cfg(unix)]
-    cap_std::fs::DirBuilderExt::mode(&mut builder, mode & MODE);
+    cap_std::fs::DirBuilderExt::mode(&mut builder, mode & PERMISSION_BITS);
     builder
 }
 
 /// Opens a file for writing. Also returns whether it was created.
-fn open_to_write(entry: &Entry, how: WriteMode, mode: u32) -> io::Result<(File, u64)> {
+fn open_to_write(entry: &DirectoryEntry, how: WriteMode, mode: u32) -> io::Result<(File, u64)> {
     let create = |flags| {
         entry
-            .open(flags | OFlags::CREATE, mode & MODE)
+            .open(flags | OFlags::CREATE, mode & PERMISSION_BITS)
             .map(|file| (file, 1))
     };
     let flags = match how {
@@ -337,20 +348,24 @@ fn open_to_write(entry: &Entry, how: WriteMode, mode: u32) -> io::Result<(File, 
     }
 }
 
-fn check_regular(verb: &'static str, file: &File, path: &str) -> Result<(), Step> {
+fn check_regular(verb: &'static str, file: &File, path: &str) -> Result<(), FailedOperation> {
     let metadata = file.metadata().during(verb)?;
     if metadata.is_dir() {
-        return Err(Step::host(verb, ErrorCode::IsADirectory, "is a directory"));
+        return Err(FailedOperation::host(
+            verb,
+            ErrorCode::IsADirectory,
+            "is a directory",
+        ));
     }
     if !metadata.is_file() {
-        return Err(Step::host(
+        return Err(FailedOperation::host(
             verb,
             ErrorCode::Other,
             "it is not a regular file, and only regular files can be read and written",
         ));
     }
     if path.ends_with('/') {
-        return Err(Step::host(
+        return Err(FailedOperation::host(
             "open",
             ErrorCode::NotADirectory,
             "not a directory",

@@ -8,37 +8,41 @@ use std::path::{Path, PathBuf};
 use pravo_model::capability::Access;
 use pravo_protected::{Project, Refusal};
 
-use super::entry::Entry;
-use super::error::{During, Step};
-use super::resolve::Steps;
-use super::{Files, hidden};
+use super::entry::DirectoryEntry;
+use super::error::{During, FailedOperation};
+use super::resolve::PathComponents;
+use super::{FileSandbox, hidden};
 
-impl Files {
+impl FileSandbox {
     fn project(&self) -> &Project {
         self.project.get_or_init(|| {
             let grants = self.granted.iter();
             Project::new(
                 Path::new(&self.root()),
                 &self.environment,
-                &self.named,
-                grants.map(|grant| (grant.path.clone(), grant.written.access)),
+                &self.withheld,
+                grants.map(|grant| (grant.path.clone(), grant.declared.access)),
             )
         })
     }
 
     /// Checks the use of a real path, which is `None` for a bundled provider.
-    pub(super) fn check_use(
+    pub(super) fn check_project_rules(
         &self,
         verb: &'static str,
         real: Option<&Path>,
         access: Access,
-    ) -> Result<(), Step> {
+    ) -> Result<(), FailedOperation> {
         real.map_or(Ok(()), |real| self.project().check(real, access))
             .map_err(|refusal| self.explain(verb, &refusal, access))
     }
 
     /// Checks what a rename would take along, both where it is and where it would be.
-    pub(super) fn check_rename(&self, from: &Entry, to: &Entry) -> Result<(), Step> {
+    pub(super) fn check_rename(
+        &self,
+        from: &DirectoryEntry,
+        to: &DirectoryEntry,
+    ) -> Result<(), FailedOperation> {
         let verb = "rename";
         let (Some(old), Some(new)) = (&from.real, &to.real) else {
             return Ok(());
@@ -56,7 +60,7 @@ impl Files {
             for below in &contents {
                 let checked = self.project().check(&directory.join(below), Access::Write);
                 checked.map_err(|refusal| {
-                    Step::denied(
+                    FailedOperation::denied(
                         verb,
                         format!("{} would move too: {refusal}", below.display()),
                     )
@@ -66,13 +70,13 @@ impl Files {
         Ok(())
     }
 
-    fn explain(&self, verb: &'static str, refusal: &Refusal, access: Access) -> Step {
+    fn explain(&self, verb: &'static str, refusal: &Refusal, access: Access) -> FailedOperation {
         let Some(path) = refusal.remedy.as_deref().map(Path::to_string_lossy) else {
-            return Step::denied(verb, refusal);
+            return FailedOperation::denied(verb, refusal);
         };
         // The remedy is a real path, but a relative grant also works in other checkouts.
         let written = if self.unit().is_some() { &*path } else { "" };
-        let wanted = self.needed_grant(written, &Steps::written(&path), access);
-        Step::denied(verb, format!("{refusal}; {}", self.advice(wanted)))
+        let wanted = self.needed_grant(written, &PathComponents::parse(&path), access);
+        FailedOperation::denied(verb, format!("{refusal}; {}", self.advice(wanted)))
     }
 }

@@ -9,7 +9,7 @@ use super::{CallFiles, FileError};
 
 /// What a guest does with a path.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Operation<'a> {
+pub(crate) enum FileOperation<'a> {
     Read,
     Stat,
     List,
@@ -20,7 +20,7 @@ pub(crate) enum Operation<'a> {
     RenameTo(&'a str),
 }
 
-impl Operation<'_> {
+impl FileOperation<'_> {
     fn name_and_access(self) -> (&'static str, Access) {
         match self {
             Self::Read => ("read", Access::Read),
@@ -39,7 +39,7 @@ impl CallFiles {
     /// Records the outcome of an operation, and passes it on.
     pub(crate) fn record<T>(
         &self,
-        operation: Operation<'_>,
+        operation: FileOperation<'_>,
         path: &str,
         outcome: Result<T, FileError>,
     ) -> Result<T, FileError> {
@@ -53,10 +53,10 @@ impl CallFiles {
             _ => Kind::Read,
         };
         let paths = match operation {
-            Operation::RenameTo(new) => vec![path, new],
+            FileOperation::RenameTo(new) => vec![path, new],
             _ => vec![path],
         };
-        let target = Vec::from_iter(paths.iter().map(|path| self.shown(path))).join(" -> ");
+        let target = Vec::from_iter(paths.iter().map(|path| self.display_path(path))).join(" -> ");
         let reason = outcome
             .as_ref()
             .map_or_else(|error| &*error.reason, |_| "ok");
@@ -69,54 +69,59 @@ impl CallFiles {
                 outcome: reason,
             },
         );
-        if kind != Kind::Refused && !(operation == Operation::Stat && self.is_root(path)) {
+        if kind != Kind::Refused && !(operation == FileOperation::Stat && self.is_root(path)) {
             let has_moved_directory = outcome.is_ok()
                 && match operation {
-                    Operation::RenameTo(new) => Path::new(&self.absolute(new).absolute()).is_dir(),
-                    other => other == Operation::RemoveDirectory,
+                    FileOperation::RenameTo(new) => {
+                        Path::new(&self.absolute(new).to_absolute_path()).is_dir()
+                    }
+                    other => other == FileOperation::RemoveDirectory,
                 };
             for path in paths {
-                self.note_use(recorder, operation, path, has_moved_directory);
+                self.note_needed_grant(recorder, operation, path, has_moved_directory);
             }
         }
         outcome
     }
 
     /// A long path is shown without its detours, so that they cannot push its end out of the record.
-    fn shown(&self, path: &str) -> String {
+    fn display_path(&self, path: &str) -> String {
         const LONG: usize = 150;
         if path.len() <= LONG || path.len() > super::MAX_PATH {
             return path.chars().take(LONG).collect();
         }
-        let normal = self.absolute(path).normal();
+        let normal = self.absolute(path).normalized();
         normal
-            .below(&self.root)
-            .map_or_else(|| normal.absolute(), |steps| steps.join("/"))
+            .strip_prefix(&self.root)
+            .map_or_else(|| normal.to_absolute_path(), |steps| steps.join("/"))
     }
 
     /// Notes the grant that an operation needs. For a file, that is the directory around it, which a
     /// provider may have to create on another machine, unless that is the root.
-    fn note_use(
+    fn note_needed_grant(
         &self,
         recorder: &Recorder,
-        operation: Operation<'_>,
+        operation: FileOperation<'_>,
         path: &str,
         needs_parent: bool,
     ) -> Option<()> {
-        super::check_text("", path).ok()?;
-        let (target, access) = (self.absolute(path).normal(), operation.name_and_access().1);
-        let (grant, _, relative) = self.grant_for(&target, access)?;
+        super::check_path_syntax("", path).ok()?;
+        let (target, access) = (
+            self.absolute(path).normalized(),
+            operation.name_and_access().1,
+        );
+        let (grant, _, relative) = self.find_grant(&target, access)?;
         let narrowed = |below: &Path| {
-            let path = format!("{}/{}", grant.written.path.as_str(), below.display()).parse();
+            let path = format!("{}/{}", grant.declared.path.as_str(), below.display()).parse();
             FileGrant {
-                path: path.unwrap_or_else(|_| grant.written.path.clone()),
+                path: path.unwrap_or_else(|_| grant.declared.path.clone()),
                 access,
             }
         };
         let parent = narrowed(relative.parent()?);
         let is_about_directory = matches!(
             operation,
-            Operation::Stat | Operation::List | Operation::CreateDirectory
+            FileOperation::Stat | FileOperation::List | FileOperation::CreateDirectory
         );
         let needed = if !needs_parent && (is_about_directory || parent.includes_root()) {
             narrowed(&relative)
@@ -128,7 +133,7 @@ impl CallFiles {
         } else {
             needed
         };
-        recorder.note(|used| used.add_file(needed, &grant.written));
+        recorder.note(|used| used.add_file(needed, &grant.declared));
         Some(())
     }
 }

@@ -14,42 +14,42 @@ pub(crate) const MAX_PATH: usize = 4096;
 
 /// The components of a path, without empty ones and `.`.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct Steps(Vec<String>);
+pub(crate) struct PathComponents(Vec<String>);
 
-impl Steps {
+impl PathComponents {
     /// The components of an absolute path as written, including `..`.
-    pub(crate) fn written(path: &str) -> Self {
+    pub(crate) fn parse(path: &str) -> Self {
         Self(
             path.split('/')
-                .filter(|step| !step.is_empty() && *step != ".")
+                .filter(|component| !component.is_empty() && *component != ".")
                 .map(str::to_owned)
                 .collect(),
         )
     }
 
     /// Removes each `..` together with the component before it.
-    pub(crate) fn normal(&self) -> Self {
-        let mut steps = Vec::with_capacity(self.0.len());
-        for step in &self.0 {
-            if step == ".." {
-                steps.pop();
+    pub(crate) fn normalized(&self) -> Self {
+        let mut components = Vec::with_capacity(self.0.len());
+        for component in &self.0 {
+            if component == ".." {
+                components.pop();
             } else {
-                steps.push(step.clone());
+                components.push(component.clone());
             }
         }
-        Self(steps)
+        Self(components)
     }
 
     /// The directory that contains it.
     pub(super) fn parent(&self) -> Self {
-        let mut parent = self.normal();
+        let mut parent = self.normalized();
         parent.0.pop();
         parent
     }
 
     /// The part of `self` that is below `above`.
-    pub(super) fn below(&self, above: &Steps) -> Option<&[String]> {
-        self.0.strip_prefix(above.0.as_slice())
+    pub(super) fn strip_prefix(&self, directory: &PathComponents) -> Option<&[String]> {
+        self.0.strip_prefix(directory.0.as_slice())
     }
 
     pub(crate) fn len(&self) -> usize {
@@ -57,7 +57,7 @@ impl Steps {
     }
 
     /// The absolute path.
-    pub(crate) fn absolute(&self) -> String {
+    pub(crate) fn to_absolute_path(&self) -> String {
         format!("/{}", self.0.join("/"))
     }
 }
@@ -65,11 +65,14 @@ impl Steps {
 /// The path relative to a granted directory, or `.` for the directory itself. If the path as
 /// written never leaves the directory, it is kept as it is, so that `..` means what it does to the
 /// operating system (`missing/../file` does not exist). Otherwise it is normalized.
-pub(crate) fn below(written: &Steps, above: &Steps) -> Option<PathBuf> {
-    let normal = written.normal();
-    let rest = match written.below(above) {
+pub(crate) fn relative_path(
+    written: &PathComponents,
+    directory: &PathComponents,
+) -> Option<PathBuf> {
+    let normal = written.normalized();
+    let rest = match written.strip_prefix(directory) {
         Some(rest) if stays_below(rest) => rest,
-        _ => normal.below(above)?,
+        _ => normal.strip_prefix(directory)?,
     };
     Some(if rest.is_empty() {
         PathBuf::from(".")
@@ -80,8 +83,8 @@ pub(crate) fn below(written: &Steps, above: &Steps) -> Option<PathBuf> {
 
 fn stays_below(rest: &[String]) -> bool {
     let mut depth = 0_usize;
-    for step in rest {
-        match (step.as_str(), depth) {
+    for component in rest {
+        match (component.as_str(), depth) {
             ("..", 0) => return false,
             ("..", _) => depth -= 1,
             _ => depth += 1,
@@ -92,21 +95,26 @@ fn stays_below(rest: &[String]) -> bool {
 
 /// The grant for a file or directory. It is relative, so that it also works in
 /// another checkout, unless the guest gave an absolute path outside the root.
-pub(crate) fn grant_for(path: &str, target: &Steps, root: &Steps, access: Access) -> FileGrant {
-    let mut target = target.normal();
-    let shared = target
+pub(crate) fn suggested_grant(
+    path: &str,
+    target: &PathComponents,
+    root: &PathComponents,
+    access: Access,
+) -> FileGrant {
+    let mut target = target.normalized();
+    let common_len = target
         .0
         .iter()
         .zip(&root.0)
         .take_while(|(a, b)| a == b)
         .count();
-    let text = if shared < root.len() && (shared == 0 || path.starts_with('/')) {
-        target.absolute()
+    let text = if common_len < root.len() && (common_len == 0 || path.starts_with('/')) {
+        target.to_absolute_path()
     } else {
         format!(
             "./{}{}",
-            "../".repeat(root.len() - shared),
-            target.0.split_off(shared).join("/")
+            "../".repeat(root.len() - common_len),
+            target.0.split_off(common_len).join("/")
         )
     };
     FileGrant {
@@ -116,11 +124,13 @@ pub(crate) fn grant_for(path: &str, target: &Steps, root: &Steps, access: Access
 }
 
 /// The absolute path of a directory, both as written and with links resolved.
-pub(crate) fn spellings(directory: &Path) -> Vec<Steps> {
-    let spelled = std::path::absolute(directory)
-        .ok()
-        .and_then(|path| path.to_str().map(|text| Steps::written(text).normal()));
-    let real = pravo_files::real_path(directory).and_then(|path| path.to_str().map(Steps::written));
+pub(crate) fn spellings(directory: &Path) -> Vec<PathComponents> {
+    let spelled = std::path::absolute(directory).ok().and_then(|path| {
+        path.to_str()
+            .map(|text| PathComponents::parse(text).normalized())
+    });
+    let real =
+        pravo_files::real_path(directory).and_then(|path| path.to_str().map(PathComponents::parse));
     let mut spellings: Vec<_> = spelled.into_iter().chain(real).collect();
     spellings.dedup();
     spellings
@@ -146,7 +156,10 @@ mod tests {
             ("/r/..data/x", "/r", Some("..data/x")),
             ("/etc/x", "/", Some("etc/x")),
         ] {
-            let found = below(&Steps::written(path), &Steps::written(directory));
+            let found = relative_path(
+                &PathComponents::parse(path),
+                &PathComponents::parse(directory),
+            );
             assert_eq!(found, expected.map(PathBuf::from), "{path} in {directory}");
         }
     }
@@ -162,10 +175,10 @@ mod tests {
             ("/p/out/x", "/p/out/x", "/p/out"),
         ] {
             assert_eq!(
-                grant_for(
+                suggested_grant(
                     path,
-                    &Steps::written(target).parent(),
-                    &Steps::written("/p/r"),
+                    &PathComponents::parse(target).parent(),
+                    &PathComponents::parse("/p/r"),
                     Access::Write
                 )
                 .path

@@ -9,11 +9,11 @@ use pravo_model::capability::{Grants, Phase};
 use tempfile::TempDir;
 
 use super::error::FileError;
-use super::{CallFiles, Files, Protected};
+use super::{CallFiles, FileSandbox, Protected};
 use crate::Limits;
 use crate::bindings::files::{ErrorCode, FileType, WriteMode};
 
-pub(super) fn applying(files: Files) -> CallFiles {
+pub(super) fn applying(files: FileSandbox) -> CallFiles {
     CallFiles {
         files: files.into(),
         caller: Phase::Apply.into(),
@@ -42,7 +42,7 @@ impl Ground {
             directory.path().join("granted").to_str().unwrap(),
         ))
         .unwrap();
-        let files = applying(Files::new(&directory.path().join("root"), &grants));
+        let files = applying(FileSandbox::new(&directory.path().join("root"), &grants));
         Self { directory, files }
     }
 
@@ -630,7 +630,7 @@ fn a_root_that_is_reached_by_a_link_has_both_names() {
     fs::create_dir(directory.path().join("real")).unwrap();
     symlink("real", directory.path().join("alias")).unwrap();
     let grants: Grants = serde_json::from_str(r#"{"fs":[{"path":".","access":"write"}]}"#).unwrap();
-    let files = applying(Files::new(&directory.path().join("alias"), &grants));
+    let files = applying(FileSandbox::new(&directory.path().join("alias"), &grants));
     for name in ["alias/f", "real/f"] {
         let path = directory.path().join(name);
         files

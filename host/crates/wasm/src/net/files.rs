@@ -6,29 +6,33 @@ use std::io;
 use pravo_model::provider::FileQuery;
 use pravo_net::egress::{BodyFiles, PendingFile};
 
-use crate::files::{CallFiles, Operation, Replacement};
+use crate::files::{AtomicReplacement, CallFiles, FileOperation};
 
 impl BodyFiles for CallFiles {
     fn open(&self, path: &str) -> Result<File, String> {
         self.note_input(FileQuery::Read, path);
-        self.record(Operation::Read, path, CallFiles::open(self, path))
+        self.record(FileOperation::Read, path, CallFiles::open(self, path))
             .map_err(|error| error.message)
     }
 
     fn replace(&self, path: &str) -> Result<Box<dyn PendingFile>, String> {
         Ok(Box::new(
-            self.record(Operation::Write, path, self.begin_replacement(path, 0o666))
-                .map_err(|error| error.message)?,
+            self.record(
+                FileOperation::Write,
+                path,
+                self.begin_replacement(path, 0o666),
+            )
+            .map_err(|error| error.message)?,
         ))
     }
 }
 
-impl PendingFile for Replacement {
+impl PendingFile for AtomicReplacement {
     fn writer(&self) -> io::Result<File> {
-        Replacement::writer(self)
+        AtomicReplacement::writer(self)
     }
 
     fn commit(self: Box<Self>, rest: &[u8]) -> Result<u64, String> {
-        Replacement::commit(*self, rest).map_err(|error| error.message)
+        AtomicReplacement::commit(*self, rest).map_err(|error| error.message)
     }
 }

@@ -13,7 +13,7 @@ use serde_json::json;
 pub(crate) use self::server::{Answer, Server};
 use crate::bindings::http::{self, Body, ErrorCode, Host as _};
 use crate::bindings::transport::Host as _;
-use crate::files::Files;
+use crate::files::FileSandbox;
 use crate::guest::{Guest, RunContext, Shared};
 use crate::{Limit, Limits};
 
@@ -32,7 +32,7 @@ async fn bodies_come_from_and_go_to_granted_files() {
     )
     .unwrap();
     let (files, limits) = (
-        Files::new(root.path(), &grants),
+        FileSandbox::new(root.path(), &grants),
         Limits::default()
             .with(Limit::Transfer, 1_000)
             .with(Limit::Written, 10_000),
@@ -95,7 +95,7 @@ async fn every_import_remembers_a_refusal() {
     let server = Server::plain(&[Answer::new(200, "", b""), Answer::new(200, "", b"")]).await;
     let root = tempfile::tempdir().unwrap();
     let grants = serde_json::from_value(json!({"net": [server.grant()]})).unwrap();
-    let files = Files::new(root.path(), &grants);
+    let files = FileSandbox::new(root.path(), &grants);
     let run = Arc::new(RunContext::new(root.path(), &Environment::default()));
     let shared = Shared::new("test/guest", grants, Limits::default(), files, run);
     let mut guest = Guest::new(Arc::new(shared));

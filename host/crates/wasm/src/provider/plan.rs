@@ -7,7 +7,7 @@ use pravo_model::specification::Kind;
 
 use super::{WasmProvider, attribute_of, call_configured};
 use crate::bindings::types;
-use crate::files::Inputs;
+use crate::files::InputRecorder;
 use crate::pool::Run;
 
 impl WasmProvider {
@@ -17,7 +17,7 @@ impl WasmProvider {
         &self,
         type_name: &str,
         requests: &[PlanRequest],
-        inputs: Option<&Inputs>,
+        inputs: Option<&InputRecorder>,
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let mut replies = self.call_plan(type_name, requests, inputs).await?;
         let typed = self.typed().await?;
@@ -67,7 +67,7 @@ impl WasmProvider {
         &self,
         type_name: &str,
         requests: &[PlanRequest],
-        inputs: Option<&Inputs>,
+        inputs: Option<&InputRecorder>,
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let operation = format!("plan {type_name}");
         let typed = self.typed().await?;

@@ -176,7 +176,7 @@ fn no_link_or_rename_gets_around_the_files_of_a_project() {
 fn a_bundled_provider_uses_the_files_that_the_code_names() {
     let ground = Ground::writing();
     let grants = serde_json::from_str(r#"{"fs":[{"path":".","access":"write"}]}"#).unwrap();
-    let files = applying(Files::new(&ground.path("root"), &grants).bundled(true));
+    let files = applying(FileSandbox::new(&ground.path("root"), &grants).bundled(true));
     files
         .write("next.tfvars", b"", WriteMode::Atomic, 0o644)
         .unwrap();
