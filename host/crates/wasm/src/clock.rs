@@ -32,14 +32,14 @@ pub(crate) enum Clock {
 
 /// What a call has done with clocks that it was not granted.
 #[derive(Default)]
-pub(crate) struct Waiting {
+pub(crate) struct ClockUsage {
     wall_readings: u64,
-    idle: Idle,
+    since_last_io: SinceLastIo,
 }
 
 /// Activity since the guest last used a file or the network.
 #[derive(Default)]
-struct Idle {
+struct SinceLastIo {
     readings: u64,
     /// Readings of the wall clock that followed a sleep.
     polls: u64,
@@ -47,35 +47,37 @@ struct Idle {
     has_just_slept: bool,
 }
 
-impl Waiting {
-    pub(crate) fn read(&mut self, clock: Clock) {
-        self.idle.readings += 1;
+impl ClockUsage {
+    pub(crate) fn note_reading(&mut self, clock: Clock) {
+        self.since_last_io.readings += 1;
         if clock == Clock::Wall {
             self.wall_readings += 1;
-            self.idle.polls += u64::from(std::mem::take(&mut self.idle.has_just_slept));
+            self.since_last_io.polls +=
+                u64::from(std::mem::take(&mut self.since_last_io.has_just_slept));
         }
     }
 
-    pub(crate) fn sleep(&mut self, time: Duration) {
+    pub(crate) fn note_sleep(&mut self, time: Duration) {
         // A timer takes at least a millisecond.
-        self.idle.slept = self
-            .idle
+        self.since_last_io.slept = self
+            .since_last_io
             .slept
             .saturating_add(time.max(Duration::from_millis(1)));
-        self.idle.has_just_slept = true;
+        self.since_last_io.has_just_slept = true;
     }
 
     /// Notes that the guest has used a file or the network, so that may be what it is waiting for.
     pub(crate) fn note_io(&mut self) {
-        self.idle = Idle::default();
+        self.since_last_io = SinceLastIo::default();
     }
 
     pub(crate) fn is_endless(&self) -> bool {
-        self.idle.readings > MAX_READINGS
-            || (self.idle.polls > HARMLESS_POLLS && self.idle.slept >= MAX_POLLING_SLEEP)
+        self.since_last_io.readings > MAX_READINGS
+            || (self.since_last_io.polls > HARMLESS_POLLS
+                && self.since_last_io.slept >= MAX_POLLING_SLEEP)
     }
 
-    pub(crate) fn is_suspected(&self) -> bool {
+    pub(crate) fn is_polling_suspected(&self) -> bool {
         self.wall_readings > HARMLESS_POLLS
     }
 }
@@ -85,14 +87,14 @@ mod tests {
     use super::*;
 
     fn rounds_until_refused(clock: Clock, with_io: bool) -> Option<u32> {
-        let mut waiting = Waiting::default();
+        let mut clock_usage = ClockUsage::default();
         (1..1_000).find(|_| {
             if with_io {
-                waiting.note_io();
+                clock_usage.note_io();
             }
-            waiting.sleep(Duration::from_millis(100));
-            waiting.read(clock);
-            waiting.is_endless()
+            clock_usage.note_sleep(Duration::from_millis(100));
+            clock_usage.note_reading(clock);
+            clock_usage.is_endless()
         })
     }
 

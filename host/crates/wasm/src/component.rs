@@ -17,11 +17,11 @@ use wasmtime::component::Component;
 
 use crate::bindings::ProviderWorldPre;
 use crate::files::{FileSandbox, Protected, Served};
-use crate::guest::{RunContext, Shared};
+use crate::guest::{ProviderContext, RunContext};
 use crate::limits::Limits;
-use crate::machine::{Loaded, Machine};
+use crate::machine::{Machine, PreparedComponent};
 use crate::manifest::{Inspection, LoadError, Manifest, inspect};
-use crate::pool::Pool;
+use crate::pool::InstancePool;
 use crate::provider::WasmProvider;
 use crate::schema::SchemaCell;
 
@@ -41,7 +41,7 @@ pub struct HostOptions {
 /// share the engine and the schemas.
 #[doc(hidden)]
 #[derive(Clone, Default)]
-pub struct SharedComponents(Arc<Mutex<HashMap<String, Arc<Loaded>>>>);
+pub struct SharedComponents(Arc<Mutex<HashMap<String, Arc<PreparedComponent>>>>);
 
 /// Runs providers. It is cheap to create, because the engine and the cache are opened only when the
 /// first component is loaded.
@@ -49,7 +49,7 @@ pub struct WasmHost {
     options: HostOptions,
     run: Arc<RunContext>,
     machine: OnceLock<Result<Arc<Machine>, String>>,
-    loaded: Mutex<HashMap<String, Weak<Loaded>>>,
+    loaded: Mutex<HashMap<String, Weak<PreparedComponent>>>,
     shared: Option<SharedComponents>,
     protected: Arc<Mutex<Vec<Protected>>>,
     withheld: Arc<Mutex<Vec<(PathBuf, Kind)>>>,
@@ -202,22 +202,22 @@ impl WasmHost {
         // only once.
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         let shared = self.shared.clone().unwrap_or_default();
-        let mut kept = shared.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let inner = match kept
+        let mut shared_components = shared.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let prepared = match shared_components
             .get(&hash)
             .cloned()
             .or_else(|| loaded.get(&hash)?.upgrade())
         {
-            Some(inner) => inner,
+            Some(prepared) => prepared,
             None => {
-                let inner = Arc::new(self.prepare(&hash, inspection, bytes)?);
-                kept.insert(hash.clone(), Arc::clone(&inner));
-                loaded.insert(hash, Arc::downgrade(&inner));
-                inner
+                let prepared = Arc::new(self.prepare(&hash, inspection, bytes)?);
+                shared_components.insert(hash.clone(), Arc::clone(&prepared));
+                loaded.insert(hash, Arc::downgrade(&prepared));
+                prepared
             }
         };
         Ok(LoadedComponent {
-            inner,
+            prepared,
             is_bundled,
             run: self.run.clone(),
             options: self.options.clone(),
@@ -232,7 +232,7 @@ impl WasmHost {
         content_hash: &str,
         inspection: Inspection,
         bytes: impl FnOnce() -> B,
-    ) -> Result<Loaded, LoadError> {
+    ) -> Result<PreparedComponent, LoadError> {
         let failed = |error: wasmtime::Error| {
             LoadError::Compile(crate::text::one_line(&format!("{error:#}"), 2_000))
         };
@@ -259,7 +259,7 @@ impl WasmHost {
             .instantiate_pre(&component)
             .and_then(ProviderWorldPre::new)
             .map_err(failed)?;
-        Ok(Loaded {
+        Ok(PreparedComponent {
             machine,
             world,
             schema: SchemaCell::default(),
@@ -271,7 +271,7 @@ impl WasmHost {
 /// A component that was checked and is ready to run.
 #[derive(Clone)]
 pub struct LoadedComponent {
-    inner: Arc<Loaded>,
+    prepared: Arc<PreparedComponent>,
     is_bundled: bool,
     run: Arc<RunContext>,
     protected: Arc<Mutex<Vec<Protected>>>,
@@ -283,7 +283,7 @@ pub struct LoadedComponent {
 impl fmt::Debug for LoadedComponent {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.debug_struct("LoadedComponent")
-            .field("inspection", &self.inner.inspection)
+            .field("inspection", &self.prepared.inspection)
             .finish_non_exhaustive()
     }
 }
@@ -291,12 +291,12 @@ impl fmt::Debug for LoadedComponent {
 impl LoadedComponent {
     /// The component's manifest.
     pub fn manifest(&self) -> &Manifest {
-        &self.inner.inspection.manifest
+        &self.prepared.inspection.manifest
     }
 
     /// The interfaces that it imports.
     pub fn imports(&self) -> &BTreeSet<String> {
-        &self.inner.inspection.imports
+        &self.prepared.inspection.imports
     }
 
     /// Creates an unconfigured provider with these grants. `name` is used in messages. Nothing runs
@@ -383,7 +383,7 @@ impl LoadedComponent {
             .concealing(concealed)
             .withholding(withheld, &self.run.environment)
             .within(self.run.network.scope().with_all_but_git());
-        let shared = Shared::new(
+        let shared = ProviderContext::new(
             name,
             grants.clone(),
             self.options.limits.clone(),
@@ -393,8 +393,8 @@ impl LoadedComponent {
         if let Some(recorder) = recorder {
             shared.egress.record_to(recorder);
         }
-        Arc::new(WasmProvider::new(Pool::new(
-            self.inner.clone(),
+        Arc::new(WasmProvider::new(InstancePool::new(
+            self.prepared.clone(),
             Arc::new(shared),
         )))
     }

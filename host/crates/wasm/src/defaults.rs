@@ -28,7 +28,10 @@ impl Defaults {
         for (name, nested) in shape.blocks() {
             nest(name, nested.nesting, (&nested.block).into());
         }
-        for (name, attribute) in shape.attributes().filter(|(_, one)| !one.write_only) {
+        for (name, attribute) in shape
+            .attributes()
+            .filter(|(_, attribute)| !attribute.write_only)
+        {
             if let AttributeKind::Nested(nesting, inner) = &attribute.kind {
                 nest(name, *nesting, inner.into());
             }

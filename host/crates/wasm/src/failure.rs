@@ -9,7 +9,7 @@ use wasmtime::Trap;
 use wasmtime_wasi::I32Exit;
 use wasmtime_wasi::ResourceTableError;
 
-use crate::guest::{Denied, Guest, Shared};
+use crate::guest::{Denied, Guest, ProviderContext};
 use crate::limits::{Exceeded, Limit};
 use crate::text::{one_line, printable, printable_end};
 
@@ -48,7 +48,7 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
 
 /// A failure that the guest did not cause, or that happened without a guest.
 pub(crate) fn plain(
-    shared: &Shared,
+    shared: &ProviderContext,
     operation: &str,
     kind: FailureKind,
     what: &str,
@@ -61,7 +61,7 @@ pub(crate) fn plain(
 }
 
 /// A failure for an invalid response.
-pub(crate) fn invalid(shared: &Shared, operation: &str, what: &str) -> ProviderFailure {
+pub(crate) fn invalid(shared: &ProviderContext, operation: &str, what: &str) -> ProviderFailure {
     let what = format!(
         "it returned an invalid response: {}; this is a bug in the provider",
         one_line(what, 2_000)
@@ -81,7 +81,7 @@ pub(crate) fn timed_out(guest: &Guest, operation: &str, exceeded: Exceeded) -> P
 
 fn explain(exceeded: Exceeded, guest: &Guest) -> String {
     let waited = matches!(exceeded.limit, Limit::WallClock | Limit::CpuTime)
-        && guest.call.waiting.is_suspected();
+        && guest.call.clock_usage.is_polling_suspected();
     if waited {
         format!("{}; {exceeded}", crate::clock::HINT)
     } else {
@@ -89,7 +89,7 @@ fn explain(exceeded: Exceeded, guest: &Guest) -> String {
     }
 }
 
-fn message(shared: &Shared, operation: &str, what: &str) -> String {
+fn message(shared: &ProviderContext, operation: &str, what: &str) -> String {
     format!("the provider {} failed to {operation}: {what}", shared.name)
 }
 

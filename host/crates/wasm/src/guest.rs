@@ -20,12 +20,12 @@ use wasmtime::ResourceLimiter;
 use wasmtime::component::ResourceTable;
 use wasmtime_wasi::{Deterministic, WasiCtx, WasiCtxBuilder, WasiCtxView, WasiView};
 
-use crate::clock::Waiting;
+use crate::clock::ClockUsage;
 use crate::files::{FileSandbox, InputRecorder};
 use crate::limits::{Exceeded, Limit, Limits};
 use crate::log_rate::LogRate;
-use crate::meter::Meter;
-use crate::tail::Tail;
+use crate::meter::CpuMeter;
+use crate::tail::OutputTail;
 
 /// The most random bytes that a guest can request at once.
 const MAX_RANDOM: u64 = 1 << 20;
@@ -73,7 +73,7 @@ impl RunContext {
 
 /// What all instances of one provider share.
 #[derive(Debug)]
-pub(crate) struct Shared {
+pub(crate) struct ProviderContext {
     /// The provider's name in messages.
     pub(crate) name: String,
     pub(crate) grants: Grants,
@@ -85,7 +85,7 @@ pub(crate) struct Shared {
     interrupt: CancellationToken,
 }
 
-impl Shared {
+impl ProviderContext {
     pub(crate) fn new(
         name: &str,
         grants: Grants,
@@ -135,12 +135,12 @@ impl Shared {
 
 /// The state of one call.
 #[derive(Default)]
-pub(crate) struct Call {
+pub(crate) struct CallState {
     pub(crate) caller: Caller,
     /// Whether the guest is a Terraform provider, which does not expect its credentials to be
     /// replaced.
     pub(crate) is_terraform: bool,
-    pub(crate) meter: Arc<Meter>,
+    pub(crate) meter: Arc<CpuMeter>,
     pub(crate) progress: Option<Progress>,
     /// Bytes of log and progress text.
     pub(crate) logged: u64,
@@ -156,7 +156,7 @@ pub(crate) struct Call {
     pub(crate) effect: Effect,
     /// Whether the guest has asked to send a request that may be a write.
     pub(crate) has_tried_write: bool,
-    pub(crate) waiting: Waiting,
+    pub(crate) clock_usage: ClockUsage,
     /// A request that pravo refused, or else the latest one if it got no response.
     pub(crate) failed_request: Option<pravo_net::egress::Error>,
     /// The method and the `https` URL of the latest request, if that is `failed_request` and was
@@ -180,10 +180,10 @@ pub(crate) struct Denied {
 
 /// The data of a store.
 pub(crate) struct Guest {
-    pub(crate) shared: Arc<Shared>,
-    pub(crate) call: Call,
-    pub(crate) memory: Memory,
-    pub(crate) output: Tail,
+    pub(crate) shared: Arc<ProviderContext>,
+    pub(crate) call: CallState,
+    pub(crate) memory: MemoryLimiter,
+    pub(crate) output: OutputTail,
     /// How long the guest has slept, in nanoseconds. This is its monotonic clock unless the real
     /// one is granted.
     pub(crate) slept: u64,
@@ -192,24 +192,24 @@ pub(crate) struct Guest {
 }
 
 impl Guest {
-    pub(crate) fn new(shared: Arc<Shared>) -> Self {
-        let output = Tail::default();
+    pub(crate) fn new(shared: Arc<ProviderContext>) -> Self {
+        let output = OutputTail::default();
         let mut table = ResourceTable::new();
         table.set_max_capacity(shared.limits.size(Limit::Handles));
-        let memory = Memory {
+        let memory = MemoryLimiter {
             limit: shared.limits.size(Limit::Memory),
             used: 0,
-            last: 0,
+            last_growth: 0,
             refused: false,
         };
-        let wasi = wasi(
+        let wasi = wasi_context(
             &shared.grants,
             &output,
             shared.egress.variables(&shared.run.environment),
         );
         Self {
             shared,
-            call: Call::default(),
+            call: CallState::default(),
             memory,
             output,
             slept: 0,
@@ -221,7 +221,9 @@ impl Guest {
     /// Counts a sleep that begins now.
     pub(crate) fn note_sleep(&mut self, nanoseconds: u64) {
         self.slept = self.slept.saturating_add(nanoseconds);
-        self.call.waiting.sleep(Duration::from_nanos(nanoseconds));
+        self.call
+            .clock_usage
+            .note_sleep(Duration::from_nanos(nanoseconds));
     }
 
     /// The error that ends a call which exceeded a limit.
@@ -231,9 +233,9 @@ impl Guest {
     }
 }
 
-fn wasi(
+fn wasi_context(
     grants: &Grants,
-    output: &Tail,
+    output: &OutputTail,
     variables: impl IntoIterator<Item = (String, String)>,
 ) -> WasiCtx {
     let mut builder = WasiCtxBuilder::new();
@@ -267,15 +269,15 @@ impl WasiView for Guest {
 
 /// Counts the bytes of all linear memories and tables of a store together.
 #[derive(Debug)]
-pub(crate) struct Memory {
+pub(crate) struct MemoryLimiter {
     limit: usize,
     used: usize,
-    last: usize,
+    last_growth: usize,
     /// Whether the guest has asked for more than the limit. Most guests abort after that.
     pub(crate) refused: bool,
 }
 
-impl Memory {
+impl MemoryLimiter {
     fn grow(&mut self, bytes: usize) -> bool {
         let wanted = self.used.saturating_add(bytes);
         if wanted > self.limit {
@@ -283,23 +285,23 @@ impl Memory {
             return false;
         }
         self.used = wanted;
-        self.last = bytes;
+        self.last_growth = bytes;
         true
     }
 
     /// Whether so much memory is in use that the next call might run out. A linear memory never
     /// shrinks.
-    pub(crate) fn is_crowded(&self) -> bool {
+    pub(crate) fn is_nearly_full(&self) -> bool {
         self.refused || self.used > self.limit / 2
     }
 
-    fn undo(&mut self) {
-        self.used = self.used.saturating_sub(self.last);
-        self.last = 0;
+    fn undo_last_growth(&mut self) {
+        self.used = self.used.saturating_sub(self.last_growth);
+        self.last_growth = 0;
     }
 }
 
-impl ResourceLimiter for Memory {
+impl ResourceLimiter for MemoryLimiter {
     fn memory_growing(
         &mut self,
         current: usize,
@@ -311,7 +313,7 @@ impl ResourceLimiter for Memory {
     }
 
     fn memory_grow_failed(&mut self, error: wasmtime::Error) -> wasmtime::Result<()> {
-        self.undo();
+        self.undo_last_growth();
         // Otherwise the guest would abort, and get the blame.
         if crate::engine::is_out_of_memory(&error) {
             return Err(error);
@@ -332,7 +334,7 @@ impl ResourceLimiter for Memory {
     }
 
     fn table_grow_failed(&mut self, _: wasmtime::Error) -> wasmtime::Result<()> {
-        self.undo();
+        self.undo_last_growth();
         Ok(())
     }
 

@@ -53,8 +53,8 @@ impl Guest {
     }
 
     fn check_reading(&mut self, clock: Clock) -> wasmtime::Result<()> {
-        self.call.waiting.read(clock);
-        if self.call.waiting.is_endless() {
+        self.call.clock_usage.note_reading(clock);
+        if self.call.clock_usage.is_endless() {
             return Err(wasmtime::Error::new(Denied {
                 what: "keeps waiting for the clock",
                 capability: Capability::Clock,

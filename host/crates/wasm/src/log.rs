@@ -16,7 +16,7 @@ const MAX_LINE: usize = 8 << 10;
 
 impl Guest {
     /// Counts a line. Returns `None` if it is dropped.
-    fn line(&mut self, message: &str) -> Option<String> {
+    fn admit_line(&mut self, message: &str) -> Option<String> {
         let bytes = u64::try_from(message.len()).unwrap_or(u64::MAX);
         self.call.logged = self.call.logged.saturating_add(bytes).saturating_add(1);
         if self.call.logged > self.shared.limits.get(Limit::Log)
@@ -29,7 +29,7 @@ impl Guest {
     }
 
     /// Logs how many lines of the call were dropped.
-    pub(crate) fn report_left_out(&mut self) {
+    pub(crate) fn report_dropped_lines(&mut self) {
         let left_out = std::mem::take(&mut self.call.left_out);
         if left_out > 0 {
             let (provider, size, rate) = (
@@ -44,7 +44,7 @@ impl Guest {
 
 impl Host for Guest {
     fn log(&mut self, level: Level, message: String) -> wasmtime::Result<()> {
-        let Some(message) = self.line(&message) else {
+        let Some(message) = self.admit_line(&message) else {
             return Ok(());
         };
         let provider = &self.shared.name;
@@ -59,7 +59,7 @@ impl Host for Guest {
     }
 
     fn progress(&mut self, message: String) -> wasmtime::Result<()> {
-        if let Some(message) = self.line(&message)
+        if let Some(message) = self.admit_line(&message)
             && let Some(progress) = &self.call.progress
         {
             progress(&message);

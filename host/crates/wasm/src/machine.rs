@@ -80,14 +80,14 @@ impl Machine {
 }
 
 /// A component that is ready to be instantiated.
-pub(crate) struct Loaded {
+pub(crate) struct PreparedComponent {
     pub(crate) machine: Arc<Machine>,
     pub(crate) world: ProviderWorldPre<Guest>,
     pub(crate) schema: SchemaCell,
     pub(crate) inspection: Inspection,
 }
 
-impl Loaded {
+impl PreparedComponent {
     pub(crate) fn is_first_world(&self) -> bool {
         self.inspection.manifest.world == crate::manifest::FIRST_WORLD
     }

@@ -120,10 +120,10 @@ pub fn inspect(bytes: &[u8], limits: &Limits) -> Result<Inspection, LoadError> {
     if bytes.len() > limits.size(Limit::Component) {
         return Err(LoadError::TooLarge(limits.exceeded(Limit::Component)));
     }
-    recognise(bytes)?;
-    let (sections, imports) = walk(bytes)?;
+    check_is_component(bytes)?;
+    let (sections, imports) = scan_sections(bytes)?;
     let manifest = match sections.as_slice() {
-        [section] => decode(section)?,
+        [section] => decode_manifest(section)?,
         [] => {
             return Err(LoadError::Manifest(
                 "is missing: build it with an SDK, or add one with pravo provider attach-manifest"
@@ -139,7 +139,7 @@ pub fn inspect(bytes: &[u8], limits: &Limits) -> Result<Inspection, LoadError> {
 }
 
 /// Fails with a description of the bytes if they are not a component.
-fn recognise(bytes: &[u8]) -> Result<(), LoadError> {
+fn check_is_component(bytes: &[u8]) -> Result<(), LoadError> {
     let what = if bytes.starts_with(b"\x7fELF") {
         "it is native code (ELF), which is never accepted"
     } else if !bytes.starts_with(b"\0asm") {
@@ -155,7 +155,7 @@ fn recognise(bytes: &[u8]) -> Result<(), LoadError> {
 }
 
 /// Returns the manifest sections at any depth, and the names of the outermost component's imports.
-fn walk(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
+fn scan_sections(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
     let broken = |error: wasmparser::BinaryReaderError| {
         LoadError::NotComponent(format!("it is damaged or cut off: {error}"))
     };
@@ -185,7 +185,7 @@ fn walk(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadError> {
     Ok((sections, imports))
 }
 
-fn decode(section: &[u8]) -> Result<Manifest, LoadError> {
+fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
     if section.len() > MAX_MANIFEST {
         return Err(LoadError::Manifest(format!(
             "is larger than {MAX_MANIFEST} bytes"
@@ -221,14 +221,14 @@ fn decode(section: &[u8]) -> Result<Manifest, LoadError> {
             return Err(LoadError::Manifest(format!(
                 "has the name {:?}; expected \"namespace/name\" in lowercase letters, digits, \
                  \"-\" and \"_\"",
-                cut(&manifest.name)
+                abbreviate(&manifest.name)
             )));
         }
     }
     if semver::Version::parse(&manifest.version).is_err() {
         return Err(LoadError::Manifest(format!(
             "has the version {:?}, which is not a semantic version",
-            cut(&manifest.version)
+            abbreviate(&manifest.version)
         )));
     }
     check_needs(&manifest.needs)?;
@@ -252,7 +252,7 @@ fn check_needs(needs: &Needs) -> Result<(), LoadError> {
     ))
 }
 
-fn cut(text: &str) -> String {
+fn abbreviate(text: &str) -> String {
     text.chars().take(80).collect()
 }
 
@@ -269,7 +269,7 @@ fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
     let (interface, version) = import.split_once('@').ok_or_else(refused)?;
     let (package, name) = interface.split_once('/').ok_or_else(refused)?;
     let version = semver::Version::parse(version).map_err(|_| refused())?;
-    let wasi = matches!(
+    let is_wasi = matches!(
         package,
         "wasi:cli"
             | "wasi:io"
@@ -280,7 +280,9 @@ fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
             | "wasi:http"
     );
     match (package, name) {
-        _ if wasi && version.major == 0 && version.minor == 2 && version.pre.is_empty() => Ok(()),
+        _ if is_wasi && version.major == 0 && version.minor == 2 && version.pre.is_empty() => {
+            Ok(())
+        }
         ("pravo:provider", "types" | "host" | "files")
             if version.major == 0 && version.minor == 1 && version.pre.is_empty() =>
         {

@@ -20,14 +20,14 @@ use std::time::Duration;
 /// The processor time of one call. It is shared between the poller and the epoch callback, which
 /// runs on the same thread during a poll.
 #[derive(Debug, Default)]
-pub(crate) struct Meter {
+pub(crate) struct CpuMeter {
     /// Nanoseconds of finished polls.
     finished: AtomicU64,
     /// The thread's processor time when the current poll began, or zero during the first poll.
     began: AtomicU64,
 }
 
-impl Meter {
+impl CpuMeter {
     /// The time used so far. This must be called from within the call.
     pub(crate) fn used(&self) -> Duration {
         Duration::from_nanos(
@@ -66,13 +66,13 @@ pub(crate) fn thread_time() -> u64 {
 /// A future whose processor time is measured, and whose panics are caught.
 pub(crate) struct Metered<F> {
     future: Pin<Box<F>>,
-    meter: Arc<Meter>,
+    meter: Arc<CpuMeter>,
     was_polled: bool,
 }
 
 impl<F: Future> Metered<F> {
     /// Measures a future.
-    pub(crate) fn new(meter: Arc<Meter>, future: F) -> Self {
+    pub(crate) fn new(meter: Arc<CpuMeter>, future: F) -> Self {
         Self {
             future: Box::pin(future),
             meter,
@@ -126,7 +126,7 @@ mod tests {
 
     #[tokio::test(flavor = "current_thread")]
     async fn only_the_calls_own_time_counts() {
-        let meter = Arc::new(Meter::default());
+        let meter = Arc::new(CpuMeter::default());
         let call = Metered::new(meter.clone(), async {
             tokio::task::yield_now().await;
             burn(Duration::from_millis(20));

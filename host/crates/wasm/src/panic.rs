@@ -7,7 +7,7 @@ const MAX_TEXT: usize = 1_000;
 
 /// Says where and why the guest has panicked, if its output is that of Rust or Go.
 pub(crate) fn describe(output: &str) -> Option<String> {
-    let (place, text) = of_rust(output).or_else(|| of_go(output))?;
+    let (place, text) = parse_rust_panic(output).or_else(|| parse_go_panic(output))?;
     let what = if text.len() <= MAX_TEXT {
         format!("it panicked at {place}: {text}")
     } else {
@@ -36,7 +36,7 @@ pub(crate) fn has_stack_trace(output: &str) -> bool {
         && crash.contains("\n\ngoroutine ")
 }
 
-fn of_rust(output: &str) -> Option<(&str, &str)> {
+fn parse_rust_panic(output: &str) -> Option<(&str, &str)> {
     let (_, rest) = output.rsplit_once(" panicked at ")?;
     let (place, rest) = rest.split_once('\n')?;
     let text = rest.split("\nnote: run with ").next()?;
@@ -44,7 +44,7 @@ fn of_rust(output: &str) -> Option<(&str, &str)> {
 }
 
 /// Each frame has a line for its function, and an indented one for its place.
-fn of_go(output: &str) -> Option<(&str, &str)> {
+fn parse_go_panic(output: &str) -> Option<(&str, &str)> {
     let (before, stack) = output.split_once("\n\ngoroutine ")?;
     let (_, text) = before.rsplit_once("panic: ")?;
     let mut frames = stack.lines().zip(stack.lines().skip(1));

@@ -25,10 +25,10 @@ use wasmtime::{Store, UpdateDeadline};
 use crate::bindings::ProviderWorld;
 use crate::bindings::provider::ConfigureOutcome;
 use crate::failure::{self, Refused};
-use crate::guest::{Call, Guest, Shared};
+use crate::guest::{CallState, Guest, ProviderContext};
 use crate::limits::{Limit, Limits};
-use crate::machine::Loaded;
-use crate::meter::{Meter, Metered};
+use crate::machine::PreparedComponent;
+use crate::meter::{CpuMeter, Metered};
 
 /// One instance, which may not have been instantiated yet.
 pub(crate) struct Instance {
@@ -36,18 +36,18 @@ pub(crate) struct Instance {
     world: Option<ProviderWorld>,
     configured: Option<(u64, ResourceAny)>,
     /// Held until the instance is configured or dropped.
-    turn: Option<OwnedMutexGuard<()>>,
+    configuration_turn: Option<OwnedMutexGuard<()>>,
 }
 
 /// What a call needs from its instance.
-pub(crate) struct Ready<'a> {
+pub(crate) struct ReadyInstance<'a> {
     pub(crate) store: &'a mut Store<Guest>,
     pub(crate) world: &'a ProviderWorld,
     /// The configured provider, if the call asked for it.
     pub(crate) configured: Option<ResourceAny>,
 }
 
-impl Ready<'_> {
+impl ReadyInstance<'_> {
     /// The configured provider.
     pub(crate) fn configured(&self) -> wasmtime::Result<ResourceAny> {
         self.configured
@@ -56,12 +56,12 @@ impl Ready<'_> {
 }
 
 /// What a call does with an instance.
-pub(crate) type Run<T> =
-    Box<dyn for<'a> FnOnce(Ready<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
+pub(crate) type GuestCall<T> =
+    Box<dyn for<'a> FnOnce(ReadyInstance<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
 
 /// What a call is for. By default, it may change nothing.
 #[derive(Default)]
-pub(crate) struct Purpose {
+pub(crate) struct CallOptions {
     pub(crate) caller: Caller,
     pub(crate) progress: Option<Progress>,
     /// The time limit that the resource type asks for.
@@ -75,9 +75,9 @@ struct Configuration {
 }
 
 /// The instances of one provider.
-pub(crate) struct Pool {
-    pub(crate) loaded: Arc<Loaded>,
-    pub(crate) shared: Arc<Shared>,
+pub(crate) struct InstancePool {
+    pub(crate) loaded: Arc<PreparedComponent>,
+    pub(crate) shared: Arc<ProviderContext>,
     idle: Mutex<Vec<Instance>>,
     permits: Semaphore,
     /// The number of permits, which is the most instances that may run.
@@ -86,13 +86,13 @@ pub(crate) struct Pool {
     configuration: Mutex<Option<Configuration>>,
 }
 
-impl Pool {
-    pub(crate) fn new(loaded: Arc<Loaded>, shared: Arc<Shared>) -> Self {
-        let most = shared
+impl InstancePool {
+    pub(crate) fn new(loaded: Arc<PreparedComponent>, shared: Arc<ProviderContext>) -> Self {
+        let maximum = shared
             .limits
             .size(Limit::Instances)
             .min(Semaphore::MAX_PERMITS);
-        let size = u32::try_from(most).unwrap_or(u32::MAX);
+        let size = u32::try_from(maximum).unwrap_or(u32::MAX);
         Self {
             loaded,
             shared,
@@ -108,18 +108,20 @@ impl Pool {
     pub(crate) async fn call<T: Send>(
         &self,
         operation: &str,
-        run: Run<T>,
+        run: GuestCall<T>,
     ) -> Result<T, ProviderFailure> {
-        self.run(operation, Purpose::default(), None, run).await.0
+        self.run(operation, CallOptions::default(), None, run)
+            .await
+            .0
     }
 
     /// Makes a call on the configured provider. Also returns what the guest did, however the call ended.
     pub(crate) async fn call_observed<T: Send>(
         &self,
         operation: &str,
-        purpose: Purpose,
-        run: Run<T>,
-    ) -> (Result<T, ProviderFailure>, Call) {
+        call_options: CallOptions,
+        run: GuestCall<T>,
+    ) -> (Result<T, ProviderFailure>, CallState) {
         let configuration = self.configuration().clone();
         if configuration.is_none() {
             let failure = failure::plain(
@@ -128,9 +130,9 @@ impl Pool {
                 FailureKind::Unavailable,
                 "it was not configured",
             );
-            return (Err(failure), Call::default());
+            return (Err(failure), CallState::default());
         }
-        self.run(operation, purpose, configuration, run).await
+        self.run(operation, call_options, configuration, run).await
     }
 
     pub(crate) fn is_configured(&self) -> bool {
@@ -143,11 +145,11 @@ impl Pool {
         config: Vec<u8>,
     ) -> Result<ConfigureOutcome, ProviderFailure> {
         let operation = "configure itself";
-        let _permit = self.permit(operation).await?;
-        let _turn = self.configuring.lock().await;
-        let mut instance = self.fresh();
+        let _permit = self.acquire_permit(operation).await?;
+        let _configuration_turn = self.configuring.lock().await;
+        let mut instance = self.new_instance();
         let bytes = config.clone();
-        let run: Run<ConfigureOutcome> = Box::new(move |ready| {
+        let run: GuestCall<ConfigureOutcome> = Box::new(move |ready| {
             Box::pin(async move {
                 ready
                     .world
@@ -157,7 +159,7 @@ impl Pool {
             })
         });
         let outcome = self
-            .drive(operation, Purpose::default(), None, &mut instance, run)
+            .run_within_limits(operation, CallOptions::default(), None, &mut instance, run)
             .await?;
         let is_error = outcome.diagnostics.iter().any(is_error);
         if let Some(configured) = outcome.configured
@@ -176,7 +178,7 @@ impl Pool {
             };
             instance.configured = Some((generation, configured));
             self.idle().clear();
-            self.keep(instance);
+            self.keep_if_reusable(instance);
         } else if !is_error {
             return Err(failure::invalid(
                 &self.shared,
@@ -190,21 +192,21 @@ impl Pool {
     async fn run<T: Send>(
         &self,
         operation: &str,
-        purpose: Purpose,
+        call_options: CallOptions,
         configuration: Option<Configuration>,
-        run: Run<T>,
-    ) -> (Result<T, ProviderFailure>, Call) {
-        let _permit = match self.permit(operation).await {
+        run: GuestCall<T>,
+    ) -> (Result<T, ProviderFailure>, CallState) {
+        let _permit = match self.acquire_permit(operation).await {
             Ok(permit) => permit,
-            Err(failure) => return (Err(failure), Call::default()),
+            Err(failure) => return (Err(failure), CallState::default()),
         };
         let mut instance = self.instance_for(configuration.as_ref()).await;
         let outcome = self
-            .drive(operation, purpose, configuration, &mut instance, run)
+            .run_within_limits(operation, call_options, configuration, &mut instance, run)
             .await;
         let call = std::mem::take(&mut instance.store.data_mut().call);
         if outcome.is_ok() {
-            self.keep(instance);
+            self.keep_if_reusable(instance);
         }
         (outcome, call)
     }
@@ -216,7 +218,7 @@ impl Pool {
             configuration.is_none_or(|wanted| {
                 instance
                     .configured
-                    .is_some_and(|(own, _)| own == wanted.generation)
+                    .is_some_and(|(generation, _)| generation == wanted.generation)
             })
         };
         let take_ready = || {
@@ -228,46 +230,46 @@ impl Pool {
             return instance;
         }
         if configuration.is_none() {
-            return self.fresh();
+            return self.new_instance();
         }
-        let turn = Some(Arc::clone(&self.configuring).lock_owned().await);
+        let configuration_turn = Some(Arc::clone(&self.configuring).lock_owned().await);
         // Another call may have ended in the meantime.
         take_ready().unwrap_or_else(|| {
             let idle = self.idle().pop();
             Instance {
-                turn,
-                ..idle.unwrap_or_else(|| self.fresh())
+                configuration_turn,
+                ..idle.unwrap_or_else(|| self.new_instance())
             }
         })
     }
 
     /// Runs a call within its limits.
-    async fn drive<T: Send>(
+    async fn run_within_limits<T: Send>(
         &self,
         operation: &str,
-        purpose: Purpose,
+        call_options: CallOptions,
         configuration: Option<Configuration>,
         instance: &mut Instance,
-        run: Run<T>,
+        run: GuestCall<T>,
     ) -> Result<T, ProviderFailure> {
-        let meter = Arc::new(Meter::default());
-        let Purpose {
+        let meter = Arc::new(CpuMeter::default());
+        let CallOptions {
             caller,
             progress,
             seconds,
-        } = purpose;
+        } = call_options;
         let limits = self.shared.limits.clone().for_apply(seconds);
-        instance.limit_call(&limits);
+        instance.set_call_limits(&limits);
         let is_terraform = self
             .loaded
             .schema
             .known()
             .is_some_and(|schema| schema.terraform.is_some());
-        instance.store.data_mut().call = Call {
+        instance.store.data_mut().call = CallState {
             is_terraform,
             meter: meter.clone(),
             progress,
-            ..Call::default()
+            ..CallState::default()
         };
         // The deadline is the next tick. The callback then decides whether the time is up.
         instance.store.set_epoch_deadline(1);
@@ -287,7 +289,7 @@ impl Pool {
             .await
             .ok_or_else(|| limits.exceeded(Limit::WallClock));
         drop(ticking);
-        instance.store.data_mut().report_left_out();
+        instance.store.data_mut().report_dropped_lines();
         match outcome {
             Ok(Ok(Ok(value))) => Ok(value),
             Ok(Ok(Err(error))) => Err(failure::failure(operation, &error, instance.store.data())),
@@ -306,7 +308,7 @@ impl Pool {
     }
 
     /// Creates a store with the limits of an instance. No guest code runs yet.
-    fn fresh(&self) -> Instance {
+    fn new_instance(&self) -> Instance {
         let limits = &self.shared.limits;
         let mut store = Store::new(&self.loaded.machine.engine, Guest::new(self.shared.clone()));
         store.limiter(|guest| &mut guest.memory);
@@ -314,12 +316,12 @@ impl Pool {
         Instance {
             store,
             world: None,
-            turn: None,
+            configuration_turn: None,
             configured: None,
         }
     }
 
-    async fn permit(
+    async fn acquire_permit(
         &self,
         operation: &str,
     ) -> Result<tokio::sync::SemaphorePermit<'_>, ProviderFailure> {
@@ -340,7 +342,7 @@ impl Pool {
 
     /// Keeps an instance for the next call, unless it is low on memory or has an outdated
     /// configuration.
-    fn keep(&self, mut instance: Instance) {
+    fn keep_if_reusable(&self, mut instance: Instance) {
         let generation = self
             .configuration()
             .as_ref()
@@ -348,8 +350,8 @@ impl Pool {
         let current = instance
             .configured
             .is_none_or(|(own, _)| Some(own) == generation);
-        if current && !instance.store.data().memory.is_crowded() {
-            instance.store.data_mut().call = Call::default();
+        if current && !instance.store.data().memory.is_nearly_full() {
+            instance.store.data_mut().call = CallState::default();
             self.idle().push(instance);
         }
     }
@@ -368,11 +370,11 @@ impl Pool {
 
 impl Instance {
     /// Sets the limits that differ between calls.
-    fn limit_call(&mut self, limits: &Limits) {
+    fn set_call_limits(&mut self, limits: &Limits) {
         self.store.set_hostcall_fuel(limits.size(Limit::Transfer));
-        let (most, exceeded) = (limits.time(Limit::CpuTime), limits.exceeded(Limit::CpuTime));
+        let (maximum, exceeded) = (limits.time(Limit::CpuTime), limits.exceeded(Limit::CpuTime));
         self.store.epoch_deadline_callback(move |context| {
-            if context.data().call.meter.used() > most {
+            if context.data().call.meter.used() > maximum {
                 Err(wasmtime::Error::new(exceeded))
             } else {
                 Ok(UpdateDeadline::Yield(1))
@@ -383,17 +385,17 @@ impl Instance {
     /// Instantiates and configures the instance, unless that has already been done.
     async fn ready(
         &mut self,
-        loaded: &Loaded,
+        loaded: &PreparedComponent,
         configuration: Option<&Configuration>,
-    ) -> wasmtime::Result<Ready<'_>> {
-        let _turn = self.turn.take();
+    ) -> wasmtime::Result<ReadyInstance<'_>> {
+        let _configuration_turn = self.configuration_turn.take();
         let world = match self.world.take() {
             Some(world) => world,
             None => loaded.world.instantiate_async(&mut self.store).await?,
         };
         let world = self.world.insert(world);
         let Some(configuration) = configuration else {
-            return Ok(Ready {
+            return Ok(ReadyInstance {
                 store: &mut self.store,
                 world,
                 configured: None,
@@ -428,7 +430,7 @@ impl Instance {
                 configured
             }
         };
-        Ok(Ready {
+        Ok(ReadyInstance {
             store: &mut self.store,
             world,
             configured: Some(configured),

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 use pravo_model::provider::Progress;
 
 /// Smaller components take a few seconds at most.
-const LARGE: usize = 5_000_000;
+const MIN_REPORTED_SIZE: usize = 5_000_000;
 
 const INTERVAL: Duration = Duration::from_secs(10);
 
@@ -19,7 +19,7 @@ pub(crate) fn compiling<T>(
     progress: &Progress,
     compile: impl FnOnce() -> T,
 ) -> T {
-    if size < LARGE {
+    if size < MIN_REPORTED_SIZE {
         return compile();
     }
     let (name, start) = (crate::text::one_line(name, 200), Instant::now());
@@ -33,10 +33,10 @@ pub(crate) fn compiling<T>(
             start.elapsed().as_secs()
         ))
     };
-    repeating(INTERVAL, report, compile)
+    report_while(INTERVAL, report, compile)
 }
 
-fn repeating<T>(interval: Duration, report: impl Fn() + Send, work: impl FnOnce() -> T) -> T {
+fn report_while<T>(interval: Duration, report: impl Fn() + Send, work: impl FnOnce() -> T) -> T {
     thread::scope(|scope| {
         let (_working, finished) = mpsc::channel::<()>();
         // If no thread can be started, only the reports are lost.
@@ -58,7 +58,7 @@ mod tests {
         let (sender, reports) = mpsc::channel();
         let report = || sender.send(()).unwrap();
         let work = || reports.iter().take(2).count();
-        assert_eq!(repeating(Duration::from_millis(1), report, work), 2);
-        repeating(Duration::from_secs(3600), || panic!("too early"), || ());
+        assert_eq!(report_while(Duration::from_millis(1), report, work), 2);
+        report_while(Duration::from_secs(3600), || panic!("too early"), || ());
     }
 }

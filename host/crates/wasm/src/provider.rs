@@ -33,17 +33,17 @@ use crate::bindings::types;
 use crate::convert::{decode, diagnostics, encode, outcome, path};
 use crate::failure;
 use crate::files::{CallFiles, InputRecorder};
-use crate::pool::{Pool, Purpose, Run};
+use crate::pool::{CallOptions, GuestCall, InstancePool};
 use crate::schema::TypedSchema;
 use crate::terraform::{self, Terraform};
 
 /// The data source whose `id` identifies the cluster of a component that uses a kubeconfig.
-const CLUSTER: &str = "kubernetes_cluster";
+const CLUSTER_DATA_SOURCE: &str = "kubernetes_cluster";
 const MAX_CLUSTER_ID: usize = 128;
 
 /// A component with grants and, once it is configured, a configuration.
 pub(crate) struct WasmProvider {
-    pool: Arc<Pool>,
+    pool: Arc<InstancePool>,
     /// What its calls are about, if that is known.
     resource: Option<Address>,
 }
@@ -56,20 +56,20 @@ struct ObjectType<'a> {
 }
 
 impl WasmProvider {
-    pub(crate) fn new(pool: Pool) -> Self {
+    pub(crate) fn new(pool: InstancePool) -> Self {
         Self {
             pool: Arc::new(pool),
             resource: None,
         }
     }
 
-    fn purpose(&self, phase: Phase) -> Purpose {
-        Purpose {
+    fn call_options(&self, phase: Phase) -> CallOptions {
+        CallOptions {
             caller: Caller {
                 phase,
                 resource: self.resource.clone(),
             },
-            ..Purpose::default()
+            ..CallOptions::default()
         }
     }
 
@@ -77,18 +77,18 @@ impl WasmProvider {
     async fn call_configured<T: Send>(
         &self,
         operation: &str,
-        run: Run<T>,
+        run: GuestCall<T>,
     ) -> Result<T, ProviderFailure> {
         self.pool
-            .call_observed(operation, self.purpose(Phase::Plan), run)
+            .call_observed(operation, self.call_options(Phase::Plan), run)
             .await
             .0
     }
 
-    async fn typed(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
+    async fn typed_schema(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
         let operation = "return its schema";
         let ask = async {
-            let run: Run<Vec<u8>> = Box::new(|ready| {
+            let run: GuestCall<Vec<u8>> = Box::new(|ready| {
                 Box::pin(async move {
                     ready
                         .world
@@ -114,7 +114,7 @@ impl WasmProvider {
         failure::plain(&self.pool.shared, operation, FailureKind::Invalid, what)
     }
 
-    fn object<'a>(
+    fn object_type<'a>(
         &self,
         operation: &str,
         typed: &'a TypedSchema,
@@ -165,10 +165,16 @@ impl WasmProvider {
         &self,
         operation: &str,
         config: &Value,
-        of: ObjectType<'_>,
+        object_type: ObjectType<'_>,
     ) -> Result<Vec<u8>, ProviderFailure> {
-        let completed = self.terraform().map(|_| with_blocks(config, of.block));
-        self.encode(operation, completed.as_ref().unwrap_or(config), of.kind)
+        let completed = self
+            .terraform()
+            .map(|_| with_blocks(config, object_type.block));
+        self.encode(
+            operation,
+            completed.as_ref().unwrap_or(config),
+            object_type.kind,
+        )
     }
 
     /// Terraform's SDKs and the SDK of world 0.1 normalize strings to Unicode form C. This restores
@@ -176,15 +182,15 @@ impl WasmProvider {
     fn decode_object(
         &self,
         bytes: &[u8],
-        of: ObjectType<'_>,
+        object_type: ObjectType<'_>,
         sent: &[&Value],
     ) -> Result<Value, String> {
         if self.terraform().is_some() {
-            return terraform::decode(bytes, of.kind, Some(of.block), sent);
+            return terraform::decode(bytes, object_type.kind, Some(object_type.block), sent);
         }
-        let answer = decode(bytes, of.kind)?;
+        let answer = decode(bytes, object_type.kind)?;
         Ok(if self.pool.loaded.is_first_world() && is_normal(&answer) {
-            respell(answer, of.kind, sent)
+            respell(answer, object_type.kind, sent)
         } else {
             answer
         })
@@ -205,16 +211,16 @@ impl WasmProvider {
         }
     }
 
-    fn current(
+    fn decode_current(
         &self,
         operation: &str,
-        of: ObjectType<'_>,
+        object_type: ObjectType<'_>,
         sent: &[&Value],
         answer: types::ObjectOutcome,
     ) -> Called<CurrentObject> {
         let current = |object: types::Object| {
             Ok(CurrentObject {
-                value: self.decode_object(&object.value, of, sent)?,
+                value: self.decode_object(&object.value, object_type, sent)?,
                 private: object.private,
             })
         };
@@ -229,15 +235,15 @@ impl WasmProvider {
         })
     }
 
-    fn planned(
+    fn decode_planned(
         &self,
         operation: &str,
-        of: ObjectType<'_>,
+        object_type: ObjectType<'_>,
         sent: &[&Value],
         answer: types::PlanOutcome,
     ) -> Called<PlannedObject> {
         let planned = |object: types::PlannedObject| {
-            let planned = self.decode_object(&object.planned, of, sent)?;
+            let planned = self.decode_object(&object.planned, object_type, sent)?;
             let mut requires_replace: Vec<_> =
                 object.requires_replace.into_iter().map(path).collect();
             if self.terraform().is_some() {
@@ -264,15 +270,15 @@ impl WasmProvider {
         })
     }
 
-    fn opened(
+    fn decode_opened(
         &self,
         operation: &str,
-        of: ObjectType<'_>,
+        object_type: ObjectType<'_>,
         sent: &[&Value],
         answer: types::OpenOutcome,
     ) -> Called<OpenedEphemeral> {
         let opened = |opened: types::Opened| {
-            let value = self.decode_result(&opened.value, of.kind, None, sent)?;
+            let value = self.decode_result(&opened.value, object_type.kind, None, sent)?;
             Ok(OpenedEphemeral {
                 value,
                 private: opened.private,
@@ -290,7 +296,7 @@ impl WasmProvider {
         })
     }
 
-    fn counted<T>(
+    fn check_answer_count<T>(
         &self,
         operation: &str,
         asked: usize,
@@ -306,7 +312,7 @@ impl WasmProvider {
     }
 }
 
-fn configuration(typed: &TypedSchema) -> ObjectType<'_> {
+fn configuration_type(typed: &TypedSchema) -> ObjectType<'_> {
     ObjectType {
         kind: &typed.provider,
         block: &typed.schema.provider,
@@ -314,7 +320,7 @@ fn configuration(typed: &TypedSchema) -> ObjectType<'_> {
 }
 
 /// The top-level attribute that a path leads into.
-fn attribute_of(path: &Path) -> Option<&str> {
+fn top_level_attribute(path: &Path) -> Option<&str> {
     match path.steps().first()? {
         PathStep::Attribute(name) | PathStep::Key(name) => Some(name),
         _ => None,
@@ -357,11 +363,11 @@ use call_configured;
 
 impl WasmProvider {
     /// A call of `read-data`, whose result has a limit of its own.
-    fn data_call(&self, name: String, config: Vec<u8>) -> Run<types::Outcome> {
-        let read: Run<_> = call_configured!(call_read_data, &name, &config);
-        let most = self.pool.shared.limits.data_result();
+    fn data_call(&self, name: String, config: Vec<u8>) -> GuestCall<types::Outcome> {
+        let read: GuestCall<_> = call_configured!(call_read_data, &name, &config);
+        let max_bytes = self.pool.shared.limits.data_result();
         Box::new(move |ready| {
-            ready.store.set_hostcall_fuel(most);
+            ready.store.set_hostcall_fuel(max_bytes);
             read(ready)
         })
     }
@@ -370,16 +376,16 @@ impl WasmProvider {
 #[async_trait]
 impl Provider for WasmProvider {
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
-        Ok(self.typed().await?.schema.clone())
+        Ok(self.typed_schema().await?.schema.clone())
     }
 
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
-        let typed = self.typed().await?;
-        let (operation, run): (_, Run<Vec<types::Diagnostic>>) = match subject {
+        let typed = self.typed_schema().await?;
+        let (operation, run): (_, GuestCall<Vec<types::Diagnostic>>) = match subject {
             Subject::Provider => {
                 let operation = "check its configuration".to_owned();
                 let config = &self.pool.shared.egress.concealed(config);
-                let config = self.encode_config(&operation, config, configuration(&typed))?;
+                let config = self.encode_config(&operation, config, configuration_type(&typed))?;
                 (operation, call!(call_validate_provider, &config))
             }
             Subject::Body(kind, type_name) => {
@@ -387,7 +393,7 @@ impl Provider for WasmProvider {
                 let config = self.encode_config(
                     &operation,
                     config,
-                    self.object(&operation, &typed, kind, type_name)?,
+                    self.object_type(&operation, &typed, kind, type_name)?,
                 )?;
                 let type_name = type_name.to_owned();
                 (
@@ -405,7 +411,7 @@ impl Provider for WasmProvider {
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
-        let typed = self.typed().await?;
+        let typed = self.typed_schema().await?;
         let shared = &self.pool.shared;
         if shared.grants.kubeconfig {
             let selected = shared.egress.select_cluster(ClusterSelector::of(config));
@@ -427,7 +433,7 @@ impl Provider for WasmProvider {
             )
         })?;
         let config = &shared.egress.concealed(config);
-        let config = self.encode_config("configure itself", config, configuration(&typed))?;
+        let config = self.encode_config("configure itself", config, configuration_type(&typed))?;
         let answer = self.pool.configure(config).await?;
         let found = diagnostics(answer.diagnostics);
         let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
@@ -439,12 +445,13 @@ impl Provider for WasmProvider {
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
         let operation = format!("upgrade {}", stored.type_name);
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, &stored.type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type =
+            self.object_type(&operation, &typed, Kind::Resource, &stored.type_name)?;
         let may_be_respelled = typed.terraform.is_some()
             || self.pool.loaded.is_first_world() && !stored.json.is_ascii();
         let sent = may_be_respelled
-            .then(|| json::decode_bytes(stored.json.as_ref(), of.kind).ok())
+            .then(|| json::decode_bytes(stored.json.as_ref(), object_type.kind).ok())
             .flatten()
             .unwrap_or_default();
         let stored = types::StoredObject {
@@ -452,15 +459,17 @@ impl Provider for WasmProvider {
             schema_version: stored.version,
             json: stored.json.clone(),
         };
-        let run: Run<_> = call!(call_upgrade, &stored);
+        let run: GuestCall<_> = call!(call_upgrade, &stored);
         // The old SDK passes its API client to the functions that upgrade an object.
         let answer = if typed.terraform.is_some() && self.pool.is_configured() {
             self.call_configured(&operation, run).await?
         } else {
             self.pool.call(&operation, run).await?
         };
-        outcome(answer, |bytes| self.decode_object(bytes, of, &[&sent]))
-            .map_err(|what| self.invalid(&operation, &what))
+        outcome(answer, |bytes| {
+            self.decode_object(bytes, object_type, &[&sent])
+        })
+        .map_err(|what| self.invalid(&operation, &what))
     }
 
     async fn read(
@@ -494,7 +503,7 @@ impl Provider for WasmProvider {
     fn query_files(&self, queries: &[FileQuery]) -> Option<InputFiles> {
         let files = CallFiles {
             files: Arc::clone(&self.pool.shared.files),
-            caller: self.purpose(Phase::Plan).caller,
+            caller: self.call_options(Phase::Plan).caller,
             recorder: None,
             inputs: None,
         };
@@ -515,7 +524,7 @@ impl Provider for WasmProvider {
         }
         let version = schema
             .get(Kind::Resource, type_name)
-            .map_or(0, |one| one.version);
+            .map_or(0, |resource| resource.version);
         if stored.version > version {
             return Ok(Reply::error(format!(
                 "this {former} has schema version {}, but {type_name} supports only up to \
@@ -559,7 +568,7 @@ impl Provider for WasmProvider {
     ) -> Result<ObservedApply, ProviderFailure> {
         let recorder = self.pool.shared.egress.recorder();
         let change = recorder.and_then(|recorder| recorder.begin_change(type_name, request));
-        let observed = self.change(type_name, request, progress).await?;
+        let observed = self.apply_change(type_name, request, progress).await?;
         if let Some(change) = change {
             change.finish(&observed);
         }
@@ -568,13 +577,13 @@ impl Provider for WasmProvider {
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
         let operation = format!("import {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Resource, type_name)?;
         let (name, id) = (type_name.to_owned(), id.to_owned());
         let answer = self
             .call_configured(&operation, call_configured!(call_import, &name, &id))
             .await?;
-        self.current(&operation, of, &[], answer)
+        self.decode_current(&operation, object_type, &[], answer)
     }
 
     async fn list(&self, type_name: &str, request: &ListRequest) -> Called<Vec<ListedObject>> {
@@ -583,48 +592,52 @@ impl Provider for WasmProvider {
 
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
         let operation = format!("read data {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Data, type_name)?;
-        let encoded = self.encode_config(&operation, config, of)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Data, type_name)?;
+        let encoded = self.encode_config(&operation, config, object_type)?;
         if let Some(recorder) = self.pool.shared.egress.recorder() {
             recorder.note_names(config);
         }
         let run = self.data_call(type_name.to_owned(), encoded);
-        let purpose = self.purpose(Phase::DataSource);
-        let answer = self.pool.call_observed(&operation, purpose, run).await.0?;
+        let call_options = self.call_options(Phase::DataSource);
+        let answer = self
+            .pool
+            .call_observed(&operation, call_options, run)
+            .await
+            .0?;
         outcome(answer, |bytes| {
-            self.decode_result(bytes, of.kind, Some(of.block), &[config])
+            self.decode_result(bytes, object_type.kind, Some(object_type.block), &[config])
         })
         .map_err(|what| self.invalid(&operation, &what))
     }
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
         let operation = format!("open {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
-        let encoded = self.encode_config(&operation, config, of)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Ephemeral, type_name)?;
+        let encoded = self.encode_config(&operation, config, object_type)?;
         let name = type_name.to_owned();
         let answer = self
             .call_configured(&operation, call_configured!(call_open, &name, &encoded))
             .await?;
-        self.opened(&operation, of, &[config], answer)
+        self.decode_opened(&operation, object_type, &[config], answer)
     }
 
     async fn renew(&self, type_name: &str, private: &[u8]) -> Called<OpenedEphemeral> {
         let operation = format!("renew {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let answer = self
             .call_configured(&operation, call_configured!(call_renew, &name, &private))
             .await?;
-        self.opened(&operation, of, &[], answer)
+        self.decode_opened(&operation, object_type, &[], answer)
     }
 
     async fn close(&self, type_name: &str, private: &[u8]) -> Called<()> {
         let operation = format!("close {type_name}");
-        let typed = self.typed().await?;
-        self.object(&operation, &typed, Kind::Ephemeral, type_name)?;
+        let typed = self.typed_schema().await?;
+        self.object_type(&operation, &typed, Kind::Ephemeral, type_name)?;
         let (name, private) = (type_name.to_owned(), private.to_vec());
         let found = diagnostics(
             self.call_configured(&operation, call_configured!(call_close, &name, &private))
@@ -639,7 +652,7 @@ impl Provider for WasmProvider {
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
         let operation = format!("call {name}");
-        let typed = self.typed().await?;
+        let typed = self.typed_schema().await?;
         let Some(function) = typed.schema.functions.get(name) else {
             return Err(self.bad_request(&operation, "it has no such function"));
         };
@@ -670,14 +683,14 @@ impl Provider for WasmProvider {
     }
 
     async fn account(&self) -> Called<Option<String>> {
-        let (shared, typed) = (&self.pool.shared, self.typed().await?);
+        let (shared, typed) = (&self.pool.shared, self.typed_schema().await?);
         // A recording is not tied to a cluster, and older ones lack the request.
         let is_live = shared.grants.kubeconfig && shared.run.network.cassette().is_none();
-        if !is_live || typed.schema.get(Kind::Data, CLUSTER).is_none() {
+        if !is_live || typed.schema.get(Kind::Data, CLUSTER_DATA_SOURCE).is_none() {
             return Ok(Reply::of(None));
         }
         let config = Value::object([("id", Value::Null)]);
-        let Reply { value, diagnostics } = self.read_data(CLUSTER, &config).await?;
+        let Reply { value, diagnostics } = self.read_data(CLUSTER_DATA_SOURCE, &config).await?;
         let id = |cluster: Value| {
             let id = cluster.attribute("id").as_str()?;
             (id.len() <= MAX_CLUSTER_ID).then(|| id.to_owned())

@@ -86,7 +86,7 @@ impl TypedSchema {
             format,
             terraform,
             single_instance,
-        } = read(bytes)?;
+        } = deserialize(bytes)?;
         if format != SCHEMA_FORMAT {
             return Err(format!(
                 "a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"
@@ -99,9 +99,9 @@ impl TypedSchema {
         };
         let schema = ProviderSchema {
             terraform: terraform.as_ref().map(features),
-            ..read(bytes)?
+            ..deserialize(bytes)?
         };
-        check(&schema)?;
+        check_schema(&schema)?;
         let mut types = BTreeMap::new();
         for (kind, schemas) in [
             (Kind::Resource, &schema.resources),
@@ -135,7 +135,7 @@ impl TypedSchema {
     }
 }
 
-fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
+fn deserialize<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
     let mut deserializer = rmp_serde::Deserializer::from_read_ref(bytes);
     deserializer.set_max_depth(MAX_DEPTH * 4);
     T::deserialize(&mut deserializer)
@@ -144,7 +144,7 @@ fn read<'a, T: Deserialize<'a>>(bytes: &'a [u8]) -> Result<T, String> {
 
 /// Checks the number of entries and their names, so that code which uses the schema does not have
 /// to.
-fn check(schema: &ProviderSchema) -> Result<(), String> {
+fn check_schema(schema: &ProviderSchema) -> Result<(), String> {
     let mut count = 0;
     check_block(&schema.provider, 0, &mut count)?;
     for schemas in [

@@ -11,16 +11,16 @@ use wasmtime_wasi::cli::{IsTerminal, StdoutStream};
 use wasmtime_wasi::p2::{OutputStream, Pollable, StreamResult};
 
 /// How many bytes are kept.
-const KEPT: usize = 16 << 10;
+const MAX_KEPT: usize = 16 << 10;
 
 /// How many bytes are accepted in one write.
-const PERMIT: usize = 64 << 10;
+const MAX_WRITE: usize = 64 << 10;
 
 /// The end of what was printed to standard output and standard error.
 #[derive(Clone, Debug, Default)]
-pub(crate) struct Tail(Arc<Mutex<VecDeque<u8>>>);
+pub(crate) struct OutputTail(Arc<Mutex<VecDeque<u8>>>);
 
-impl Tail {
+impl OutputTail {
     /// Returns the output so far and clears it.
     pub(crate) fn take(&self) -> String {
         let bytes: Vec<u8> = self.bytes().drain(..).collect();
@@ -34,21 +34,21 @@ impl Tail {
 
     fn push(&self, printed: &[u8]) {
         let printed = printed
-            .get(printed.len().saturating_sub(KEPT)..)
+            .get(printed.len().saturating_sub(MAX_KEPT)..)
             .unwrap_or(printed);
         let mut bytes = self.bytes();
-        let excess = (bytes.len() + printed.len()).saturating_sub(KEPT);
+        let excess = (bytes.len() + printed.len()).saturating_sub(MAX_KEPT);
         bytes.drain(..excess);
         bytes.extend(printed);
     }
 }
 
 #[async_trait]
-impl Pollable for Tail {
+impl Pollable for OutputTail {
     async fn ready(&mut self) {}
 }
 
-impl OutputStream for Tail {
+impl OutputStream for OutputTail {
     fn write(&mut self, printed: Bytes) -> StreamResult<()> {
         self.push(&printed);
         Ok(())
@@ -59,11 +59,11 @@ impl OutputStream for Tail {
     }
 
     fn check_write(&mut self) -> StreamResult<usize> {
-        Ok(PERMIT)
+        Ok(MAX_WRITE)
     }
 }
 
-impl tokio::io::AsyncWrite for Tail {
+impl tokio::io::AsyncWrite for OutputTail {
     fn poll_write(
         self: Pin<&mut Self>,
         _: &mut Context<'_>,
@@ -82,13 +82,13 @@ impl tokio::io::AsyncWrite for Tail {
     }
 }
 
-impl IsTerminal for Tail {
+impl IsTerminal for OutputTail {
     fn is_terminal(&self) -> bool {
         false
     }
 }
 
-impl StdoutStream for Tail {
+impl StdoutStream for OutputTail {
     fn async_stream(&self) -> Box<dyn tokio::io::AsyncWrite + Send + Sync> {
         Box::new(self.clone())
     }
@@ -104,15 +104,15 @@ mod tests {
 
     #[test]
     fn only_the_end_is_kept() {
-        let tail = Tail::default();
+        let tail = OutputTail::default();
         for i in 0..10_000 {
             tail.push(format!("{i:05} ").as_bytes());
         }
         let text = tail.take();
-        assert_eq!(text.len(), KEPT);
+        assert_eq!(text.len(), MAX_KEPT);
         assert!(text.ends_with("09998 09999 "));
-        tail.push(&vec![b'x'; 10 * KEPT]);
-        assert_eq!(tail.take(), "x".repeat(KEPT));
+        tail.push(&vec![b'x'; 10 * MAX_KEPT]);
+        assert_eq!(tail.take(), "x".repeat(MAX_KEPT));
         assert_eq!(tail.take(), "");
     }
 }

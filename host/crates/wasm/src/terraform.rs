@@ -15,7 +15,7 @@ use pravo_model::schema::{Block, fill_blocks};
 use pravo_model::{Type, Value, codec, msgpack};
 use serde::Deserialize;
 
-use crate::pool::{Ready, Run};
+use crate::pool::{GuestCall, ReadyInstance};
 
 /// What a component declares in the field `terraform` of its schema.
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
@@ -62,11 +62,11 @@ pub(crate) fn decode(
 }
 
 /// Makes a call also return the request that failed during it, if there is one.
-pub(crate) fn noting_failed_request<T: Send + 'static>(
-    run: Run<T>,
-) -> Run<(T, Option<pravo_net::egress::Error>)> {
+pub(crate) fn with_failed_request<T: Send + 'static>(
+    run: GuestCall<T>,
+) -> GuestCall<(T, Option<pravo_net::egress::Error>)> {
     Box::new(
-        |Ready {
+        |ReadyInstance {
              store,
              world,
              configured,
@@ -74,7 +74,7 @@ pub(crate) fn noting_failed_request<T: Send + 'static>(
             Box::pin(async move {
                 // The instance may have been configured for this call.
                 store.data_mut().call.failed_request = None;
-                let answer = run(Ready {
+                let answer = run(ReadyInstance {
                     store: &mut *store,
                     world,
                     configured,

@@ -37,7 +37,7 @@ impl Guest {
         &mut self,
         run: impl FnOnce(&CallFiles) -> Result<T, FileError> + Send + 'static,
     ) -> Outcome<T> {
-        self.call.waiting.note_io();
+        self.call.clock_usage.note_io();
         let files = self.files();
         let outcome = tokio::task::spawn_blocking(move || run(&files))
             .await

@@ -35,7 +35,7 @@ impl Guest {
         let sender = Sender::new(&self.shared.egress, call.caller.clone(), usage).with_files(files);
         call.effect = call.effect.max(if_cut_off);
         let outcome = run(&sender).await;
-        call.waiting.note_io();
+        call.clock_usage.note_io();
         Usage {
             written: call.written,
             created: call.created,
@@ -51,7 +51,7 @@ impl Guest {
         requests: Vec<Request>,
         keep_encoding: bool,
     ) -> Vec<Result<Response, Error>> {
-        let (at_once, is_terraform) = (
+        let (max_concurrent, is_terraform) = (
             self.shared.limits.size(Limit::Requests),
             self.call.is_terraform,
         );
@@ -63,13 +63,13 @@ impl Guest {
         } else {
             Effect::None
         };
-        let only = match requests.as_slice() {
+        let sole_request = match requests.as_slice() {
             [request] if is_terraform => Some((request.method.clone(), request.url.clone())),
             _ => None,
         };
         // In builds of pravo 0.5 and earlier, logging a request first sends a copy without TLS. The
         // refusal of that copy says nothing about the object.
-        if self.call.failed_without_tls.take() == only && only.is_some() {
+        if self.call.failed_without_tls.take() == sole_request && sole_request.is_some() {
             self.call.failed_request = None;
         }
         let outcomes: Vec<_> = self
@@ -81,14 +81,14 @@ impl Guest {
                     request.timeout_is_total = is_terraform;
                     sender.send(request).boxed()
                 });
-                sending.buffered(at_once).collect().boxed()
+                sending.buffered(max_concurrent).collect().boxed()
             })
             .await;
         // A later retry can make up for a failed connection, but not for a refusal.
         if !outcomes.is_empty() && !self.call.failed_request.as_ref().is_some_and(is_refusal) {
             let errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
             self.call.failed_request = errors.max_by_key(|error| is_refusal(error)).cloned();
-            self.call.failed_without_tls = only
+            self.call.failed_without_tls = sole_request
                 .filter(|_| self.call.failed_request.is_some())
                 .and_then(|(method, url)| {
                     Some((method, format!("https:{}", url.strip_prefix("http:")?)))

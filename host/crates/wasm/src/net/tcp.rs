@@ -16,7 +16,7 @@ impl Guest {
         &mut self,
         handle: &Resource<TcpConnection>,
     ) -> wasmtime::Result<&mut TcpConnection> {
-        self.call.waiting.note_io();
+        self.call.clock_usage.note_io();
         Ok(self.ctx().table.get_mut(handle)?)
     }
 }
@@ -32,7 +32,7 @@ impl tcp::HostConnection for Guest {
         )
         .connect(&host, port)
         .await;
-        self.call.waiting.note_io();
+        self.call.clock_usage.note_io();
         match opened {
             Ok(connection) => Ok(Ok(self.ctx().table.push(connection)?)),
             Err(error) => Ok(Err(convert::error(error))),

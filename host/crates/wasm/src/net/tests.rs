@@ -14,7 +14,7 @@ pub(crate) use self::server::{Answer, Server};
 use crate::bindings::http::{self, Body, ErrorCode, Host as _};
 use crate::bindings::transport::Host as _;
 use crate::files::FileSandbox;
-use crate::guest::{Guest, RunContext, Shared};
+use crate::guest::{Guest, ProviderContext, RunContext};
 use crate::{Limit, Limits};
 
 #[tokio::test]
@@ -38,7 +38,7 @@ async fn bodies_come_from_and_go_to_granted_files() {
             .with(Limit::Written, 10_000),
     );
     let run = Arc::new(RunContext::new(root.path(), &Environment::default()));
-    let mut guest = Guest::new(Arc::new(Shared::new(
+    let mut guest = Guest::new(Arc::new(ProviderContext::new(
         "test/guest",
         grants,
         limits,
@@ -97,7 +97,7 @@ async fn every_import_remembers_a_refusal() {
     let grants = serde_json::from_value(json!({"net": [server.grant()]})).unwrap();
     let files = FileSandbox::new(root.path(), &grants);
     let run = Arc::new(RunContext::new(root.path(), &Environment::default()));
-    let shared = Shared::new("test/guest", grants, Limits::default(), files, run);
+    let shared = ProviderContext::new("test/guest", grants, Limits::default(), files, run);
     let mut guest = Guest::new(Arc::new(shared));
     let request = |method: &str| http::Request {
         method: method.to_owned(),

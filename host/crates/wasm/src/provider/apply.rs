@@ -13,30 +13,31 @@ use pravo_net::egress::{Effect, Phase};
 use super::WasmProvider;
 use super::identity::Identity;
 use crate::bindings::{checkpoint, types};
-use crate::guest::{Call, Guest};
-use crate::pool::{Purpose, Run};
+use crate::guest::{CallState, Guest};
+use crate::pool::{CallOptions, GuestCall};
 use crate::terraform;
 
 impl WasmProvider {
     /// Applies a change. A result without its identity is not recorded, since a later call with it
     /// could reach any object.
-    pub(super) async fn change(
+    pub(super) async fn apply_change(
         &self,
         type_name: &str,
         request: &ApplyRequest,
         progress: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
         let mut observed = self.call_apply(type_name, request, progress).await?;
-        let schema = &self.typed().await?.schema;
+        let schema = &self.typed_schema().await?.schema;
         let object = observed
             .reply
             .value
             .as_ref()
-            .filter(|one| !one.value.is_null());
-        let Some((of_type, object)) = schema.get(Kind::Resource, type_name).zip(object) else {
+            .filter(|object| !object.value.is_null());
+        let Some((resource_schema, object)) = schema.get(Kind::Resource, type_name).zip(object)
+        else {
             return Ok(observed);
         };
-        let identity = Identity::of(of_type, request, object);
+        let identity = Identity::of(resource_schema, request, object);
         if identity.is_missing() {
             return Err(match observed.crash {
                 Some(crash) => crash,
@@ -57,22 +58,22 @@ impl WasmProvider {
         progress: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
         let operation = format!("apply {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Resource, type_name)?;
         let encoded = types::ApplyRequest {
-            prior: self.encode(&operation, &request.prior, of.kind)?,
-            planned: self.encode(&operation, &request.planned, of.kind)?,
-            config: self.encode(&operation, &request.config, of.kind)?,
+            prior: self.encode(&operation, &request.prior, object_type.kind)?,
+            planned: self.encode(&operation, &request.planned, object_type.kind)?,
+            config: self.encode(&operation, &request.config, object_type.kind)?,
             private: request.private.clone(),
         };
         let schema = typed.schema.get(Kind::Resource, type_name);
-        let purpose = Purpose {
+        let call_options = CallOptions {
             progress: Some(progress),
             seconds: schema.and_then(|schema| schema.apply_seconds),
-            ..self.purpose(Phase::Apply)
+            ..self.call_options(Phase::Apply)
         };
         let name = type_name.to_owned();
-        let run: Run<_> = Box::new(move |ready| {
+        let run: GuestCall<_> = Box::new(move |ready| {
             Box::pin(async move {
                 let configured = ready.configured()?;
                 let provider = ready.world.pravo_provider0_1_0_provider().configured();
@@ -83,13 +84,18 @@ impl WasmProvider {
         });
         let (answer, mut call) = self
             .pool
-            .call_observed(&operation, purpose, terraform::noting_failed_request(run))
+            .call_observed(
+                &operation,
+                call_options,
+                terraform::with_failed_request(run),
+            )
             .await;
 
-        let decode = |answer| self.current(&operation, of, &[&request.planned], answer);
+        let decode =
+            |answer| self.decode_current(&operation, object_type, &[&request.planned], answer);
         let called = answer.and_then(|(answer, failed)| {
             if let Some(refusal) = failed.as_ref().filter(|error| error.is_unlisted()) {
-                return Ok(refused(decode(answer)?, &refusal.message));
+                return Ok(fail_with_refusal(decode(answer)?, &refusal.message));
             }
             let failed = failed.filter(|_| typed.terraform.is_some());
             Ok(terraform::distrust_absence(
@@ -111,12 +117,12 @@ impl WasmProvider {
         }
         // The original `local_file` ignores all errors, but a missing grant must not pass for a
         // deletion.
-        let is_file = typed
+        let is_local_file = typed
             .schema
             .features(type_name)
             .is_some_and(|features| features.local_file);
         let reply = match call.refused_removal {
-            Some(refusal) if is_file && request.planned.is_null() => Reply::error(refusal),
+            Some(refusal) if is_local_file && request.planned.is_null() => Reply::error(refusal),
             _ => called?,
         };
         Ok(ObservedApply::of(reply))
@@ -124,12 +130,12 @@ impl WasmProvider {
 }
 
 /// Fails a change of which a list has refused a request, whatever the guest has made of that.
-fn refused(mut reply: Reply<CurrentObject>, refusal: &str) -> Reply<CurrentObject> {
+fn fail_with_refusal(mut reply: Reply<CurrentObject>, refusal: &str) -> Reply<CurrentObject> {
     reply.value = reply.value.filter(|object| !object.value.is_null());
-    let is_reported = reply
-        .diagnostics
-        .iter()
-        .any(|one| one.error && (one.summary.contains(refusal) || one.detail.contains(refusal)));
+    let is_reported = reply.diagnostics.iter().any(|diagnostic| {
+        diagnostic.error
+            && (diagnostic.summary.contains(refusal) || diagnostic.detail.contains(refusal))
+    });
     if !is_reported {
         reply
             .diagnostics
@@ -143,7 +149,7 @@ fn refused(mut reply: Reply<CurrentObject>, refusal: &str) -> Reply<CurrentObjec
 fn judge_create(
     called: Called<CurrentObject>,
     saved: impl FnOnce() -> Option<CurrentObject>,
-    call: &Call,
+    call: &CallState,
 ) -> Result<ObservedApply, ProviderFailure> {
     let (mut reply, crash) = match called {
         Ok(reply) => (reply, None),
@@ -161,7 +167,7 @@ fn judge_create(
         .filter(exists)
         .or_else(|| saved().filter(exists));
     let has_written_file = call.written > 0 || call.created > 0;
-    let has_failed = crash.is_some() || reply.diagnostics.iter().any(|one| one.error);
+    let has_failed = crash.is_some() || reply.diagnostics.iter().any(|diagnostic| diagnostic.error);
     // If every write was refused, the object that the guest names may be somebody else's.
     if has_failed && call.has_tried_write && call.effect == Effect::None && !has_written_file {
         reply.value = None;
@@ -228,11 +234,11 @@ mod tests {
             value: Value::Null,
             private: Vec::new(),
         });
-        let reply = refused(gone, "not listed");
+        let reply = fail_with_refusal(gone, "not listed");
         assert!(reply.has_errors() && reply.value.is_none());
-        let call = Call {
+        let call = CallState {
             effect: Effect::Possible,
-            ..Call::default()
+            ..CallState::default()
         };
         assert!(judge_create(Ok(reply), || None, &call).is_err());
     }
@@ -240,10 +246,10 @@ mod tests {
     #[test]
     fn a_partial_object_is_not_recorded_if_every_write_was_refused() {
         for (effect, is_recorded) in [(Effect::None, false), (Effect::Possible, true)] {
-            let call = Call {
+            let call = CallState {
                 effect,
                 has_tried_write: true,
-                ..Call::default()
+                ..CallState::default()
             };
             let saved = || {
                 Some(CurrentObject {

@@ -56,7 +56,7 @@ impl<'a> Identity<'a> {
     pub(super) fn is_configured(&self) -> bool {
         let is_configurable = |name: &str| {
             let attribute = self.schema.block.attributes.get(name);
-            attribute.is_some_and(|one| one.required || one.optional)
+            attribute.is_some_and(|attribute| attribute.required || attribute.optional)
         };
         let parts = || {
             self.names

@@ -16,12 +16,12 @@ impl WasmProvider {
         request: &ListRequest,
     ) -> Called<Vec<ListedObject>> {
         let operation = format!("list {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Resource, type_name)?;
         let Some(filter) = typed.schema.lists.get(type_name) else {
             return Err(self.bad_request(&operation, "it has no such list"));
         };
-        let kind = listing::value_type(&filter.block, of.block);
+        let kind = listing::value_type(&filter.block, object_type.block);
         let config = listing::request(
             Shape::from(&filter.block).complete(&request.config),
             u32::try_from(request.limit).unwrap_or(u32::MAX),
@@ -33,7 +33,7 @@ impl WasmProvider {
         let answer = self.call_configured(&operation, run).await?;
         let value = answer
             .value
-            .map(|bytes| results(&decode(&bytes, &kind)?, request))
+            .map(|bytes| listed_objects(&decode(&bytes, &kind)?, request))
             .transpose()
             .map_err(|what| self.invalid(&operation, &what))?;
         Ok(Reply {
@@ -43,7 +43,7 @@ impl WasmProvider {
     }
 }
 
-fn results(answer: &Value, request: &ListRequest) -> Result<Vec<ListedObject>, String> {
+fn listed_objects(answer: &Value, request: &ListRequest) -> Result<Vec<ListedObject>, String> {
     let listed = |result: &Value| {
         let text = |name| {
             result
@@ -86,7 +86,9 @@ mod tests {
         let count = |id: Value, object: Value| {
             let result = Value::object([("id", id), ("object", object)]);
             let answer = Value::object([("results", Value::List(vec![result; 3]))]);
-            results(&answer, &request).ok().map(|found| found.len())
+            listed_objects(&answer, &request)
+                .ok()
+                .map(|found| found.len())
         };
         let object = |size| Value::object([("size", size)]);
         assert_eq!(count("a".into(), object(Value::Null)), Some(2));
@@ -95,6 +97,6 @@ mod tests {
         for id in ["".into(), Value::Null, Value::Unknown] {
             assert_eq!(count(id, object(Value::Null)), None);
         }
-        assert!(results(&Value::Null, &request).is_err());
+        assert!(listed_objects(&Value::Null, &request).is_err());
     }
 }

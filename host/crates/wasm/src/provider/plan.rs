@@ -5,10 +5,10 @@ use pravo_model::contract::validity::assert_plan_valid;
 use pravo_model::provider::{PlanRequest, PlannedObject, ProviderFailure, Reply};
 use pravo_model::specification::Kind;
 
-use super::{WasmProvider, attribute_of, call_configured};
+use super::{WasmProvider, call_configured, top_level_attribute};
 use crate::bindings::types;
 use crate::files::InputRecorder;
-use crate::pool::Run;
+use crate::pool::GuestCall;
 
 impl WasmProvider {
     /// Plans objects, and adds the files that the guest reads to `inputs`. No object is replaced
@@ -20,7 +20,7 @@ impl WasmProvider {
         inputs: Option<&InputRecorder>,
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let mut replies = self.call_plan(type_name, requests, inputs).await?;
-        let typed = self.typed().await?;
+        let typed = self.typed_schema().await?;
         let Some(schema) = typed.schema.get(Kind::Resource, type_name) else {
             return Ok(replies);
         };
@@ -37,7 +37,7 @@ impl WasmProvider {
             let replaces = |name: &str| {
                 plan.requires_replace
                     .iter()
-                    .any(|path| attribute_of(path) == Some(name))
+                    .any(|path| top_level_attribute(path) == Some(name))
             };
             let mut defaults = typed.defaults.get(type_name).cloned().unwrap_or_default();
             defaults.add_unstated(shape, config, &plan.planned, typed.terraform.is_some());
@@ -70,13 +70,13 @@ impl WasmProvider {
         inputs: Option<&InputRecorder>,
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let operation = format!("plan {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Resource, type_name)?;
         let encoded = |request: &PlanRequest| {
             Ok(types::PlanRequest {
-                prior: self.encode(&operation, &request.prior, of.kind)?,
-                config: self.encode(&operation, &request.config, of.kind)?,
-                proposed: self.encode(&operation, &request.proposed, of.kind)?,
+                prior: self.encode(&operation, &request.prior, object_type.kind)?,
+                config: self.encode(&operation, &request.config, object_type.kind)?,
+                proposed: self.encode(&operation, &request.proposed, object_type.kind)?,
                 private: request.private.clone(),
             })
         };
@@ -85,20 +85,25 @@ impl WasmProvider {
             .map(encoded)
             .collect::<Result<_, ProviderFailure>>()?;
         let name = type_name.to_owned();
-        let plan: Run<_> = call_configured!(call_plan, &name, &encoded);
+        let plan: GuestCall<_> = call_configured!(call_plan, &name, &encoded);
         let inputs = inputs.cloned();
         // What an instance reads to configure itself is not an input of this resource.
-        let run: Run<_> = Box::new(move |ready| {
+        let run: GuestCall<_> = Box::new(move |ready| {
             ready.store.data_mut().call.inputs = inputs;
             plan(ready)
         });
         let answers = self.call_configured(&operation, run).await?;
-        let answers = self.counted(&operation, requests.len(), answers)?;
+        let answers = self.check_answer_count(&operation, requests.len(), answers)?;
         answers
             .into_iter()
             .zip(requests)
             .map(|(answer, sent)| {
-                self.planned(&operation, of, &[&sent.config, &sent.prior], answer)
+                self.decode_planned(
+                    &operation,
+                    object_type,
+                    &[&sent.config, &sent.prior],
+                    answer,
+                )
             })
             .collect()
     }

@@ -16,11 +16,12 @@ impl WasmProvider {
         type_name: &str,
         objects: &[CurrentObject],
     ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
-        let typed = self.typed().await?;
+        let typed = self.typed_schema().await?;
         let defaults = typed.defaults.get(type_name);
         let mut sent = Cow::Borrowed(objects);
         for (index, object) in objects.iter().enumerate() {
-            if let Some(filled) = defaults.and_then(|all| all.fill(&object.value, &|_| true))
+            if let Some(filled) =
+                defaults.and_then(|defaults| defaults.fill(&object.value, &|_| true))
                 && let Some(sent) = sent.to_mut().get_mut(index)
             {
                 sent.value = filled;
@@ -31,8 +32,11 @@ impl WasmProvider {
         // only if the record lacks it too.
         for ((reply, sent), object) in replies.iter_mut().zip(&*sent).zip(objects) {
             let is_filled = |name: &str| sent.value.attribute(name) != object.value.attribute(name);
-            let mut errors = reply.diagnostics.iter().filter(|one| one.error);
-            if errors.any(|error| super::attribute_of(&error.path).is_some_and(is_filled))
+            let mut errors = reply
+                .diagnostics
+                .iter()
+                .filter(|diagnostic| diagnostic.error);
+            if errors.any(|error| super::top_level_attribute(&error.path).is_some_and(is_filled))
                 && let Some(again) = self
                     .call_read(type_name, std::slice::from_ref(object))
                     .await?
@@ -50,11 +54,11 @@ impl WasmProvider {
         objects: &[CurrentObject],
     ) -> Result<Vec<Reply<CurrentObject>>, ProviderFailure> {
         let operation = format!("read {type_name}");
-        let typed = self.typed().await?;
-        let of = self.object(&operation, &typed, Kind::Resource, type_name)?;
+        let typed = self.typed_schema().await?;
+        let object_type = self.object_type(&operation, &typed, Kind::Resource, type_name)?;
         let encoded = |object: &CurrentObject| {
             Ok(types::Object {
-                value: self.encode(&operation, &object.value, of.kind)?,
+                value: self.encode(&operation, &object.value, object_type.kind)?,
                 private: object.private.clone(),
             })
         };
@@ -66,16 +70,16 @@ impl WasmProvider {
         if let Some(recorder) = self.pool.shared.egress.recorder() {
             recorder.note_read(type_name, objects);
         }
-        let run = terraform::noting_failed_request(call_configured!(call_read, &name, &requests));
+        let run = terraform::with_failed_request(call_configured!(call_read, &name, &requests));
         let (answers, failed) = self.call_configured(&operation, run).await?;
         let failed = failed.filter(|error| typed.terraform.is_some() || error.is_unlisted());
         let current = |(answer, object): (_, &CurrentObject)| {
             Ok(terraform::distrust_absence(
-                self.current(&operation, of, &[&object.value], answer)?,
+                self.decode_current(&operation, object_type, &[&object.value], answer)?,
                 failed.as_ref(),
             ))
         };
-        self.counted(&operation, objects.len(), answers)?
+        self.check_answer_count(&operation, objects.len(), answers)?
             .into_iter()
             .zip(objects)
             .map(current)
