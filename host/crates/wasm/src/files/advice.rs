@@ -38,7 +38,7 @@ impl FileSandbox {
 
     /// Repeats what is already granted, because `$allow` replaces the whole list.
     pub(super) fn advice(&self, wanted: FileGrant) -> String {
-        let mut list = Vec::from_iter(self.grants());
+        let mut list: Vec<_> = self.grants().into_iter().collect();
         list.retain(|grant| grant.path.as_str() != wanted.path.as_str());
         list.push(wanted);
         let list = to_cue(&list);

@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::PoisonError;
 
 use cap_std::ambient_authority;
-use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt};
+use cap_std::fs::{Dir, File, MetadataExt, OpenOptions, OpenOptionsExt, Permissions};
 
 use super::entry::{DirectoryEntry, PERMISSION_BITS};
 use super::error::{During, FailedOperation, FileError};
@@ -40,64 +40,42 @@ impl CallFiles {
         path: &str,
         mode: u32,
     ) -> Result<AtomicReplacement, FileError> {
-        AtomicReplacement::begin(
-            path,
-            self.writable_entry("open", path, FinalSymlink::Follow)?,
-            mode,
-            Path::new(&self.root()).join(".pravo"),
-        )
-        .map_err(|failed| failed.for_path(path))
+        let entry = self.writable_entry("open", path, FinalSymlink::Follow)?;
+        let cache = Path::new(&self.root()).join(".pravo");
+        AtomicReplacement::begin(path, entry, mode, cache).map_err(|failed| failed.for_path(path))
     }
 }
 
 impl AtomicReplacement {
     fn begin(
         path: &str,
-        DirectoryEntry {
-            directory: parent,
-            name,
-            real,
-        }: DirectoryEntry,
+        entry: DirectoryEntry,
         mode: u32,
         cache: PathBuf,
     ) -> Result<Self, FailedOperation> {
-        let existing = match parent.symlink_metadata(&name) {
-            Ok(metadata) if metadata.is_dir() => {
-                return Err(FailedOperation::host(
-                    "open",
-                    ErrorCode::IsADirectory,
-                    "is a directory",
-                ));
-            }
-            Ok(metadata) if !metadata.is_file() => {
-                return Err(FailedOperation::host(
-                    "open",
-                    ErrorCode::Other,
-                    "it is not a regular file, and only regular files can be read and written",
-                ));
-            }
-            Ok(metadata) => Some(metadata.permissions()),
-            Err(error) if error.kind() == ErrorKind::NotFound => None,
-            Err(error) => return Err(error).during("open"),
-        };
+        let existing = existing_permissions(&entry)?;
+        let DirectoryEntry {
+            directory: parent,
+            name,
+            real,
+        } = entry;
+
         let (file, temporary) = match unnamed::create(&parent, mode) {
             Some(file) => (file, None),
             None => {
                 let temporary = temporary_name(&name, &format!("{:016x}", fastrand::u64(..)));
-                (
-                    parent
-                        .open_with(
-                            &temporary,
-                            OpenOptions::new()
-                                .write(true)
-                                .create_new(true)
-                                .mode(mode & PERMISSION_BITS),
-                        )
-                        .during("open")?,
-                    Some(temporary),
-                )
+                let mut options = OpenOptions::new();
+                options
+                    .write(true)
+                    .create_new(true)
+                    .mode(mode & PERMISSION_BITS);
+                let file = parent.open_with(&temporary, &options).during("open")?;
+                (file, Some(temporary))
             }
         };
+
+        // The value is built before the last step that can fail, because dropping it removes the
+        // temporary file.
         let replacement = Self {
             path: path.to_owned(),
             parent,
@@ -108,11 +86,12 @@ impl AtomicReplacement {
             cache,
             temporary,
         };
-        existing
-            .map_or(Ok(()), |permissions| {
-                replacement.file.set_permissions(permissions)
-            })
-            .during("chmod")?;
+        if let Some(permissions) = existing {
+            replacement
+                .file
+                .set_permissions(permissions)
+                .during("chmod")?;
+        }
         Ok(replacement)
     }
 
@@ -123,15 +102,15 @@ impl AtomicReplacement {
 
     /// Appends `rest` and puts the file in place. Returns the number of files created.
     pub(crate) fn commit(mut self, rest: &[u8]) -> Result<u64, FileError> {
-        let synced = self
-            .file
-            .write_all(rest)
-            .during("write")
-            .and_then(|()| self.file.sync_data().during("sync"));
-        synced
+        self.finish_writing(rest)
             .and_then(|()| self.put_in_place())
             .map_err(|failed| failed.for_path(&self.path))?;
-        Ok(u64::from(!self.existed))
+        Ok(if self.existed { 0 } else { 1 })
+    }
+
+    fn finish_writing(&mut self, rest: &[u8]) -> Result<(), FailedOperation> {
+        self.file.write_all(rest).during("write")?;
+        self.file.sync_data().during("sync")
     }
 
     fn put_in_place(&mut self) -> Result<(), FailedOperation> {
@@ -144,10 +123,9 @@ impl AtomicReplacement {
 
     fn rename(&mut self) -> io::Result<()> {
         if let Some(temporary) = &self.temporary {
-            return self
-                .parent
-                .rename(temporary, &self.parent, &self.name)
-                .map(|()| self.temporary = None);
+            self.parent.rename(temporary, &self.parent, &self.name)?;
+            self.temporary = None;
+            return Ok(());
         }
         if !self.existed && unnamed::link(&self.file, &self.parent, &self.name).is_ok() {
             return Ok(());
@@ -183,6 +161,25 @@ impl Drop for AtomicReplacement {
             // A failure here is ignored, because the error that ended the attempt matters more.
             drop(self.parent.remove_file(temporary));
         }
+    }
+}
+
+/// The permissions of the file that is about to be replaced, or `None` if there is no such file.
+fn existing_permissions(entry: &DirectoryEntry) -> Result<Option<Permissions>, FailedOperation> {
+    match entry.directory.symlink_metadata(&entry.name) {
+        Ok(metadata) if metadata.is_dir() => Err(FailedOperation::host(
+            "open",
+            ErrorCode::IsADirectory,
+            "is a directory",
+        )),
+        Ok(metadata) if !metadata.is_file() => Err(FailedOperation::host(
+            "open",
+            ErrorCode::Other,
+            "it is not a regular file, and only regular files can be read and written",
+        )),
+        Ok(metadata) => Ok(Some(metadata.permissions())),
+        Err(error) if error.kind() == ErrorKind::NotFound => Ok(None),
+        Err(error) => Err(error).during("open"),
     }
 }
 

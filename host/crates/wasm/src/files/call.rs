@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use std::sync::{Arc, PoisonError};
 
 use cap_std::fs::Dir;
-use pravo_model::capability::{Access, Mutation, Phase, has_hidden_name};
+use pravo_model::capability::{Access, FileGrant, Mutation, Phase, has_hidden_name};
 use pravo_net::activity::{Caller, Recorder};
 
 use super::entry::DirectoryEntry;
@@ -33,8 +33,14 @@ impl Deref for CallFiles {
     }
 }
 
-/// A grant, the spelling of its path that leads to a target, and the rest of the way.
-type Match<'f> = (&'f ResolvedGrant, &'f PathComponents, PathBuf);
+/// A grant that covers a target path.
+pub(super) struct GrantMatch<'f> {
+    pub(super) grant: &'f ResolvedGrant,
+    /// The spelling of the granted path that the target starts with.
+    pub(super) spelling: &'f PathComponents,
+    /// The path from the granted directory to the target.
+    pub(super) relative: PathBuf,
+}
 
 /// One use of a path, which is as the guest wrote it.
 #[derive(Clone, Copy)]
@@ -85,7 +91,11 @@ impl CallFiles {
         let mut target = self.absolute(path);
         for _ in 0..MAX_LINKS {
             // This comes first, because opening a grant may create its directory.
-            let (grant, spelling, relative) = self
+            let GrantMatch {
+                grant,
+                spelling,
+                relative,
+            } = self
                 .admit(attempt, &target)
                 .map_err(|failed| failed.for_path(path))?;
             let found = self.open_grant(grant, spelling, relative, access)?;
@@ -105,22 +115,35 @@ impl CallFiles {
     }
 
     /// The narrowest grant that allows an access in this call, judging by the text of the path.
-    pub(super) fn find_grant(&self, target: &PathComponents, access: Access) -> Option<Match<'_>> {
-        let is_allowed = |(grant, _, relative): &Match<'_>| {
-            access == Access::Read
-                || (self.caller.phase.allows(Mutation::File(&grant.declared))
-                    && (self.is_bundled || !has_hidden_name(relative)))
-        };
+    pub(super) fn find_grant(
+        &self,
+        target: &PathComponents,
+        access: Access,
+    ) -> Option<GrantMatch<'_>> {
         self.granted
             .iter()
             .filter(|grant| grant.declared.access >= access)
             .flat_map(|grant| {
                 grant.spellings.iter().filter_map(move |spelling| {
-                    Some((grant, spelling, grant.relative(target, spelling)?))
+                    let relative = grant.relative(target, spelling)?;
+                    Some(GrantMatch {
+                        grant,
+                        spelling,
+                        relative,
+                    })
                 })
             })
-            .filter(is_allowed)
-            .max_by_key(|(_, spelling, _)| spelling.len())
+            .filter(|found| access == Access::Read || self.may_write_through(found))
+            .max_by_key(|found| found.spelling.len())
+    }
+
+    /// Whether this call may use a matching grant to write. The call's phase has to allow that, and
+    /// only a bundled provider may write hidden entries that the grant does not name.
+    fn may_write_through(&self, found: &GrantMatch<'_>) -> bool {
+        self.caller
+            .phase
+            .allows(Mutation::File(&found.grant.declared))
+            && (self.is_bundled || !has_hidden_name(&found.relative))
     }
 
     /// Whether a grant to write covers a path.
@@ -133,7 +156,7 @@ impl CallFiles {
         &self,
         attempt: AccessAttempt<'_>,
         target: &PathComponents,
-    ) -> Result<Match<'_>, FailedOperation> {
+    ) -> Result<GrantMatch<'_>, FailedOperation> {
         let found = self.find_grant(target, attempt.access);
         // The disk is not consulted about a path without a grant, so the answer reveals nothing.
         let is_git = || match found {
@@ -184,59 +207,58 @@ impl CallFiles {
             &found.relative,
             final_symlink,
         )?;
-        let above = grant
-            .spellings
-            .last()
-            .filter(|_| !found.is_single_file)
-            .unwrap_or(&found.directory_path);
-        let real = Path::new(&above.to_absolute_path())
+        // The last spelling of a granted path is the one whose links are resolved.
+        let real_directory = if found.is_single_file {
+            &found.directory_path
+        } else {
+            grant.spellings.last().unwrap_or(&found.directory_path)
+        };
+        let real = Path::new(&real_directory.to_absolute_path())
             .join(found.directory.canonicalize(parent).during(verb)?)
             .join(entry.name);
         self.admit(attempt, &PathComponents::parse(&real.to_string_lossy()))?;
-        Ok((!self.is_bundled).then(|| real.components().collect()))
+
+        if self.is_bundled {
+            return Ok(None);
+        }
+        Ok(Some(real.components().collect()))
     }
 
     /// Why no grant allows an access, and which one would.
-    fn refusal(
-        &self,
-        AccessAttempt {
+    fn refusal(&self, attempt: AccessAttempt<'_>, target: &PathComponents) -> FailedOperation {
+        let AccessAttempt {
             verb, path, access, ..
-        }: AccessAttempt<'_>,
-        target: &PathComponents,
-    ) -> FailedOperation {
-        let grant = |target: &PathComponents| self.needed_grant(path, target, access);
-        let (itself, directory) = (grant(target), grant(&target.parent()));
+        } = attempt;
+        let target_grant = self.needed_grant(path, target, access);
+        let parent_grant = self.needed_grant(path, &target.parent(), access);
         if access == Access::Read {
             return FailedOperation::denied(
                 verb,
                 format!(
                     "it may not be read by this provider; {}",
-                    self.advice(directory)
+                    self.advice(parent_grant)
                 ),
             );
         }
-        let is_hidden = !self.is_bundled && !directory.covers_without_hidden(&itself);
-        let is_too_wide = directory.includes_root() || is_hidden;
-        // A grant creates its own directory, so a new one needs no access to its parent.
-        let wanted = if is_too_wide || verb == "mkdir" {
-            itself
+
+        // Suggest the parent directory, unless that would grant the whole root or would not cover a
+        // hidden target. A grant creates its own directory, so `mkdir` needs no access to the parent.
+        let is_hidden = !self.is_bundled && !parent_grant.covers_without_hidden(&target_grant);
+        let wanted = if parent_grant.includes_root() || is_hidden || verb == "mkdir" {
+            target_grant
         } else {
-            directory
+            parent_grant
         };
+
+        // No grant would help in these two cases, so none is suggested.
+        if self.is_reserved(target) {
+            return FailedOperation::host(verb, ErrorCode::Denied, pravo_model::reserved::DENIAL);
+        }
+        if self.scope.top().is_some() {
+            return FailedOperation::denied(verb, "the plan of a pull request cannot change files");
+        }
+
         let (reason, wanted) = match self.caller.phase {
-            _ if self.is_reserved(target) => {
-                return FailedOperation::host(
-                    verb,
-                    ErrorCode::Denied,
-                    pravo_model::reserved::DENIAL,
-                );
-            }
-            _ if self.scope.top().is_some() => {
-                return FailedOperation::denied(
-                    verb,
-                    "the plan of a pull request cannot change files",
-                );
-            }
             Phase::Plan => {
                 return FailedOperation::denied(
                     verb,
@@ -244,19 +266,20 @@ impl CallFiles {
                 );
             }
             Phase::DataSource => ("a data source may not change files", wanted.during_plan()),
-            Phase::Apply
-                if self.grants().iter().any(|grant| {
-                    grant.covers(&wanted) && !grant.covers_without_hidden(&wanted)
-                }) =>
-            {
-                (
-                    "a hidden file or directory may be written only if $allow names it",
-                    wanted,
-                )
-            }
+            Phase::Apply if self.is_hidden_below_a_grant(&wanted) => (
+                "a hidden file or directory may be written only if $allow names it",
+                wanted,
+            ),
             Phase::Apply => ("it may not be written by this provider", wanted),
         };
         FailedOperation::denied(verb, format!("{reason}; {}", self.advice(wanted)))
+    }
+
+    /// Whether an existing grant would cover `wanted`, were it not for a hidden name in between.
+    fn is_hidden_below_a_grant(&self, wanted: &FileGrant) -> bool {
+        self.grants()
+            .iter()
+            .any(|grant| grant.covers(wanted) && !grant.covers_without_hidden(wanted))
     }
 
     /// Whether it is one of pravo's own files, for which no grant would help.
@@ -295,10 +318,8 @@ impl CallFiles {
         path: &str,
     ) -> Result<DirectoryEntry, FileError> {
         check_path_syntax(verb, path)?;
-        if matches!(
-            path.trim_end_matches('/').rsplit('/').next(),
-            Some("" | "." | "..")
-        ) {
+        let name = path.trim_end_matches('/').rsplit('/').next();
+        if matches!(name, Some("" | "." | "..")) {
             return Err(FailedOperation::host(
                 verb,
                 ErrorCode::InvalidPath,
@@ -307,11 +328,11 @@ impl CallFiles {
             .for_path(path));
         }
         let target = self.absolute(path).normalized();
-        if self
+        let is_granted_directory = self
             .granted
             .iter()
-            .any(|grant| grant.spellings.contains(&target) && grant.path.is_dir())
-        {
+            .any(|grant| grant.spellings.contains(&target) && grant.path.is_dir());
+        if is_granted_directory {
             return Err(FailedOperation::denied(
                 verb,
                 "it is itself one of the allowed directories",
@@ -330,22 +351,20 @@ impl CallFiles {
         change: impl FnOnce() -> Result<(), FailedOperation>,
     ) -> Result<(), FailedOperation> {
         let _rename_lock = RENAME_LOCK.write().unwrap_or_else(PoisonError::into_inner);
-        let is_plain = |entry: &&DirectoryEntry| {
-            entry
-                .directory
-                .symlink_metadata(&entry.name)
-                .map(|found| found.is_file())
-        };
+
+        // A missing source is reported as such, before the guard is asked.
         if let Some(source) = entries.first() {
-            is_plain(source).during(verb)?;
+            source.is_regular_file().during(verb)?;
         }
-        if entries
+
+        // No path leads through a regular file, so only other kinds of entry can redirect one.
+        let may_redirect_paths = entries
             .iter()
-            .any(|entry| matches!(is_plain(entry), Ok(false)))
-        {
-            entries
-                .iter()
-                .try_for_each(|entry| self.guard().check_move(verb, entry))?;
+            .any(|entry| matches!(entry.is_regular_file(), Ok(false)));
+        if may_redirect_paths {
+            for entry in entries {
+                self.guard().check_move(verb, entry)?;
+            }
         }
         change()
     }

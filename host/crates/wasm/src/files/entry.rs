@@ -57,15 +57,12 @@ impl DirectoryEntry {
                     relative = parent.join(target)
                 }
                 _ => {
-                    let name = name.into();
-                    return Ok((
-                        Self {
-                            directory,
-                            name,
-                            real: None,
-                        },
-                        parent.to_owned(),
-                    ));
+                    let entry = Self {
+                        directory,
+                        name: name.into(),
+                        real: None,
+                    };
+                    return Ok((entry, parent.to_owned()));
                 }
             }
         }
@@ -90,6 +87,11 @@ impl DirectoryEntry {
         create()
     }
 
+    /// Whether the entry is a regular file. A link is not followed.
+    pub(super) fn is_regular_file(&self) -> io::Result<bool> {
+        Ok(self.directory.symlink_metadata(&self.name)?.is_file())
+    }
+
     /// Opens it for writing, without blocking and without following a link.
     pub(super) fn open(&self, flags: OFlags, mode: u32) -> io::Result<File> {
         let flags = flags
@@ -98,12 +100,8 @@ impl DirectoryEntry {
             | OFlags::NONBLOCK
             | OFlags::NOCTTY
             | OFlags::CLOEXEC;
-        Ok(openat(
-            &self.directory,
-            &self.name,
-            flags,
-            Mode::from_raw_mode(mode as RawMode),
-        )?
-        .into())
+        let mode = Mode::from_raw_mode(mode as RawMode);
+        let descriptor = openat(&self.directory, &self.name, flags, mode)?;
+        Ok(descriptor.into())
     }
 }

@@ -67,8 +67,11 @@ impl FailedOperation {
 
     /// Whether a link, or `..`, led out of a granted directory.
     pub(crate) fn is_escape(&self) -> bool {
-        // The sandbox creates this error itself, so it has no OS error code.
-        matches!(&self.error, FailureCause::System(error) if error.kind() == io::ErrorKind::PermissionDenied && error.raw_os_error().is_none())
+        let FailureCause::System(error) = &self.error else {
+            return false;
+        };
+        // cap-std creates this error itself, so it has no OS error code.
+        error.kind() == io::ErrorKind::PermissionDenied && error.raw_os_error().is_none()
     }
 
     /// Converts this into an error that names a path.

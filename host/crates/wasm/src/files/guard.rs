@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use pravo_model::reserved::{self, fold};
 use pravo_protected::names;
 use rustix::fd::AsFd;
-use rustix::fs::{AtFlags, CWD, statat};
+use rustix::fs::{AtFlags, CWD, Stat, statat};
 
 use super::MAX_LINKS;
 use super::entry::DirectoryEntry;
@@ -36,13 +36,23 @@ pub enum Protected {
 
 /// Device and inode. Their types differ between systems.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-struct FileId(i128, i128);
+struct FileId {
+    device: i128,
+    inode: i128,
+}
 
 impl FileId {
+    fn from_stat(stat: &Stat) -> Self {
+        Self {
+            device: stat.st_dev.into(),
+            inode: stat.st_ino.into(),
+        }
+    }
+
     fn at(directory: impl AsFd, path: &Path, flags: AtFlags) -> Option<Self> {
         statat(directory, path, flags)
             .ok()
-            .map(|stat| Self(stat.st_dev.into(), stat.st_ino.into()))
+            .map(|stat| Self::from_stat(&stat))
     }
 
     fn of(path: &Path) -> Option<Self> {
@@ -95,36 +105,42 @@ impl Guard {
         for name in reserved::IN_ROOT {
             guard.reserve(&root.join(name));
         }
-        // A package includes the directories above it up to the module root, which a new cue.mod
-        // would move.
-        let real = root.canonicalize().unwrap_or_else(|_| root.to_owned());
-        let module = real
-            .ancestors()
-            .position(|directory| directory.join("cue.mod/module.cue").is_file());
-        for (level, directory) in real.ancestors().enumerate() {
-            guard.reserve(&directory.join(reserved::MODULE));
-            if level <= module.unwrap_or(0) {
-                guard.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX));
-            }
-        }
-        for one in protected {
-            match one {
+        guard.reserve_root_package(root);
+
+        for item in protected {
+            match item {
                 Protected::Path(path) => guard.reserve(path),
                 Protected::Package(directory) => {
                     guard.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX))
                 }
             }
         }
-        for directory in protected
-            .iter()
-            .filter_map(terraform_module)
-            .collect::<BTreeSet<_>>()
-        {
-            names::MODULE_SUFFIXES
-                .into_iter()
-                .for_each(|suffix| guard.reserve_pattern(directory, Pattern::Suffix(suffix)));
+
+        let terraform_modules: BTreeSet<_> =
+            protected.iter().filter_map(terraform_module).collect();
+        for directory in terraform_modules {
+            for suffix in names::MODULE_SUFFIXES {
+                guard.reserve_pattern(directory, Pattern::Suffix(suffix));
+            }
         }
         guard
+    }
+
+    /// Reserves the source files of the root's CUE package, which includes the directories above
+    /// the root up to that of its module. `cue.mod` is reserved at every level, because a new one
+    /// would change where the module starts.
+    fn reserve_root_package(&mut self, root: &Path) {
+        let real_root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
+        let module_level = real_root
+            .ancestors()
+            .position(|directory| directory.join("cue.mod/module.cue").is_file())
+            .unwrap_or(0);
+        for (level, directory) in real_root.ancestors().enumerate() {
+            self.reserve(&directory.join(reserved::MODULE));
+            if level <= module_level {
+                self.reserve_pattern(directory, Pattern::Suffix(reserved::SOURCE_SUFFIX));
+            }
+        }
     }
 
     /// Reserves a path and, if it is a link, its target.
@@ -138,19 +154,25 @@ impl Guard {
                     .push((directory.to_owned(), Pattern::Exact(fold(name))));
             }
         }
-        self.existing
-            .extend(FileId::of(path).map(|id| (id, path.to_owned())));
+        self.note_existing(path);
         self.pinned.push(path.to_owned());
+    }
+
+    /// Remembers the inode of a protected file or directory, if there is one at `path`.
+    fn note_existing(&mut self, path: &Path) {
+        if let Some(id) = FileId::of(path) {
+            self.existing.insert(id, path.to_owned());
+        }
     }
 
     fn reserve_pattern(&mut self, directory: &Path, pattern: Pattern) {
         for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
+            if !pattern.matches(&fold(&entry.file_name())) {
+                continue;
+            }
             match entry.file_type() {
-                _ if !pattern.matches(&fold(&entry.file_name())) => {}
                 Ok(kind) if kind.is_dir() => {}
-                Ok(kind) if kind.is_file() => self
-                    .existing
-                    .extend(FileId::of(&entry.path()).map(|id| (id, entry.path()))),
+                Ok(kind) if kind.is_file() => self.note_existing(&entry.path()),
                 _ => self.reserve(&entry.path()),
             }
         }
@@ -168,18 +190,7 @@ impl Guard {
         let is_reserved = self.reserved.iter().any(|(directory, pattern)| {
             pattern.matches(&name) && is_in_directory(entry, directory)
         });
-        // An inode may since have been freed and reused for another file.
-        let is_protected = |id: FileId| {
-            self.existing
-                .get(&id)
-                .is_some_and(|path| FileId::of(path) == Some(id))
-        };
-        if is_reserved
-            || file_id(entry)
-                .into_iter()
-                .chain(ancestors(entry).take(MAX_DEPTH))
-                .any(is_protected)
-        {
+        if is_reserved || self.is_at_or_below_protected(entry) {
             return Err(FailedOperation::host(
                 verb,
                 ErrorCode::Denied,
@@ -189,6 +200,20 @@ impl Guard {
         Ok(())
     }
 
+    /// Whether the entry itself, or a directory above it, has the inode of something protected.
+    fn is_at_or_below_protected(&self, entry: &DirectoryEntry) -> bool {
+        // An inode may since have been freed and reused for another file.
+        let is_protected = |id: FileId| {
+            self.existing
+                .get(&id)
+                .is_some_and(|path| FileId::of(path) == Some(id))
+        };
+        file_id(entry)
+            .into_iter()
+            .chain(ancestors(entry).take(MAX_DEPTH))
+            .any(is_protected)
+    }
+
     /// Refuses to remove or replace a directory or link on the path to something that is protected
     /// or granted.
     pub(super) fn check_move(
@@ -196,7 +221,8 @@ impl Guard {
         verb: &'static str,
         entry: &DirectoryEntry,
     ) -> Result<(), FailedOperation> {
-        let (name, id) = (fold(entry.name.as_os_str()), file_id(entry));
+        let name = fold(entry.name.as_os_str());
+        let id = file_id(entry);
         let is_entry =
             |traversed: &Path| match FileId::at(CWD, traversed, AtFlags::SYMLINK_NOFOLLOW) {
                 Some(found) => Some(found) == id,
@@ -227,14 +253,16 @@ fn terraform_module(protected: &Protected) -> Option<&Path> {
     let Protected::Path(path) = protected else {
         return None;
     };
-    path.parent()
-        .filter(|_| names::is_module_file(path.as_os_str()))
+    if names::is_module_file(path.as_os_str()) {
+        path.parent()
+    } else {
+        None
+    }
 }
 
 /// Whether a path leads to an open file.
 pub(super) fn is_same_file(file: impl AsFd, path: &Path) -> bool {
-    rustix::fs::fstat(file)
-        .is_ok_and(|stat| FileId::of(path) == Some(FileId(stat.st_dev.into(), stat.st_ino.into())))
+    rustix::fs::fstat(file).is_ok_and(|stat| FileId::of(path) == Some(FileId::from_stat(&stat)))
 }
 
 fn file_id(entry: &DirectoryEntry) -> Option<FileId> {
@@ -262,15 +290,16 @@ fn traversed_paths(paths: &[PathBuf]) -> HashSet<PathBuf> {
     let mut found = HashSet::new();
     let mut pending: Vec<(PathBuf, usize)> = paths.iter().map(|path| (path.clone(), 0)).collect();
     while let Some((path, links)) = pending.pop() {
-        for traversed in path
-            .ancestors()
-            .take_while(|traversed| found.insert(traversed.to_path_buf()))
-        {
-            if let (Ok(target), true) = (traversed.read_link(), links < MAX_LINKS) {
-                pending.push((
-                    traversed.with_file_name(target).components().collect(),
-                    links + 1,
-                ));
+        for traversed in path.ancestors() {
+            // The directories above a path that was seen before have been seen too.
+            if !found.insert(traversed.to_path_buf()) {
+                break;
+            }
+            if let Ok(target) = traversed.read_link()
+                && links < MAX_LINKS
+            {
+                let resolved = traversed.with_file_name(target).components().collect();
+                pending.push((resolved, links + 1));
             }
         }
     }

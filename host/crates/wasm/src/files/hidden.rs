@@ -77,15 +77,17 @@ pub(super) fn check_new_entry(
 /// repository anywhere below it.
 pub(super) fn movable_contents(
     verb: &'static str,
-    DirectoryEntry {
-        directory, name, ..
-    }: &DirectoryEntry,
+    moved: &DirectoryEntry,
 ) -> Result<Vec<PathBuf>, FailedOperation> {
-    let is_directory = directory.symlink_metadata(name).during(verb)?.is_dir();
-    let (mut pending, mut found) = (
-        Vec::<PathBuf>::from_iter(is_directory.then(|| name.clone())),
-        Vec::new(),
-    );
+    let DirectoryEntry {
+        directory, name, ..
+    } = moved;
+    if !directory.symlink_metadata(name).during(verb)?.is_dir() {
+        return Ok(Vec::new());
+    }
+
+    let mut pending = vec![name.clone()];
+    let mut found = Vec::new();
     while let Some(path) = pending.pop() {
         if is_repository(|name| directory.exists(path.join(name))) {
             return Err(FailedOperation::denied(
@@ -95,11 +97,8 @@ pub(super) fn movable_contents(
         }
         for entry in directory.read_dir(&path).during(verb)? {
             let entry = entry.during(verb)?;
-            found.push(
-                path.strip_prefix(name)
-                    .unwrap_or(&path)
-                    .join(entry.file_name()),
-            );
+            let relative = path.strip_prefix(name).unwrap_or(&path);
+            found.push(relative.join(entry.file_name()));
             if found.len() > MAX_SEARCHED {
                 return Err(FailedOperation::denied(
                     verb,

@@ -60,10 +60,9 @@ impl Guest {
     /// already exists.
     fn count_created(&mut self, outcome: Outcome<u64>) -> Outcome<()> {
         let outcome = outcome?;
-        self.call.created = self
-            .call
-            .created
-            .saturating_add(*outcome.as_ref().unwrap_or(&0));
+        if let Ok(created) = outcome {
+            self.call.created = self.call.created.saturating_add(created);
+        }
         if self.call.created > self.shared.limits.get(Limit::Files) {
             return Err(self.exceeded(Limit::Files));
         }

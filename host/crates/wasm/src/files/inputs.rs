@@ -33,14 +33,20 @@ impl CallFiles {
     /// Notes a query, if the call's inputs are wanted. This comes before the guest gets its answer, so
     /// that an edit in between is found by the next plan.
     pub(crate) fn note_input(&self, query: fn(String) -> FileQuery, path: &str) {
-        let Some(inputs) = self.inputs.as_ref().filter(|_| path.len() <= MAX_PATH) else {
+        let Some(inputs) = &self.inputs else {
             return;
         };
+        if path.len() > MAX_PATH {
+            return;
+        }
+
         // The next plan may run in another checkout.
-        let query = query(match path.strip_prefix(&self.root()) {
+        let portable_path = match path.strip_prefix(&self.root()) {
             Some(rest) if rest.is_empty() || rest.starts_with('/') => format!(".{rest}"),
             _ => path.to_owned(),
-        });
+        };
+        let query = query(portable_path);
+
         let mut answers = inputs.answers();
         if answers.len() <= MAX_QUERIES {
             answers
@@ -69,7 +75,8 @@ impl CallFiles {
                 // The size of a directory and the rest of a mode differ between checkouts.
                 if found.file_type == FileType::Regular {
                     hasher.update(&found.size.to_le_bytes());
-                    hasher.update(&[u8::from(found.mode & 0o100 != 0)]);
+                    let is_executable = found.mode & 0o100 != 0;
+                    hasher.update(&[u8::from(is_executable)]);
                 }
             }
         }

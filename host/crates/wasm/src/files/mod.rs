@@ -170,7 +170,10 @@ impl FileSandbox {
     /// the guard restricts it, and that does not know the unit's files.
     fn unit(&self) -> Option<PathComponents> {
         let unit = self.served.as_ref()?.unit.as_ref()?.to_str()?;
-        (!self.is_bundled).then(|| PathComponents::parse(unit))
+        if self.is_bundled {
+            return None;
+        }
+        Some(PathComponents::parse(unit))
     }
 
     /// Protects these files in addition to pravo's own files in the root directory.
@@ -259,12 +262,11 @@ impl FileSandbox {
         {
             return file.during("open").map_err(failed);
         }
-        let directory = self
-            .scratch_copy_of(grant, &relative)
-            .map_or_else(
-                || grant.open(access),
-                |copy| open_granted(&copy).map(Arc::new),
-            )
+        let opened = match self.scratch_copy_of(grant, &relative) {
+            Some(copy) => open_granted(&copy).map(Arc::new),
+            None => grant.open(access),
+        };
+        let directory = opened
             .during("open the allowed directory")
             .map_err(failed)?;
         Ok(GrantedPath {
@@ -281,9 +283,13 @@ impl FileSandbox {
         spelling: &PathComponents,
         access: Access,
     ) -> Option<std::io::Result<GrantedPath>> {
-        let path =
-            Some(PathBuf::from(spelling.to_absolute_path())).filter(|path| !path.is_dir())?;
-        let (parent, name) = (pravo_files::real_path(path.parent()?)?, path.file_name()?);
+        let path = PathBuf::from(spelling.to_absolute_path());
+        if path.is_dir() {
+            return None;
+        }
+
+        let parent = pravo_files::real_path(path.parent()?)?;
+        let name = path.file_name()?;
         let opened = open_or_create(&self.scope.current(&parent), access);
         Some(opened.map(|directory| GrantedPath {
             directory: Arc::new(directory),

@@ -8,7 +8,7 @@ use pravo_model::capability::Access;
 use rustix::fs::OFlags;
 
 use super::entry::{DirectoryEntry, PERMISSION_BITS};
-use super::error::{During, FailedOperation, FileError, too_large};
+use super::error::{During, FailedOperation, FailureCause, FileError, too_large};
 use super::guard::is_same_file;
 use super::{CallFiles, FinalSymlink};
 use crate::bindings::files::{self, ErrorCode, FileType, WriteMode};
@@ -30,17 +30,7 @@ impl CallFiles {
                     .open_with(relative, &nonblocking(OpenOptions::new().read(true)))
                     .during("open")?;
                 check_regular("read", &file, path)?;
-                if self
-                    .concealed
-                    .iter()
-                    .flat_map(|concealed| {
-                        let in_copy = concealed
-                            .canonicalize()
-                            .map(|real| self.scope.current(&real));
-                        in_copy.into_iter().chain([concealed.clone()])
-                    })
-                    .any(|concealed| is_same_file(&file, &concealed))
-                {
+                if self.is_concealed(&file) {
                     return Err(FailedOperation::host(
                         "open",
                         ErrorCode::Denied,
@@ -52,6 +42,18 @@ impl CallFiles {
                 Ok(file.into_std())
             },
         )
+    }
+
+    /// Whether an opened file supplies a credential, under any name or in the scratch copy of the
+    /// checkout.
+    fn is_concealed(&self, file: &File) -> bool {
+        self.concealed.iter().any(|concealed| {
+            let in_copy = concealed
+                .canonicalize()
+                .map(|real| self.scope.current(&real));
+            in_copy.is_ok_and(|in_copy| is_same_file(file, &in_copy))
+                || is_same_file(file, concealed)
+        })
     }
 
     /// The contents of a file.
@@ -81,7 +83,7 @@ impl CallFiles {
             let refused = |_: &Dir, _: &Path| {
                 Err(FailedOperation {
                     verb: "open",
-                    error: super::error::FailureCause::System(io::ErrorKind::IsADirectory.into()),
+                    error: FailureCause::System(io::ErrorKind::IsADirectory.into()),
                 })
             };
             return self
@@ -93,22 +95,13 @@ impl CallFiles {
         }
         // A link is kept, and its target is written. A file that must be new cannot have the name
         // of a link.
-        let entry = self.writable_entry(
-            "open",
-            path,
-            if how == WriteMode::CreateNew {
-                FinalSymlink::NoFollow
-            } else {
-                FinalSymlink::Follow
-            },
-        )?;
-        let in_place = || {
-            let (mut file, created) = entry
-                .with_creation_check("open", || open_to_write(&entry, how, mode).during("open"))?;
-            check_regular("open", &file, path)?;
-            file.write_all(contents).during("write").map(|()| created)
+        let final_symlink = if how == WriteMode::CreateNew {
+            FinalSymlink::NoFollow
+        } else {
+            FinalSymlink::Follow
         };
-        in_place().map_err(|failed| failed.for_path(path))
+        let entry = self.writable_entry("open", path, final_symlink)?;
+        write_in_place(&entry, path, contents, how, mode).map_err(|failed| failed.for_path(path))
     }
 
     /// The metadata of a file.
@@ -156,19 +149,29 @@ impl CallFiles {
         mode: u32,
         recursive: bool,
     ) -> Result<u64, FileError> {
-        if !recursive {
-            let entry = self.writable_entry("mkdir", path, FinalSymlink::NoFollow)?;
-            let create = || {
-                entry
-                    .directory
-                    .create_dir_with(&entry.name, &directory_builder(mode))
-                    .during("mkdir")
-            };
-            return entry
-                .with_creation_check("mkdir", create)
-                .map(|()| 1)
-                .map_err(|failed| failed.for_path(path));
+        if recursive {
+            self.create_directory_all(path, mode)
+        } else {
+            self.create_one_directory(path, mode)
         }
+    }
+
+    fn create_one_directory(&self, path: &str, mode: u32) -> Result<u64, FileError> {
+        let entry = self.writable_entry("mkdir", path, FinalSymlink::NoFollow)?;
+        let create = || {
+            entry
+                .directory
+                .create_dir_with(&entry.name, &directory_builder(mode))
+                .during("mkdir")
+        };
+        entry
+            .with_creation_check("mkdir", create)
+            .map_err(|failed| failed.for_path(path))?;
+        Ok(1)
+    }
+
+    /// Creates a directory and its missing ancestors, like `mkdir -p`.
+    fn create_directory_all(&self, path: &str, mode: u32) -> Result<u64, FileError> {
         if !path.is_empty() {
             super::check_path_syntax("mkdir", path)?;
         }
@@ -186,27 +189,15 @@ impl CallFiles {
                 }
                 // Directories above the granted one are not visible, and do not have to be created.
                 Err(error) if error.code == ErrorCode::Denied && part != path => continue,
-                // The error for a link that leads out names the grant that would allow access to
-                // its target.
                 Err(error) if error.code == ErrorCode::Denied => {
-                    let look = |directory: &Dir, relative: &Path| {
-                        directory.symlink_metadata(relative).during("mkdir")
-                    };
-                    let refused = self
-                        .with_granted_path("mkdir", part, Access::Write, FinalSymlink::Follow, look)
-                        .err()
-                        .unwrap_or(error);
-                    return Err(FileError {
-                        message: format!("mkdir {part}: {}", refused.reason),
-                        ..refused
-                    });
+                    return Err(self.mkdir_refusal(part, error));
                 }
                 Err(_) if part != path && !self.is_writable(part) && self.is_writable(path) => {
                     continue;
                 }
                 Err(_) => {}
             }
-            match self.create_directory(part, mode, false) {
+            match self.create_one_directory(part, mode) {
                 Ok(count) => created += count,
                 // Another call has created it in the meantime.
                 Err(error) if error.code == ErrorCode::AlreadyExists && self.is_directory(part) => {
@@ -215,6 +206,21 @@ impl CallFiles {
             }
         }
         Ok(created)
+    }
+
+    /// The error for a directory that may not even be looked at. The lookup is repeated with write
+    /// access, so that the error names the grant that `mkdir` needs, also if a link leads out.
+    fn mkdir_refusal(&self, part: &str, stat_error: FileError) -> FileError {
+        let look =
+            |directory: &Dir, relative: &Path| directory.symlink_metadata(relative).during("mkdir");
+        let refused = self
+            .with_granted_path("mkdir", part, Access::Write, FinalSymlink::Follow, look)
+            .err()
+            .unwrap_or(stat_error);
+        FileError {
+            message: format!("mkdir {part}: {}", refused.reason),
+            ..refused
+        }
     }
 
     fn is_directory(&self, path: &str) -> bool {
@@ -250,10 +256,8 @@ impl CallFiles {
 
     /// Renames a file or a directory.
     pub(crate) fn rename(&self, old: &str, new: &str) -> Result<(), FileError> {
-        let (from, to) = (
-            self.movable_entry("rename", old)?,
-            self.movable_entry("rename", new)?,
-        );
+        let from = self.movable_entry("rename", old)?;
+        let to = self.movable_entry("rename", new)?;
         let rename = || {
             self.check_rename(&from, &to)?;
             from.directory
@@ -328,6 +332,21 @@ fn directory_builder(mode: u32) -> DirBuilder {
     #[cfg(unix)]
     cap_std::fs::DirBuilderExt::mode(&mut builder, mode & PERMISSION_BITS);
     builder
+}
+
+/// Writes to the file at `entry` without replacing it. Returns the number of files created.
+fn write_in_place(
+    entry: &DirectoryEntry,
+    path: &str,
+    contents: &[u8],
+    how: WriteMode,
+    mode: u32,
+) -> Result<u64, FailedOperation> {
+    let (mut file, created) =
+        entry.with_creation_check("open", || open_to_write(entry, how, mode).during("open"))?;
+    check_regular("open", &file, path)?;
+    file.write_all(contents).during("write")?;
+    Ok(created)
 }
 
 /// Opens a file for writing. Also returns whether it was created.

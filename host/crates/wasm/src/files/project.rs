@@ -33,7 +33,11 @@ impl FileSandbox {
         real: Option<&Path>,
         access: Access,
     ) -> Result<(), FailedOperation> {
-        real.map_or(Ok(()), |real| self.project().check(real, access))
+        let Some(real) = real else {
+            return Ok(());
+        };
+        self.project()
+            .check(real, access)
             .map_err(|refusal| self.explain(verb, &refusal, access))
     }
 

@@ -5,6 +5,7 @@ use std::path::Path;
 use pravo_model::capability::{Access, FileGrant, Phase};
 use pravo_net::activity::{Kind, Occurrence, Recorder, Target};
 
+use super::call::GrantMatch;
 use super::{CallFiles, FileError};
 
 /// What a guest does with a path.
@@ -56,10 +57,12 @@ impl CallFiles {
             FileOperation::RenameTo(new) => vec![path, new],
             _ => vec![path],
         };
-        let target = Vec::from_iter(paths.iter().map(|path| self.display_path(path))).join(" -> ");
-        let reason = outcome
-            .as_ref()
-            .map_or_else(|error| &*error.reason, |_| "ok");
+        let displayed: Vec<_> = paths.iter().map(|path| self.display_path(path)).collect();
+        let target = displayed.join(" -> ");
+        let reason = match &outcome {
+            Ok(_) => "ok",
+            Err(error) => error.reason.as_str(),
+        };
         recorder.record(
             &self.caller,
             &Occurrence {
@@ -106,11 +109,11 @@ impl CallFiles {
         needs_parent: bool,
     ) -> Option<()> {
         super::check_path_syntax("", path).ok()?;
-        let (target, access) = (
-            self.absolute(path).normalized(),
-            operation.name_and_access().1,
-        );
-        let (grant, _, relative) = self.find_grant(&target, access)?;
+        let target = self.absolute(path).normalized();
+        let (_, access) = operation.name_and_access();
+        let GrantMatch {
+            grant, relative, ..
+        } = self.find_grant(&target, access)?;
         let narrowed = |below: &Path| {
             let path = format!("{}/{}", grant.declared.path.as_str(), below.display()).parse();
             FileGrant {
