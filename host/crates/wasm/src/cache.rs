@@ -166,7 +166,9 @@ impl Cache {
         let mut found: Vec<(SystemTime, PathBuf)> = entries
             .filter_map(|entry| {
                 let path = entry.ok()?.path();
-                (path.extension()? == "cwasm").then_some(())?;
+                if path.extension()? != "cwasm" {
+                    return None;
+                }
                 Some((path.metadata().ok()?.modified().ok()?, path))
             })
             .collect();

@@ -52,8 +52,10 @@ impl ClockUsage {
         self.since_last_io.readings += 1;
         if clock == Clock::Wall {
             self.wall_readings += 1;
-            self.since_last_io.polls +=
-                u64::from(std::mem::take(&mut self.since_last_io.has_just_slept));
+            if self.since_last_io.has_just_slept {
+                self.since_last_io.has_just_slept = false;
+                self.since_last_io.polls += 1;
+            }
         }
     }
 

@@ -70,14 +70,8 @@ impl WasmHost {
     /// `environment`.
     #[doc(hidden)]
     pub fn new_in(options: HostOptions, environment: &Environment) -> Self {
-        let protected = Arc::new(Mutex::new(
-            options
-                .cache_directory
-                .iter()
-                .cloned()
-                .map(Protected::Path)
-                .collect(),
-        ));
+        let cache = options.cache_directory.iter().cloned().map(Protected::Path);
+        let protected = Arc::new(Mutex::new(cache.collect()));
         let run = Arc::new(RunContext::new(&options.root_directory, environment));
         Self {
             options,
@@ -203,11 +197,11 @@ impl WasmHost {
         let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
         let shared = self.shared.clone().unwrap_or_default();
         let mut shared_components = shared.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let prepared = match shared_components
+        let known = shared_components
             .get(&hash)
             .cloned()
-            .or_else(|| loaded.get(&hash)?.upgrade())
-        {
+            .or_else(|| loaded.get(&hash)?.upgrade());
+        let prepared = match known {
             Some(prepared) => prepared,
             None => {
                 let prepared = Arc::new(self.prepare(&hash, inspection, bytes)?);
@@ -247,7 +241,8 @@ impl WasmHost {
             .clone()
             .map_err(LoadError::Compile)?;
         let compile = || {
-            let (name, bytes) = (&inspection.manifest.name, bytes());
+            let name = &inspection.manifest.name;
+            let bytes = bytes();
             crate::progress::compiling(name, bytes.as_ref().len(), &self.progress, || {
                 Component::from_binary(&machine.engine, bytes.as_ref())
             })
@@ -353,18 +348,9 @@ impl LoadedComponent {
             .clone();
         let root = &self.options.root_directory;
         let mut concealed = Vec::new();
-        if !(grants.fs.is_empty() && entries.is_empty()) {
-            let unit = self.served.as_ref().and_then(|served| served.unit.as_ref());
-            let granted: Vec<_> = others
-                .into_iter()
-                .chain([grants])
-                .flat_map(|grants| {
-                    [root]
-                        .into_iter()
-                        .chain(unit)
-                        .map(|base| CredentialFiles::of(grants, base, &self.run.environment))
-                })
-                .collect();
+        let has_file_grants = !grants.fs.is_empty() || !entries.is_empty();
+        if has_file_grants {
+            let granted = self.credential_files(others.into_iter().chain([grants]));
             for files in granted.iter().chain(logins) {
                 protected.extend(files.all().cloned().map(Protected::Path));
                 concealed.extend(files.secrets.iter().chain(&files.scripts).cloned());
@@ -397,5 +383,22 @@ impl LoadedComponent {
             self.prepared.clone(),
             Arc::new(shared),
         )))
+    }
+
+    /// The files that the credentials of some grants come from. Relative paths are resolved against
+    /// the root and, if there is one, against the Terragrunt unit too.
+    fn credential_files<'a>(
+        &self,
+        all_grants: impl Iterator<Item = &'a Grants>,
+    ) -> Vec<CredentialFiles> {
+        let root = &self.options.root_directory;
+        let unit = self.served.as_ref().and_then(|served| served.unit.as_ref());
+        let mut files = Vec::new();
+        for grants in all_grants {
+            for base in std::iter::once(root).chain(unit) {
+                files.push(CredentialFiles::of(grants, base, &self.run.environment));
+            }
+        }
+        files
     }
 }

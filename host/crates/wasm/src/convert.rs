@@ -60,19 +60,14 @@ pub(crate) fn outcome(
 /// Converts diagnostics for display.
 pub(crate) fn diagnostics(diagnostics: Vec<types::Diagnostic>) -> Vec<ProviderDiagnostic> {
     // If there are too many, warnings are dropped before errors.
-    let (errors, warnings): (Vec<_>, Vec<_>) = if diagnostics.len() > MAX_DIAGNOSTICS {
-        diagnostics
+    if diagnostics.len() > MAX_DIAGNOSTICS {
+        let (errors, warnings): (Vec<_>, Vec<_>) = diagnostics
             .into_iter()
-            .partition(|diagnostic| diagnostic.severity == types::Severity::Error)
-    } else {
-        (diagnostics, Vec::new())
-    };
-    errors
-        .into_iter()
-        .chain(warnings)
-        .take(MAX_DIAGNOSTICS)
-        .map(diagnostic)
-        .collect()
+            .partition(|diagnostic| diagnostic.severity == types::Severity::Error);
+        let errors_first = errors.into_iter().chain(warnings);
+        return errors_first.take(MAX_DIAGNOSTICS).map(diagnostic).collect();
+    }
+    diagnostics.into_iter().map(diagnostic).collect()
 }
 
 fn diagnostic(diagnostic: types::Diagnostic) -> ProviderDiagnostic {

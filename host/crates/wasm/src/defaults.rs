@@ -90,12 +90,14 @@ impl Defaults {
                 changed.insert(name, filled);
             }
         }
-        (!changed.is_empty()).then(|| {
-            let mut entries = entries.clone();
-            for (name, value) in changed {
-                entries.insert(name.clone(), value);
-            }
-            Value::Map(entries)
-        })
+        if changed.is_empty() {
+            return None;
+        }
+
+        let mut entries = entries.clone();
+        for (name, value) in changed {
+            entries.insert(name.clone(), value);
+        }
+        Some(Value::Map(entries))
     }
 }

@@ -93,11 +93,9 @@ impl ProviderContext {
         files: FileSandbox,
         run: Arc<RunContext>,
     ) -> Self {
-        let (files, log_rate, interrupt) = (
-            Arc::new(files),
-            LogRate::new(limits.get(Limit::LogRate)),
-            CancellationToken::new(),
-        );
+        let files = Arc::new(files);
+        let log_rate = LogRate::new(limits.get(Limit::LogRate));
+        let interrupt = CancellationToken::new();
         let grants = Grants {
             fs: files.grants(),
             ..grants

@@ -32,11 +32,9 @@ impl Guest {
     pub(crate) fn report_dropped_lines(&mut self) {
         let left_out = std::mem::take(&mut self.call.left_out);
         if left_out > 0 {
-            let (provider, size, rate) = (
-                &self.shared.name,
-                Limit::Log.variable(),
-                Limit::LogRate.variable(),
-            );
+            let provider = &self.shared.name;
+            let size = Limit::Log.variable();
+            let rate = Limit::LogRate.variable();
             tracing::warn!(target: "provider", %provider, left_out, "log lines were dropped; raise {size} or {rate}");
         }
     }

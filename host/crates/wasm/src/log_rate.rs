@@ -7,25 +7,37 @@ use std::time::{Duration, Instant};
 #[derive(Debug)]
 pub(crate) struct LogRate {
     limit: u64,
-    window: Mutex<(Instant, u64)>,
+    window: Mutex<Window>,
+}
+
+#[derive(Debug)]
+struct Window {
+    start: Instant,
+    lines: u64,
+}
+
+impl Window {
+    fn starting_at(start: Instant) -> Self {
+        Self { start, lines: 0 }
+    }
 }
 
 impl LogRate {
     pub(crate) fn new(limit: u64) -> Self {
         Self {
             limit,
-            window: Mutex::new((Instant::now(), 0)),
+            window: Mutex::new(Window::starting_at(Instant::now())),
         }
     }
 
     /// Whether one more line may pass.
     pub(crate) fn pass(&self, now: Instant) -> bool {
         let mut window = self.window.lock().unwrap_or_else(PoisonError::into_inner);
-        if now.saturating_duration_since(window.0) >= Duration::from_secs(1) {
-            *window = (now, 0);
+        if now.saturating_duration_since(window.start) >= Duration::from_secs(1) {
+            *window = Window::starting_at(now);
         }
-        window.1 += 1;
-        window.1 <= self.limit
+        window.lines += 1;
+        window.lines <= self.limit
     }
 }
 

@@ -46,9 +46,12 @@ impl Machine {
         content_hash: &str,
         compile: impl FnOnce() -> wasmtime::Result<Component>,
     ) -> wasmtime::Result<Component> {
-        let compile = || self.bundled(content_hash).map_or_else(compile, Ok);
+        let unpack_or_compile = || match self.bundled(content_hash) {
+            Some(component) => Ok(component),
+            None => compile(),
+        };
         let Some(cache) = &self.cache else {
-            return compile();
+            return unpack_or_compile();
         };
         let name = Cache::name(&self.engine, content_hash);
         // Mapping an entry is faster than unpacking the code of a bundled component, so that is
@@ -56,12 +59,12 @@ impl Machine {
         if let Some(component) = cache.load(&self.engine, &name) {
             return Ok(component);
         }
-        let component = compile()?;
-        if let Err(error) = component
+        let component = unpack_or_compile()?;
+        let stored = component
             .serialize()
             .map_err(std::io::Error::other)
-            .and_then(|compiled| cache.store(&name, &compiled))
-        {
+            .and_then(|compiled| cache.store(&name, &compiled));
+        if let Err(error) = stored {
             tracing::warn!(target: "pravo::wasm", %error, "a compiled component is not cached");
         }
         Ok(component)

@@ -208,22 +208,29 @@ fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
         });
     }
     let manifest: Manifest = serde_json::from_slice(section).map_err(broken)?;
-    let is_name = |part: &str| {
-        !part.is_empty()
-            && part.bytes().all(|byte| {
-                byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'_'
-            })
-    };
-    match manifest.name.split_once('/') {
-        Some((namespace, name))
-            if is_name(namespace) && is_name(name) && manifest.name.len() <= 200 => {}
-        _ => {
-            return Err(LoadError::Manifest(format!(
-                "has the name {:?}; expected \"namespace/name\" in lowercase letters, digits, \
+    if !is_provider_name(&manifest.name) {
+        return Err(LoadError::Manifest(format!(
+            "has the name {:?}; expected \"namespace/name\" in lowercase letters, digits, \
                  \"-\" and \"_\"",
-                abbreviate(&manifest.name)
-            )));
-        }
+            abbreviate(&manifest.name)
+        )));
+    }
+
+    /// Whether `name` has the form `namespace/name`, in the characters that are allowed.
+    fn is_provider_name(name: &str) -> bool {
+        let is_valid_part = |part: &str| {
+            !part.is_empty()
+                && part.bytes().all(|byte| {
+                    byte.is_ascii_lowercase()
+                        || byte.is_ascii_digit()
+                        || byte == b'-'
+                        || byte == b'_'
+                })
+        };
+        let Some((namespace, short_name)) = name.split_once('/') else {
+            return false;
+        };
+        is_valid_part(namespace) && is_valid_part(short_name) && name.len() <= 200
     }
     if semver::Version::parse(&manifest.version).is_err() {
         return Err(LoadError::Manifest(format!(
@@ -279,22 +286,14 @@ fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
             | "wasi:sockets"
             | "wasi:http"
     );
-    match (package, name) {
-        _ if is_wasi && version.major == 0 && version.minor == 2 && version.pre.is_empty() => {
-            Ok(())
+    let is_release =
+        |major, minor| version.major == major && version.minor == minor && version.pre.is_empty();
+    let is_offered = match (package, name) {
+        ("pravo:provider", "types" | "host" | "files") => is_release(0, 1),
+        ("pravo:provider", "checkpoint" | "http" | "project" | "tcp" | "transport" | "wait") => {
+            manifest.world == WORLD && is_release(0, 2)
         }
-        ("pravo:provider", "types" | "host" | "files")
-            if version.major == 0 && version.minor == 1 && version.pre.is_empty() =>
-        {
-            Ok(())
-        }
-        ("pravo:provider", "checkpoint" | "http" | "project" | "tcp" | "transport" | "wait")
-            if manifest.world == WORLD
-                && (version.major, version.minor) == (0, 2)
-                && version.pre.is_empty() =>
-        {
-            Ok(())
-        }
-        _ => Err(refused()),
-    }
+        _ => is_wasi && is_release(0, 2),
+    };
+    if is_offered { Ok(()) } else { Err(refused()) }
 }

@@ -50,7 +50,11 @@ fn parse_go_panic(output: &str) -> Option<(&str, &str)> {
     let mut frames = stack.lines().zip(stack.lines().skip(1));
     let place = frames.find_map(|(function, place)| {
         let is_runtime = function.starts_with("runtime.") || function.starts_with("panic(");
-        place.strip_prefix('\t').filter(|_| !is_runtime)
+        if is_runtime {
+            None
+        } else {
+            place.strip_prefix('\t')
+        }
     })?;
     Some((
         place.split(" +0x").next()?,

@@ -34,9 +34,17 @@ use crate::meter::{CpuMeter, Metered};
 pub(crate) struct Instance {
     pub(crate) store: Store<Guest>,
     world: Option<ProviderWorld>,
-    configured: Option<(u64, ResourceAny)>,
+    configured: Option<ConfiguredHandle>,
     /// Held until the instance is configured or dropped.
     configuration_turn: Option<OwnedMutexGuard<()>>,
+}
+
+/// The guest's handle for its configured provider.
+#[derive(Clone, Copy)]
+struct ConfiguredHandle {
+    /// The [`Configuration::generation`] that the instance was configured with.
+    generation: u64,
+    handle: ResourceAny,
 }
 
 /// What a call needs from its instance.
@@ -161,32 +169,37 @@ impl InstancePool {
         let outcome = self
             .run_within_limits(operation, CallOptions::default(), None, &mut instance, run)
             .await?;
-        let is_error = outcome.diagnostics.iter().any(is_error);
-        if let Some(configured) = outcome.configured
-            && !is_error
-        {
-            let generation = {
-                let mut current = self.configuration();
-                let generation = current
-                    .as_ref()
-                    .map_or(1, |configuration| configuration.generation + 1);
-                *current = Some(Configuration {
-                    generation,
-                    config: Arc::new(config),
-                });
-                generation
-            };
-            instance.configured = Some((generation, configured));
-            self.idle().clear();
-            self.keep_if_reusable(instance);
-        } else if !is_error {
+
+        if outcome.diagnostics.iter().any(is_error) {
+            return Ok(outcome);
+        }
+        let Some(handle) = outcome.configured else {
             return Err(failure::invalid(
                 &self.shared,
                 operation,
                 "neither a configured provider nor an error",
             ));
-        }
+        };
+
+        // This instance replaces the idle ones, none of which has the new configuration.
+        let generation = self.replace_configuration(config);
+        instance.configured = Some(ConfiguredHandle { generation, handle });
+        self.idle().clear();
+        self.keep_if_reusable(instance);
         Ok(outcome)
+    }
+
+    /// Stores the configuration that instances get from now on, and returns its generation.
+    fn replace_configuration(&self, config: Vec<u8>) -> u64 {
+        let mut current = self.configuration();
+        let generation = current
+            .as_ref()
+            .map_or(1, |configuration| configuration.generation + 1);
+        *current = Some(Configuration {
+            generation,
+            config: Arc::new(config),
+        });
+        generation
     }
 
     async fn run<T: Send>(
@@ -218,7 +231,7 @@ impl InstancePool {
             configuration.is_none_or(|wanted| {
                 instance
                     .configured
-                    .is_some_and(|(generation, _)| generation == wanted.generation)
+                    .is_some_and(|configured| configured.generation == wanted.generation)
             })
         };
         let take_ready = || {
@@ -347,10 +360,10 @@ impl InstancePool {
             .configuration()
             .as_ref()
             .map(|configuration| configuration.generation);
-        let current = instance
+        let is_current = instance
             .configured
-            .is_none_or(|(own, _)| Some(own) == generation);
-        if current && !instance.store.data().memory.is_nearly_full() {
+            .is_none_or(|configured| Some(configured.generation) == generation);
+        if is_current && !instance.store.data().memory.is_nearly_full() {
             instance.store.data_mut().call = CallState::default();
             self.idle().push(instance);
         }
@@ -372,7 +385,8 @@ impl Instance {
     /// Sets the limits that differ between calls.
     fn set_call_limits(&mut self, limits: &Limits) {
         self.store.set_hostcall_fuel(limits.size(Limit::Transfer));
-        let (maximum, exceeded) = (limits.time(Limit::CpuTime), limits.exceeded(Limit::CpuTime));
+        let maximum = limits.time(Limit::CpuTime);
+        let exceeded = limits.exceeded(Limit::CpuTime);
         self.store.epoch_deadline_callback(move |context| {
             if context.data().call.meter.used() > maximum {
                 Err(wasmtime::Error::new(exceeded))
@@ -401,41 +415,48 @@ impl Instance {
                 configured: None,
             });
         };
-        let configured = match self.configured {
-            Some((generation, configured)) if generation == configuration.generation => configured,
+
+        let handle = match self.configured {
+            Some(configured) if configured.generation == configuration.generation => {
+                configured.handle
+            }
             _ => {
                 let outcome = world
                     .pravo_provider0_1_0_provider()
                     .call_configure(&mut self.store, &configuration.config)
                     .await?;
-                let error = outcome
-                    .diagnostics
-                    .iter()
-                    .find(|diagnostic| is_error(diagnostic))
-                    .map(|error| error.summary.clone());
-                let refused = || {
-                    let reason = error
-                        .clone()
-                        .unwrap_or_else(|| "it returned no configured provider".to_owned());
-                    wasmtime::Error::new(Refused(format!(
-                        "it accepted its configuration once, but rejected it for another \
-                         instance: {reason}"
-                    )))
-                };
-                let configured = outcome
-                    .configured
-                    .filter(|_| error.is_none())
-                    .ok_or_else(refused)?;
-                self.configured = Some((configuration.generation, configured));
-                configured
+                let handle = reconfigured_handle(&outcome)?;
+                self.configured = Some(ConfiguredHandle {
+                    generation: configuration.generation,
+                    handle,
+                });
+                handle
             }
         };
         Ok(ReadyInstance {
             store: &mut self.store,
             world,
-            configured: Some(configured),
+            configured: Some(handle),
         })
     }
+}
+
+/// Extracts the handle from the outcome of configuring a further instance. Another instance has
+/// accepted the same configuration, so an error here ends the call.
+fn reconfigured_handle(outcome: &ConfigureOutcome) -> wasmtime::Result<ResourceAny> {
+    let error = outcome
+        .diagnostics
+        .iter()
+        .find(|diagnostic| is_error(diagnostic));
+    let reason = match (error, outcome.configured) {
+        (None, Some(handle)) => return Ok(handle),
+        (None, None) => "it returned no configured provider",
+        (Some(error), _) => error.summary.as_str(),
+    };
+    Err(wasmtime::Error::new(Refused(format!(
+        "it accepted its configuration once, but rejected it for another \
+         instance: {reason}"
+    ))))
 }
 
 fn is_error(diagnostic: &crate::bindings::types::Diagnostic) -> bool {

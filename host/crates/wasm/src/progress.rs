@@ -22,7 +22,9 @@ pub(crate) fn compiling<T>(
     if size < MIN_REPORTED_SIZE {
         return compile();
     }
-    let (name, start) = (crate::text::one_line(name, 200), Instant::now());
+
+    let name = crate::text::one_line(name, 200);
+    let start = Instant::now();
     progress(&format!(
         "Compiling {name} ({} MB) for its first start...",
         size.div_ceil(1_000_000)

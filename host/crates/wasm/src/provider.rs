@@ -124,18 +124,16 @@ impl WasmProvider {
         let found = typed
             .object(kind, type_name)
             .zip(typed.schema.get(kind, type_name));
-        let missing = || {
-            self.bad_request(
+        let Some((value_type, schema)) = found else {
+            return Err(self.bad_request(
                 operation,
                 &format!("it has no {} {type_name}", kind_word(kind)),
-            )
+            ));
         };
-        found
-            .map(|(kind, schema)| ObjectType {
-                kind,
-                block: &schema.block,
-            })
-            .ok_or_else(missing)
+        Ok(ObjectType {
+            kind: value_type,
+            block: &schema.block,
+        })
     }
 
     fn terraform(&self) -> Option<&Terraform> {
@@ -167,14 +165,11 @@ impl WasmProvider {
         config: &Value,
         object_type: ObjectType<'_>,
     ) -> Result<Vec<u8>, ProviderFailure> {
-        let completed = self
-            .terraform()
-            .map(|_| with_blocks(config, object_type.block));
-        self.encode(
-            operation,
-            completed.as_ref().unwrap_or(config),
-            object_type.kind,
-        )
+        if self.terraform().is_some() {
+            let completed = with_blocks(config, object_type.block);
+            return self.encode(operation, &completed, object_type.kind);
+        }
+        self.encode(operation, config, object_type.kind)
     }
 
     /// Terraform's SDKs and the SDK of world 0.1 normalize strings to Unicode form C. This restores
@@ -312,6 +307,16 @@ impl WasmProvider {
     }
 }
 
+/// The reply to a call that returns only diagnostics. It has succeeded if none of them is an error.
+fn reply_without_value(answer: Vec<types::Diagnostic>) -> Reply<()> {
+    let diagnostics = diagnostics(answer);
+    let has_errors = diagnostics.iter().any(|diagnostic| diagnostic.error);
+    Reply {
+        value: if has_errors { None } else { Some(()) },
+        diagnostics,
+    }
+}
+
 fn configuration_type(typed: &TypedSchema) -> ObjectType<'_> {
     ObjectType {
         kind: &typed.provider,
@@ -402,45 +407,31 @@ impl Provider for WasmProvider {
                 )
             }
         };
-        let found = diagnostics(self.pool.call(&operation, run).await?);
-        let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
-        Ok(Reply {
-            value,
-            diagnostics: found,
-        })
+        Ok(reply_without_value(self.pool.call(&operation, run).await?))
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {
         let typed = self.typed_schema().await?;
         let shared = &self.pool.shared;
+        let operation = "configure itself";
+        let denied =
+            |reason: String| failure::plain(shared, operation, FailureKind::Denied, &reason);
+
         if shared.grants.kubeconfig {
-            let selected = shared.egress.select_cluster(ClusterSelector::of(config));
-            selected.map_err(|error| {
-                failure::plain(
-                    shared,
-                    "configure itself",
-                    FailureKind::Denied,
-                    &error.to_string(),
-                )
-            })?;
+            shared
+                .egress
+                .select_cluster(ClusterSelector::of(config))
+                .map_err(|error| denied(error.to_string()))?;
         }
-        shared.egress.select_hosts(config).map_err(|error| {
-            failure::plain(
-                shared,
-                "configure itself",
-                FailureKind::Denied,
-                &error.to_string(),
-            )
-        })?;
+        shared
+            .egress
+            .select_hosts(config)
+            .map_err(|error| denied(error.to_string()))?;
+
         let config = &shared.egress.concealed(config);
-        let config = self.encode_config("configure itself", config, configuration_type(&typed))?;
+        let config = self.encode_config(operation, config, configuration_type(&typed))?;
         let answer = self.pool.configure(config).await?;
-        let found = diagnostics(answer.diagnostics);
-        let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
-        Ok(Reply {
-            value,
-            diagnostics: found,
-        })
+        Ok(reply_without_value(answer.diagnostics))
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
@@ -449,11 +440,12 @@ impl Provider for WasmProvider {
         let object_type =
             self.object_type(&operation, &typed, Kind::Resource, &stored.type_name)?;
         let may_be_respelled = typed.terraform.is_some()
-            || self.pool.loaded.is_first_world() && !stored.json.is_ascii();
-        let sent = may_be_respelled
-            .then(|| json::decode_bytes(stored.json.as_ref(), object_type.kind).ok())
-            .flatten()
-            .unwrap_or_default();
+            || (self.pool.loaded.is_first_world() && !stored.json.is_ascii());
+        let sent = if may_be_respelled {
+            json::decode_bytes(stored.json.as_ref(), object_type.kind).unwrap_or_default()
+        } else {
+            Value::default()
+        };
         let stored = types::StoredObject {
             type_name: stored.type_name.clone(),
             schema_version: stored.version,
@@ -514,7 +506,8 @@ impl Provider for WasmProvider {
     }
 
     async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
-        let (schema, stored) = (self.schema().await?, &source.stored);
+        let schema = self.schema().await?;
+        let stored = &source.stored;
         let former = &stored.type_name;
         let features = schema.features(type_name);
         if !features.is_some_and(|features| features.former_names.contains(former)) {
@@ -579,7 +572,8 @@ impl Provider for WasmProvider {
         let operation = format!("import {type_name}");
         let typed = self.typed_schema().await?;
         let object_type = self.object_type(&operation, &typed, Kind::Resource, type_name)?;
-        let (name, id) = (type_name.to_owned(), id.to_owned());
+        let name = type_name.to_owned();
+        let id = id.to_owned();
         let answer = self
             .call_configured(&operation, call_configured!(call_import, &name, &id))
             .await?;
@@ -627,7 +621,8 @@ impl Provider for WasmProvider {
         let operation = format!("renew {type_name}");
         let typed = self.typed_schema().await?;
         let object_type = self.object_type(&operation, &typed, Kind::Ephemeral, type_name)?;
-        let (name, private) = (type_name.to_owned(), private.to_vec());
+        let name = type_name.to_owned();
+        let private = private.to_vec();
         let answer = self
             .call_configured(&operation, call_configured!(call_renew, &name, &private))
             .await?;
@@ -638,16 +633,12 @@ impl Provider for WasmProvider {
         let operation = format!("close {type_name}");
         let typed = self.typed_schema().await?;
         self.object_type(&operation, &typed, Kind::Ephemeral, type_name)?;
-        let (name, private) = (type_name.to_owned(), private.to_vec());
-        let found = diagnostics(
-            self.call_configured(&operation, call_configured!(call_close, &name, &private))
-                .await?,
-        );
-        let value = (!found.iter().any(|diagnostic| diagnostic.error)).then_some(());
-        Ok(Reply {
-            value,
-            diagnostics: found,
-        })
+        let name = type_name.to_owned();
+        let private = private.to_vec();
+        let answer = self
+            .call_configured(&operation, call_configured!(call_close, &name, &private))
+            .await?;
+        Ok(reply_without_value(answer))
     }
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
@@ -683,7 +674,8 @@ impl Provider for WasmProvider {
     }
 
     async fn account(&self) -> Called<Option<String>> {
-        let (shared, typed) = (&self.pool.shared, self.typed_schema().await?);
+        let shared = &self.pool.shared;
+        let typed = self.typed_schema().await?;
         // A recording is not tied to a cluster, and older ones lack the request.
         let is_live = shared.grants.kubeconfig && shared.run.network.cassette().is_none();
         if !is_live || typed.schema.get(Kind::Data, CLUSTER_DATA_SOURCE).is_none() {

@@ -108,11 +108,9 @@ impl TypedSchema {
             (Kind::Data, &schema.data_sources),
             (Kind::Ephemeral, &schema.ephemerals),
         ] {
-            types.extend(
-                schemas
-                    .iter()
-                    .map(|(name, resource)| ((kind, name.clone()), resource.block.value_type())),
-            );
+            for (name, resource) in schemas {
+                types.insert((kind, name.clone()), resource.block.value_type());
+            }
         }
         let defaults = schema.resources.iter().filter_map(|(name, resource)| {
             let docs = schema.docs(Documented::Type(Kind::Resource, name))?;
@@ -221,31 +219,34 @@ fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> O
                 !(setting.computed || setting.write_only || setting.sensitive)
             })
         };
+    if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
+        let problem = "identifies its objects, but is not exclusive or does not have exactly \
+                       one identity attribute";
+        return Some(problem.to_owned());
+    }
+    if let Some(name) = &features.conflicts
+        && !resource.volatile.contains(name)
+    {
+        return Some("lists its conflicts in an attribute that is not volatile".to_owned());
+    }
+    if !features.deletion_settings.iter().all(is_setting) {
+        return Some(
+            "has a deletion setting that is missing, computed, write-only or sensitive".to_owned(),
+        );
+    }
+    if features.may_keep && !resource.plans_destroy {
+        return Some("may keep objects, but does not plan deletions".to_owned());
+    }
+
     let stages = features
         .apply_order
         .iter()
         .chain(&features.delete_order)
         .chain([&features.order_by, &features.named_by]);
-    let problem =
-        if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
-            "identifies its objects, but is not exclusive or does not have exactly one identity \
-             attribute"
-        } else if features
-            .conflicts
-            .as_ref()
-            .is_some_and(|name| !resource.volatile.contains(name))
-        {
-            "lists its conflicts in an attribute that is not volatile"
-        } else if !features.deletion_settings.iter().all(is_setting) {
-            "has a deletion setting that is missing, computed, write-only or sensitive"
-        } else if features.may_keep && !resource.plans_destroy {
-            "may keep objects, but does not plan deletions"
-        } else if stages.map(|entries| entries.len() + 1).sum::<usize>() > MAX_ORDER {
-            return Some(format!("is ordered by more than {MAX_ORDER} patterns"));
-        } else {
-            return relations_problem(features, resource);
-        };
-    Some(problem.to_owned())
+    if stages.map(|entries| entries.len() + 1).sum::<usize>() > MAX_ORDER {
+        return Some(format!("is ordered by more than {MAX_ORDER} patterns"));
+    }
+    relations_problem(features, resource)
 }
 
 fn relations_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> Option<String> {

@@ -50,11 +50,8 @@ pub(crate) fn decode(
         bytes: bytes.len(),
         ..codec::Limits::default()
     };
-    let mut value = as_sent(
-        msgpack::decode_lossy(bytes, kind, limits).map_err(|error| error.to_string())?,
-        kind,
-        sent,
-    )?;
+    let decoded = msgpack::decode_lossy(bytes, kind, limits).map_err(|error| error.to_string())?;
+    let mut value = as_sent(decoded, kind, sent)?;
     if let Some(block) = block {
         fill_blocks(&mut value, block);
     }
@@ -65,25 +62,24 @@ pub(crate) fn decode(
 pub(crate) fn with_failed_request<T: Send + 'static>(
     run: GuestCall<T>,
 ) -> GuestCall<(T, Option<pravo_net::egress::Error>)> {
-    Box::new(
-        |ReadyInstance {
-             store,
-             world,
-             configured,
-         }| {
-            Box::pin(async move {
-                // The instance may have been configured for this call.
-                store.data_mut().call.failed_request = None;
-                let answer = run(ReadyInstance {
-                    store: &mut *store,
-                    world,
-                    configured,
-                })
-                .await?;
-                Ok((answer, store.data_mut().call.failed_request.take()))
+    Box::new(|ready| {
+        let ReadyInstance {
+            store,
+            world,
+            configured,
+        } = ready;
+        Box::pin(async move {
+            // The instance may have been configured for this call.
+            store.data_mut().call.failed_request = None;
+            let answer = run(ReadyInstance {
+                store: &mut *store,
+                world,
+                configured,
             })
-        },
-    )
+            .await?;
+            Ok((answer, store.data_mut().call.failed_request.take()))
+        })
+    })
 }
 
 /// Rejects the report that an object is gone if it follows a failed request.

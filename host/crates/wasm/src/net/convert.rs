@@ -24,7 +24,8 @@ pub(super) fn request(from: http::Request) -> Request {
 pub(super) fn tls(from: Option<http::TlsOptions>) -> TlsOptions {
     let mut options = TlsOptions::default();
     if let Some(from) = from {
-        (options.roots, options.insecure) = (from.roots, from.insecure);
+        options.roots = from.roots;
+        options.insecure = from.insecure;
         options.identity = from
             .identity
             .map(|identity| Identity::new(&identity.certificate, &identity.key));
@@ -33,19 +34,12 @@ pub(super) fn tls(from: Option<http::TlsOptions>) -> TlsOptions {
 }
 
 pub(super) fn outcome(from: Result<Response, Error>) -> Result<http::Response, http::Error> {
-    from.map(
-        |Response {
-             status,
-             headers,
-             body,
-             ..
-         }| http::Response {
-            status,
-            headers,
-            body,
-        },
-    )
-    .map_err(error)
+    let response = from.map_err(error)?;
+    Ok(http::Response {
+        status: response.status,
+        headers: response.headers,
+        body: response.body,
+    })
 }
 
 pub(super) fn error(from: Error) -> http::Error {

@@ -16,14 +16,14 @@ impl BodyFiles for CallFiles {
     }
 
     fn replace(&self, path: &str) -> Result<Box<dyn PendingFile>, String> {
-        Ok(Box::new(
-            self.record(
+        let replacement = self
+            .record(
                 FileOperation::Write,
                 path,
                 self.begin_replacement(path, 0o666),
             )
-            .map_err(|error| error.message)?,
-        ))
+            .map_err(|error| error.message)?;
+        Ok(Box::new(replacement))
     }
 }
 

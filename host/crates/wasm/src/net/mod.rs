@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use futures::{FutureExt, StreamExt};
-use pravo_net::egress::{Cassette, Effect, ErrorCode, Phase, Sender, Usage};
+use pravo_net::egress::{self, Cassette, Effect, ErrorCode, Phase, Sender, Usage};
 
 use crate::bindings::http::{self, Cluster, Error, Request, Response};
 use crate::bindings::{project, transport, wait};
@@ -30,18 +30,20 @@ impl Guest {
         run: impl for<'s> FnOnce(&'s Sender<'s>) -> BoxFuture<'s, T>,
     ) -> T {
         let files = Arc::new(self.files());
-        let (call, mut usage) = (&mut self.call, Usage::default());
-        (usage.written, usage.created, usage.effect) = (call.written, call.created, call.effect);
+        let call = &mut self.call;
+        let mut usage = Usage::default();
+        usage.written = call.written;
+        usage.created = call.created;
+        usage.effect = call.effect;
         let sender = Sender::new(&self.shared.egress, call.caller.clone(), usage).with_files(files);
         call.effect = call.effect.max(if_cut_off);
         let outcome = run(&sender).await;
         call.clock_usage.note_io();
-        Usage {
-            written: call.written,
-            created: call.created,
-            effect: call.effect,
-            ..
-        } = sender.usage();
+
+        let usage = sender.usage();
+        call.written = usage.written;
+        call.created = usage.created;
+        call.effect = usage.effect;
         outcome
     }
 
@@ -51,10 +53,8 @@ impl Guest {
         requests: Vec<Request>,
         keep_encoding: bool,
     ) -> Vec<Result<Response, Error>> {
-        let (max_concurrent, is_terraform) = (
-            self.shared.limits.size(Limit::Requests),
-            self.call.is_terraform,
-        );
+        let max_concurrent = self.shared.limits.size(Limit::Requests);
+        let is_terraform = self.call.is_terraform;
         let may_write = self.call.caller.phase == Phase::Apply
             && requests.iter().any(|request| request.method != "GET");
         self.call.has_tried_write |= may_write;
@@ -84,22 +84,38 @@ impl Guest {
                 sending.buffered(max_concurrent).collect().boxed()
             })
             .await;
+
+        self.note_failed_request(&outcomes, sole_request);
+        outcomes.into_iter().map(convert::outcome).collect()
+    }
+
+    /// Updates the call's `failed_request` after a batch of requests. `sole_request` is the method
+    /// and URL of a Terraform provider's request, if the batch had no other.
+    fn note_failed_request(
+        &mut self,
+        outcomes: &[Result<egress::Response, egress::Error>],
+        sole_request: Option<(String, String)>,
+    ) {
+        let errors = || outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
+
         // A later retry can make up for a failed connection, but not for a refusal.
-        if !outcomes.is_empty() && !self.call.failed_request.as_ref().is_some_and(is_refusal) {
-            let errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
-            self.call.failed_request = errors.max_by_key(|error| is_refusal(error)).cloned();
-            self.call.failed_without_tls = sole_request
-                .filter(|_| self.call.failed_request.is_some())
-                .and_then(|(method, url)| {
+        let was_refused = self.call.failed_request.as_ref().is_some_and(is_refusal);
+        if !outcomes.is_empty() && !was_refused {
+            self.call.failed_request = errors().max_by_key(|error| is_refusal(error)).cloned();
+            self.call.failed_without_tls = if self.call.failed_request.is_some() {
+                sole_request.and_then(|(method, url)| {
                     Some((method, format!("https:{}", url.strip_prefix("http:")?)))
-                });
+                })
+            } else {
+                None
+            };
         }
-        // No component may ignore a list's refusal, so another failure must not hide it.
-        let mut errors = outcomes.iter().filter_map(|outcome| outcome.as_ref().err());
-        if let Some(unlisted) = errors.find(|error| error.is_unlisted()) {
+
+        // No component may ignore that a list of allowed requests has refused one, so another
+        // failure must not hide that refusal.
+        if let Some(unlisted) = errors().find(|error| error.is_unlisted()) {
             self.call.failed_request = Some(unlisted.clone());
         }
-        outcomes.into_iter().map(convert::outcome).collect()
     }
 
     async fn send_request(&mut self, request: Request, keep_encoding: bool) -> Outcome<Response> {
@@ -110,7 +126,7 @@ impl Guest {
     }
 }
 
-fn is_refusal(error: &pravo_net::egress::Error) -> bool {
+fn is_refusal(error: &egress::Error) -> bool {
     matches!(error.code, ErrorCode::Denied | ErrorCode::Credential)
 }
 
@@ -183,13 +199,7 @@ impl wait::Host for Guest {
             .network
             .cassette()
             .is_some_and(Cassette::is_playing);
-        Ok(self
-            .shared
-            .sleep(Duration::from_millis(if is_playing {
-                0
-            } else {
-                milliseconds
-            }))
-            .await)
+        let milliseconds = if is_playing { 0 } else { milliseconds };
+        Ok(self.shared.sleep(Duration::from_millis(milliseconds)).await)
     }
 }

@@ -97,7 +97,11 @@ impl WasmProvider {
             if let Some(refusal) = failed.as_ref().filter(|error| error.is_unlisted()) {
                 return Ok(fail_with_refusal(decode(answer)?, &refusal.message));
             }
-            let failed = failed.filter(|_| typed.terraform.is_some());
+            let failed = if typed.terraform.is_some() {
+                failed
+            } else {
+                None
+            };
             Ok(terraform::distrust_absence(
                 decode(answer)?,
                 failed.as_ref(),
@@ -106,12 +110,11 @@ impl WasmProvider {
         if request.prior.is_null() {
             let object = call.checkpoint.take();
             let saved = || {
-                decode(types::ObjectOutcome {
+                let outcome = types::ObjectOutcome {
                     object,
                     diagnostics: Vec::new(),
-                })
-                .ok()?
-                .value
+                };
+                decode(outcome).ok()?.value
             };
             return judge_create(called, saved, &call);
         }
@@ -173,7 +176,7 @@ fn judge_create(
         reply.value = None;
     }
     // An operation on a file has a definite result, so only a crash leaves that in doubt.
-    let may_exist = call.effect != Effect::None || crash.is_some() && has_written_file;
+    let may_exist = call.effect != Effect::None || (crash.is_some() && has_written_file);
     if reply.value.is_none() && may_exist {
         return Err(crash.unwrap_or_else(|| interruption(reply)));
     }

@@ -74,7 +74,7 @@ impl<'a> Identity<'a> {
 
 /// Zero may be a real ID.
 fn is_empty(part: &Value) -> bool {
-    part.is_unknown() || part.is_zero() && !matches!(part, Value::Number(_))
+    part.is_unknown() || (part.is_zero() && !matches!(part, Value::Number(_)))
 }
 
 #[cfg(test)]
