@@ -18,7 +18,8 @@ pub struct Served {
 }
 
 impl FileSandbox {
-    /// The grant for a target, which the guest has written as `path`.
+    /// The grant that would allow `access` to `target`. `path` is how the guest wrote the target,
+    /// which decides whether a grant outside the root is relative or absolute.
     pub(super) fn needed_grant(
         &self,
         path: &str,
@@ -36,12 +37,14 @@ impl FileSandbox {
         }
     }
 
-    /// Repeats what is already granted, because `$allow` replaces the whole list.
+    /// Tells the user how to add the grant `wanted`. The text repeats what is already granted,
+    /// because `$allow` replaces the whole list.
     pub(super) fn advice(&self, wanted: FileGrant) -> String {
         let mut list: Vec<_> = self.grants().into_iter().collect();
         list.retain(|grant| grant.path.as_str() != wanted.path.as_str());
         list.push(wanted);
         let list = to_cue(&list);
+
         match &self.served {
             Some(Served {
                 install_command, ..

@@ -21,12 +21,13 @@ use crate::bindings::files::ErrorCode;
 pub(crate) struct AtomicReplacement {
     /// The path as the guest wrote it.
     path: String,
+    /// The directory that contains the file.
     parent: Dir,
     name: PathBuf,
     file: File,
     existed: bool,
     is_third_party: bool,
-    /// The root's `.pravo`.
+    /// The root's `.pravo` directory.
     cache: PathBuf,
     /// The temporary name of the contents, if they have one.
     temporary: Option<PathBuf>,
@@ -113,6 +114,7 @@ impl AtomicReplacement {
         self.file.sync_data().during("sync")
     }
 
+    /// Gives the new contents the file's name, while no other call can check or open a path.
     fn put_in_place(&mut self) -> Result<(), FailedOperation> {
         let _rename_lock = RENAME_LOCK.write().unwrap_or_else(PoisonError::into_inner);
         if self.is_third_party {
@@ -127,6 +129,8 @@ impl AtomicReplacement {
             self.temporary = None;
             return Ok(());
         }
+
+        // A new file can get its name directly. An existing file can only be replaced by a rename.
         if !self.existed && unnamed::link(&self.file, &self.parent, &self.name).is_ok() {
             return Ok(());
         }
@@ -136,14 +140,17 @@ impl AtomicReplacement {
             .inspect_err(|_| drop(directory.remove_file(&staged)))
     }
 
-    /// Gives unnamed contents the name from which they are renamed.
+    /// Links the unnamed contents under a temporary name, from which they can be renamed. Returns
+    /// that name and its directory.
     fn stage(&self) -> io::Result<(Dir, PathBuf)> {
+        // The name depends only on the file, so the next write removes what a killed process left.
         let target = [
             &self.parent.dir_metadata()?.ino().to_le_bytes(),
             self.name.as_os_str().as_encoded_bytes(),
         ]
         .concat();
         let mark = format!("{:.16}", blake3::hash(&target).to_hex());
+
         let link = |directory: Dir, name: PathBuf| {
             // Usually there is nothing to remove. Any other failure will make the link fail too.
             drop(directory.remove_file(&name));
@@ -187,6 +194,7 @@ fn temporary_name(name: &Path, mark: &str) -> PathBuf {
     PathBuf::from(format!(".{:.40}.{mark}.tmp", name.to_string_lossy()))
 }
 
+/// Files without a name (`O_TMPFILE`), which only Linux has.
 #[cfg(target_os = "linux")]
 mod unnamed {
     use std::os::fd::AsRawFd;
@@ -199,6 +207,8 @@ mod unnamed {
         format!("/proc/self/fd/{}", file.as_raw_fd())
     }
 
+    /// Returns `None` if the file system has no such files, or if `/proc` is missing, without which
+    /// the file could never be given a name.
     pub(super) fn create(parent: &Dir, mode: u32) -> Option<File> {
         let file = rustix::fs::openat(
             parent,

@@ -42,18 +42,20 @@ pub(super) struct GrantMatch<'f> {
     pub(super) relative: PathBuf,
 }
 
-/// One use of a path, which is as the guest wrote it.
+/// One attempt of a guest to use a path.
 #[derive(Clone, Copy)]
 struct AccessAttempt<'a> {
+    /// The name of the operation in error messages, such as `open`.
     verb: &'static str,
+    /// The path as the guest wrote it.
     path: &'a str,
     access: Access,
     final_symlink: FinalSymlink,
 }
 
 impl CallFiles {
-    /// Runs an operation on a path inside its grant. Links from one grant into another are
-    /// followed.
+    /// Checks that a grant allows `access` to `path`, and then calls `run` with the opened granted
+    /// directory and the path relative to it. Links from one grant into another are followed.
     pub(super) fn with_granted_path<T>(
         &self,
         verb: &'static str,
@@ -71,7 +73,8 @@ impl CallFiles {
         )
     }
 
-    /// Like [`Self::with_granted_path`]. For a third party's component, `run` also gets the real path.
+    /// Like [`Self::with_granted_path`]. For a third party's component, `run` also gets the
+    /// absolute path with its links resolved.
     pub(super) fn with_resolved_path<T>(
         &self,
         verb: &'static str,
@@ -87,10 +90,11 @@ impl CallFiles {
             access,
             final_symlink,
         };
+
         let _rename_lock = RENAME_LOCK.read().unwrap_or_else(PoisonError::into_inner);
         let mut target = self.absolute(path);
         for _ in 0..MAX_LINKS {
-            // This comes first, because opening a grant may create its directory.
+            // The check comes first, because opening a grant may create its directory.
             let GrantMatch {
                 grant,
                 spelling,
@@ -99,8 +103,11 @@ impl CallFiles {
                 .admit(attempt, &target)
                 .map_err(|failed| failed.for_path(path))?;
             let found = self.open_grant(grant, spelling, relative, access)?;
+
             let checked = self.check_destination(attempt, grant, &found);
             match checked.and_then(|real| run(&found.directory, &found.relative, real)) {
+                // A link may have led out of this grant. If so, start again with its target, which
+                // needs a grant of its own.
                 Err(failed) if failed.is_escape() => match found.expand_first_link(final_symlink) {
                     Some(next) => target = next,
                     None => return Err(self.refusal(attempt, &target).for_path(path)),
@@ -152,6 +159,8 @@ impl CallFiles {
             .is_some()
     }
 
+    /// Returns the grant that allows the attempt to use `target`, or the reason for refusing. A
+    /// third party's component may neither use Git's files nor create a repository.
     fn admit(
         &self,
         attempt: AccessAttempt<'_>,
@@ -169,6 +178,7 @@ impl CallFiles {
         if !self.is_bundled && is_git() {
             return Err(FailedOperation::denied(attempt.verb, hidden::GIT_DENIAL));
         }
+
         let found = found.ok_or_else(|| self.refusal(attempt, target))?;
         if !self.is_bundled
             && attempt.access == Access::Write
@@ -182,8 +192,8 @@ impl CallFiles {
         Ok(found)
     }
 
-    /// Checks where a path leads once the links within its directory are followed. Returns that place,
-    /// unless the provider is bundled.
+    /// Checks the place that a path leads to once the links within its granted directory are
+    /// followed. Returns the real path of that place, or `None` for a bundled provider.
     fn check_destination(
         &self,
         attempt: AccessAttempt<'_>,
@@ -201,6 +211,7 @@ impl CallFiles {
         if self.is_bundled && !found.is_single_file {
             return Ok(None);
         }
+
         let (entry, parent) = DirectoryEntry::find_with_parent(
             verb,
             &found.directory,
@@ -224,7 +235,8 @@ impl CallFiles {
         Ok(Some(real.components().collect()))
     }
 
-    /// Why no grant allows an access, and which one would.
+    /// Builds the error for an attempt that no grant allows. If some grant would allow it, the
+    /// error says how to add that grant.
     fn refusal(&self, attempt: AccessAttempt<'_>, target: &PathComponents) -> FailedOperation {
         let AccessAttempt {
             verb, path, access, ..
@@ -242,7 +254,8 @@ impl CallFiles {
         }
 
         // Suggest the parent directory, unless that would grant the whole root or would not cover a
-        // hidden target. A grant creates its own directory, so `mkdir` needs no access to the parent.
+        // hidden target. A grant creates its own directory, so `mkdir` needs no access to the
+        // parent.
         let is_hidden = !self.is_bundled && !parent_grant.covers_without_hidden(&target_grant);
         let wanted = if parent_grant.includes_root() || is_hidden || verb == "mkdir" {
             target_grant
@@ -282,14 +295,15 @@ impl CallFiles {
             .any(|grant| grant.covers(wanted) && !grant.covers_without_hidden(wanted))
     }
 
-    /// Whether it is one of pravo's own files, for which no grant would help.
+    /// Whether `target` is one of pravo's own files in the root directory.
     fn is_reserved(&self, target: &PathComponents) -> bool {
         let target = target.normalized();
         let first = target.strip_prefix(&self.root).and_then(<[String]>::first);
         first.is_some_and(|name| pravo_model::reserved::in_root(name.as_ref()))
     }
 
-    /// The entry of a path that is about to be created or written.
+    /// Finds the directory entry of a path that is about to be created or written, and checks that
+    /// the provider may change that entry.
     pub(super) fn writable_entry(
         &self,
         verb: &'static str,
@@ -310,8 +324,8 @@ impl CallFiles {
         )
     }
 
-    /// The entry of a path that is about to be removed, renamed, or replaced by a rename. The change
-    /// has to be made in [`CallFiles::with_move_checks`].
+    /// The entry of a path that is about to be removed, renamed, or replaced by a rename. The
+    /// change has to be made in [`CallFiles::with_move_checks`].
     pub(super) fn movable_entry(
         &self,
         verb: &'static str,
@@ -327,6 +341,7 @@ impl CallFiles {
             )
             .for_path(path));
         }
+
         let target = self.absolute(path).normalized();
         let is_granted_directory = self
             .granted
@@ -342,8 +357,8 @@ impl CallFiles {
         self.writable_entry(verb, path, FinalSymlink::NoFollow)
     }
 
-    /// Moves or removes entries, unless a granted or protected path would then lead elsewhere. No path
-    /// leads through a regular file.
+    /// Runs `change`, which moves or removes `entries`, unless a granted or protected path would
+    /// then lead elsewhere. The first entry is the one that is moved or removed.
     pub(super) fn with_move_checks(
         &self,
         verb: &'static str,

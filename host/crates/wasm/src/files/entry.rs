@@ -22,7 +22,8 @@ pub(super) const PERMISSION_BITS: u32 = 0o777;
 pub(super) struct DirectoryEntry {
     pub(super) directory: Dir,
     pub(super) name: PathBuf,
-    /// Its real path, if a third party's component is about to change it.
+    /// The absolute path with links resolved, if a third party's component is about to change the
+    /// entry.
     pub(super) real: Option<PathBuf>,
 }
 
@@ -38,7 +39,8 @@ impl DirectoryEntry {
         Self::find_with_parent(verb, granted, relative, final_symlink).map(|(entry, _)| entry)
     }
 
-    /// Also returns a path from the granted directory to that of the entry.
+    /// Like [`Self::find`], but also returns the path from the granted directory to the entry's
+    /// directory.
     pub(super) fn find_with_parent(
         verb: &'static str,
         granted: &Dir,
@@ -73,7 +75,8 @@ impl DirectoryEntry {
         ))
     }
 
-    /// Runs `create`, which may add this entry to its directory.
+    /// Runs `create`, which may add this entry to its directory. A third party's component is
+    /// refused if the entry would turn the directory into a Git repository.
     pub(super) fn with_creation_check<T>(
         &self,
         verb: &'static str,
@@ -92,7 +95,7 @@ impl DirectoryEntry {
         Ok(self.directory.symlink_metadata(&self.name)?.is_file())
     }
 
-    /// Opens it for writing, without blocking and without following a link.
+    /// Opens the entry for writing, without blocking and without following a link.
     pub(super) fn open(&self, flags: OFlags, mode: u32) -> io::Result<File> {
         let flags = flags
             | OFlags::WRONLY

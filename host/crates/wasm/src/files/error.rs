@@ -19,14 +19,15 @@ pub(crate) struct FileError {
     pub(super) is_refusal: bool,
 }
 
-/// The step of an operation that failed, such as `open` or `write`.
+/// An error that does not name its path yet. [`Self::for_path`] turns it into a [`FileError`].
 #[derive(Debug)]
 pub(crate) struct FailedOperation {
+    /// What failed, such as `open` or `write`.
     pub(crate) verb: &'static str,
     pub(crate) error: FailureCause,
 }
 
-/// How it failed.
+/// Why an operation failed.
 #[derive(Debug)]
 pub(crate) enum FailureCause {
     /// An error from the operating system or the sandbox.
@@ -35,7 +36,7 @@ pub(crate) enum FailureCause {
     Host(ErrorCode, String),
 }
 
-/// Attaches the name of a step to an error.
+/// Attaches the name of the failed operation to an I/O error.
 pub(crate) trait During<T> {
     fn during(self, verb: &'static str) -> Result<T, FailedOperation>;
 }

@@ -78,10 +78,10 @@ impl Pattern {
     }
 }
 
-/// What is protected.
+/// The files and directories that no provider may change or move.
 #[derive(Debug, Default)]
 pub(super) struct Guard {
-    /// Names that are reserved in a directory, whether they exist or not.
+    /// Directories, each with names that are reserved in it, whether such entries exist or not.
     reserved: Vec<(PathBuf, Pattern)>,
     /// The files and directories that had those names at the start, so that they are also
     /// recognized through a hard link or a short name.
@@ -91,7 +91,8 @@ pub(super) struct Guard {
 }
 
 impl Guard {
-    /// The `granted` directories may be written to, but not replaced with others.
+    /// Protects pravo's own files around `root`, and everything in `protected`. The `granted`
+    /// directories may be written to, but not replaced with others.
     pub(super) fn new(
         root: &Path,
         protected: &[Protected],
@@ -101,6 +102,7 @@ impl Guard {
             pinned: granted.into_iter().collect(),
             ..Self::default()
         };
+
         guard.reserve_pattern(root, Pattern::Prefix(reserved::STATE_PREFIX));
         for name in reserved::IN_ROOT {
             guard.reserve(&root.join(name));
@@ -165,6 +167,8 @@ impl Guard {
         }
     }
 
+    /// Reserves the names in `directory` that match `pattern`, and the targets of links with such
+    /// names.
     fn reserve_pattern(&mut self, directory: &Path, pattern: Pattern) {
         for entry in std::fs::read_dir(directory).into_iter().flatten().flatten() {
             if !pattern.matches(&fold(&entry.file_name())) {
@@ -235,6 +239,7 @@ impl Guard {
                             .is_some_and(|parent| is_in_directory(entry, parent))
                 }
             };
+
         if traversed_paths(&self.pinned)
             .iter()
             .any(|traversed| is_entry(traversed))
@@ -265,6 +270,7 @@ pub(super) fn is_same_file(file: impl AsFd, path: &Path) -> bool {
     rustix::fs::fstat(file).is_ok_and(|stat| FileId::of(path) == Some(FileId::from_stat(&stat)))
 }
 
+/// The inode of the entry, if it exists. A link is not followed.
 fn file_id(entry: &DirectoryEntry) -> Option<FileId> {
     FileId::at(&entry.directory, &entry.name, AtFlags::SYMLINK_NOFOLLOW)
 }
@@ -273,7 +279,8 @@ fn is_in_directory(entry: &DirectoryEntry, directory: &Path) -> bool {
     ancestors(entry).next() == FileId::of(directory)
 }
 
-/// The directory of an entry, and its ancestors.
+/// The inodes of an entry's directory and of the directories above it, up to the file system's
+/// root.
 fn ancestors(entry: &DirectoryEntry) -> impl Iterator<Item = FileId> {
     let mut path = PathBuf::from(".");
     std::iter::successors(

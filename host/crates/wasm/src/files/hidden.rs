@@ -22,8 +22,8 @@ pub(super) fn names_git(path: &Path) -> bool {
     path.iter().any(is_git_name)
 }
 
-/// Whether an absolute path is in a repository. That of a worktree or a bare clone can have any name,
-/// so it is recognised by its contents, as Git does.
+/// Whether an absolute path is in a Git repository's own directory. For a worktree or a bare clone,
+/// that directory can have any name, so it is recognised by its contents, as Git does.
 pub(super) fn belongs_to_git(path: &Path, root: &Path) -> bool {
     path.ancestors()
         // The root's own worktree may be inside its repository's directory.
@@ -36,6 +36,7 @@ pub(super) fn belongs_to_git(path: &Path, root: &Path) -> bool {
         })
 }
 
+/// Whether Git would take a directory for a repository, given a way to ask for its entries.
 fn is_repository(has_entry: impl Fn(&str) -> bool) -> bool {
     has_entry("HEAD") && ((has_entry("objects") && has_entry("refs")) || has_entry("commondir"))
 }
@@ -45,13 +46,15 @@ pub(super) fn marks_repository(name: &Path) -> bool {
     ["head", "objects", "refs", "commondir"].contains(&fold(name.as_os_str()).as_str())
 }
 
+/// Whether adding the entry `new` would turn a directory into a repository.
 fn is_last_missing_marker(new: &Path, has_entry: impl Fn(&str) -> bool) -> bool {
     marks_repository(new)
         && !is_repository(&has_entry)
         && is_repository(|name| fold(new.as_os_str()).eq_ignore_ascii_case(name) || has_entry(name))
 }
 
-/// Whether creating an absolute path, with its directories, would turn one of those into a repository.
+/// Whether creating an absolute path, along with its missing directories, would turn a directory on
+/// that path into a repository.
 pub(super) fn completes_repository(path: &Path) -> bool {
     path.ancestors()
         .filter_map(|ancestor| ancestor.parent().zip(ancestor.file_name()))
@@ -60,8 +63,9 @@ pub(super) fn completes_repository(path: &Path) -> bool {
         })
 }
 
-/// Repeats that check for one entry at the moment when it is created, because another call may have added
-/// the other entries in the meantime. The caller holds [`RENAME_LOCK`](super::RENAME_LOCK) for writing.
+/// Repeats the check of [`completes_repository`] for one entry at the moment when it is created,
+/// because another call may have added the other entries in the meantime. The caller holds
+/// [`RENAME_LOCK`](super::RENAME_LOCK) for writing.
 pub(super) fn check_new_entry(
     verb: &'static str,
     directory: &Dir,
@@ -73,8 +77,8 @@ pub(super) fn check_new_entry(
     Ok(())
 }
 
-/// The relative paths of all that would move with a directory. It must not have a hidden entry or a
-/// repository anywhere below it.
+/// Lists everything that would move along with a directory, relative to that directory. Fails if
+/// there is a hidden entry or a repository anywhere below it.
 pub(super) fn movable_contents(
     verb: &'static str,
     moved: &DirectoryEntry,
@@ -95,6 +99,7 @@ pub(super) fn movable_contents(
                 "the directory contains a Git repository",
             ));
         }
+
         for entry in directory.read_dir(&path).during(verb)? {
             let entry = entry.during(verb)?;
             let relative = path.strip_prefix(name).unwrap_or(&path);

@@ -10,6 +10,7 @@ use crate::limits::Limit;
 use super::error::FileError;
 use super::{CallFiles, FileOperation};
 
+/// The outer error ends the call, and the inner error is returned to the guest.
 type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
 impl From<FileError> for Error {
@@ -45,7 +46,7 @@ impl Guest {
         Ok(outcome.map_err(Error::from))
     }
 
-    /// Counts what is about to be written.
+    /// Counts bytes that are about to be written, and ends the call if they exceed its limit.
     fn count_written(&mut self, contents: &[u8]) -> wasmtime::Result<()> {
         let bytes = u64::try_from(contents.len()).unwrap_or(u64::MAX);
         self.call.written = self.call.written.saturating_add(bytes);
@@ -141,6 +142,9 @@ impl Host for Guest {
                 files.record(FileOperation::Remove, &path, files.remove_file(&path))
             })
             .await?;
+
+        // Some providers ignore the error of a removal. Remember a refusal unless the file is known
+        // to be gone, so that the deletion of its resource can still fail.
         if let Err(error) = &outcome
             && !self.files().is_writable(&checked)
         {

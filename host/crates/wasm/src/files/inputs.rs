@@ -11,7 +11,7 @@ use crate::bindings::files::FileType;
 /// The most queries that are kept for one call.
 const MAX_QUERIES: usize = 20_000;
 
-/// The queries of a call, each with the hash of its first answer.
+/// Collects the file queries of a call, each with the hash of its first answer.
 #[derive(Clone, Default)]
 pub(crate) struct InputRecorder(Arc<Mutex<BTreeMap<FileQuery, [u8; 32]>>>);
 
@@ -30,8 +30,8 @@ impl InputRecorder {
 }
 
 impl CallFiles {
-    /// Notes a query, if the call's inputs are wanted. This comes before the guest gets its answer, so
-    /// that an edit in between is found by the next plan.
+    /// Records a query, if the call's inputs are being collected. Call this before the guest gets
+    /// its answer, so that the next plan notices an edit that happens in between.
     pub(crate) fn note_input(&self, query: fn(String) -> FileQuery, path: &str) {
         let Some(inputs) = &self.inputs else {
             return;
@@ -55,7 +55,7 @@ impl CallFiles {
         }
     }
 
-    /// The hash of the answer to a query. All failures are alike.
+    /// The hash of the current answer to a query. All failures have the same hash.
     pub(crate) fn hash(&self, query: &FileQuery) -> [u8; 32] {
         self.try_hash(query).unwrap_or_default()
     }

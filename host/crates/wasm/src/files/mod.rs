@@ -1,22 +1,28 @@
-//! Access to granted directories. Guests have no other way to reach files.
+//! The file sandbox: access to granted directories. Guests have no other way to reach files.
+//!
+//! A request from a guest arrives in `import`, and `operations` carries it out. `call` decides
+//! whether the path is allowed, with `resolve` to match the path to a grant. If it is not, `advice`
+//! says which grant would allow it.
 //!
 //! These rules hold for every version of the world:
 //!
-//! - Every operation states the access that it needs and goes through [`CallFiles::with_granted_path`], the only
-//!   code that uses the opened directories. It lets a change pass only if the phase of the call does.
+//! - Every operation states the access that it needs and goes through
+//!   [`CallFiles::with_resolved_path`], the only code that uses the opened directories. A change is
+//!   allowed only if the phase of the call allows it.
 //! - A symbolic link is followed only if its target is granted.
-//! - Every change goes through [`CallFiles::writable_entry`], whose guard protects pravo's own files.
-//! - A third party's component is kept from Git's files and from hidden entries (`hidden`), and from
-//!   the states, plans and code of any root (`project`).
+//! - Every change goes through [`CallFiles::writable_entry`], whose guard protects pravo's own
+//!   files.
+//! - A third party's component is kept from Git's files and from hidden entries (`hidden`), and
+//!   from the states, plans and code of any root (`project`).
 //! - Only regular files are read and written, because a pipe or a device could block the host
 //!   forever.
 //! - An existing file keeps its mode. A new one gets the requested mode, limited to `0777` and then
 //!   reduced by the umask.
 //!
 //! Guests get no file handles, so they cannot exhaust descriptors: each operation opens and closes
-//! its file. They cannot create links. Hard links are checked only against the root's own files. Any
-//! other hard link in a granted directory counts as a file of that directory, whatever other names
-//! it has.
+//! its file. They cannot create links. Hard links are checked only against the root's own files.
+//! Any other hard link in a granted directory counts as a file of that directory, whatever other
+//! names it has.
 
 mod advice;
 mod atomic;
@@ -64,18 +70,20 @@ const MAX_LINKS: usize = 40;
 /// removed. So no provider can swap a link in between, or open contents by their temporary name.
 static RENAME_LOCK: RwLock<()> = RwLock::new(());
 
-/// The granted directories of one provider.
+/// The directories that one provider was granted, and the rules that restrict their use. All calls
+/// of the provider share this value.
 #[derive(Debug)]
 pub(crate) struct FileSandbox {
     /// The root directory of the specification, which relative paths are resolved against.
     root: PathComponents,
     granted: Vec<ResolvedGrant>,
     protected: Vec<Protected>,
-    /// Files that cannot be read.
+    /// Files that supply credentials, and therefore cannot be read.
     concealed: Vec<PathBuf>,
     /// The outer limit of what any grant can reach.
     scope: Scope,
-    /// Whether the component is pravo's own, and so opens only the files that the specification names.
+    /// Whether the component is pravo's own, and so opens only the files that the specification
+    /// names.
     is_bundled: bool,
     /// Created before the first change.
     guard: OnceLock<Guard>,
@@ -95,12 +103,12 @@ struct ResolvedGrant {
     spellings: Vec<PathComponents>,
     /// The grant as the operator wrote it.
     declared: FileGrant,
-    /// If set, only this entry of the directory is granted.
+    /// If set, only the entry with this name is granted, and not the rest of the directory.
     only_entry: Option<PathBuf>,
     directory: Mutex<Option<Arc<Dir>>>,
 }
 
-/// A path below a granted directory.
+/// A path that has been matched to a grant: an opened directory, and the way from there.
 struct GrantedPath {
     directory: Arc<Dir>,
     /// The granted directory's absolute path.
@@ -118,7 +126,7 @@ pub(crate) enum FinalSymlink {
 }
 
 impl FileSandbox {
-    /// The directories of the grants. Nothing is opened yet.
+    /// Creates the sandbox for the file grants of a provider. No directory is opened yet.
     pub(crate) fn new(root_directory: &Path, grants: &Grants) -> Self {
         let root = spellings(root_directory)
             .into_iter()
@@ -153,7 +161,8 @@ impl FileSandbox {
         self
     }
 
-    /// For a component that Terraform runs. This comes after [`Self::bundled`].
+    /// Sets up the sandbox for a component that Terraform runs. Call this after [`Self::bundled`],
+    /// which decides whether the grants also apply in a Terragrunt unit.
     pub(crate) fn served(mut self, served: Option<Served>) -> Self {
         self.served = served;
         if let Some(unit) = self.unit() {
@@ -166,8 +175,9 @@ impl FileSandbox {
         self
     }
 
-    /// The second directory at which relative grants start. A bundled provider has none, because only
-    /// the guard restricts it, and that does not know the unit's files.
+    /// The directory of the Terragrunt unit, where relative grants apply as well as in the root.
+    /// Returns `None` for a bundled provider, because only the guard restricts such a provider, and
+    /// the guard does not know the unit's files.
     fn unit(&self) -> Option<PathComponents> {
         let unit = self.served.as_ref()?.unit.as_ref()?.to_str()?;
         if self.is_bundled {
@@ -238,7 +248,7 @@ impl FileSandbox {
         (1..=MAX_PATH).contains(&path.len()) && self.absolute(path) == self.root
     }
 
-    /// The absolute form of a path.
+    /// Resolves a guest's path against the root directory. Links and `..` are left as they are.
     fn absolute(&self, path: &str) -> PathComponents {
         if path.starts_with('/') {
             PathComponents::parse(path)
@@ -256,12 +266,15 @@ impl FileSandbox {
         access: Access,
     ) -> Result<GrantedPath, FileError> {
         let failed = |step: FailedOperation| step.for_path(&grant.path.to_string_lossy());
+
+        // The target is the granted path itself, which may be a file rather than a directory.
         if grant.only_entry.is_none()
             && relative == Path::new(".")
             && let Some(file) = self.open_single_file(spelling, access)
         {
             return file.during("open").map_err(failed);
         }
+
         let opened = match self.scratch_copy_of(grant, &relative) {
             Some(copy) => open_granted(&copy).map(Arc::new),
             None => grant.open(access),
@@ -277,7 +290,8 @@ impl FileSandbox {
         })
     }
 
-    /// A granted path that is not a directory is reached through the directory above it.
+    /// Opens the parent directory of a granted path that is not a directory. Returns `None` if the
+    /// path is a directory, or if its parent cannot be resolved.
     fn open_single_file(
         &self,
         spelling: &PathComponents,
@@ -299,8 +313,9 @@ impl FileSandbox {
         }))
     }
 
-    /// The counterpart of a granted directory, if a path below it is in a checkout that has a
-    /// scratch copy. A binary may have written the file there.
+    /// Where a granted directory is in the scratch copy of the checkout, if there is such a copy
+    /// and `relative` leads into the checkout. A Terraform provider may have written the file
+    /// there.
     fn scratch_copy_of(&self, grant: &ResolvedGrant, relative: &Path) -> Option<PathBuf> {
         let copy = self.scope.scratch_copy()?;
         let directory = pravo_files::real_path(&grant.path)?;
@@ -316,7 +331,7 @@ fn open_granted(path: &Path) -> std::io::Result<Dir> {
     Dir::open_ambient_dir(path, ambient_authority())
 }
 
-/// A writable directory does not have to exist, and is created on the first write.
+/// Opens a granted directory. If it is missing and is needed for writing, it is created first.
 fn open_or_create(path: &Path, access: Access) -> std::io::Result<Dir> {
     match open_granted(path) {
         Err(error) if access == Access::Write && error.kind() == ErrorKind::NotFound => {
@@ -339,7 +354,8 @@ impl ResolvedGrant {
         }
     }
 
-    /// Anything but an existing directory is reached through the directory above it.
+    /// Resolves a grant that may be for a single file. Unless its path is an existing directory,
+    /// the result grants one entry of the parent directory.
     fn of_entry(root: &PathComponents, entry: &FileGrant) -> Option<Self> {
         let whole = Self::new(root, entry.clone());
         if whole.path.is_dir() {
@@ -356,8 +372,8 @@ impl ResolvedGrant {
         })
     }
 
-    /// The path from the directory to a target, if the grant includes that. It always includes the
-    /// directory itself, which may have to be created.
+    /// The path from the granted directory to `target`, if the grant covers `target`. Even a grant
+    /// for one entry covers the directory itself, which may have to be created.
     fn relative(&self, target: &PathComponents, spelling: &PathComponents) -> Option<PathBuf> {
         let Some(name) = &self.only_entry else {
             return relative_path(target, spelling);
@@ -366,6 +382,7 @@ impl ResolvedGrant {
             .filter(|path| path == Path::new(".") || path.starts_with(name))
     }
 
+    /// Opens the granted directory on first use, and returns the same handle afterwards.
     fn open(&self, access: Access) -> std::io::Result<Arc<Dir>> {
         let mut directory = self
             .directory
@@ -381,8 +398,8 @@ impl ResolvedGrant {
 }
 
 impl GrantedPath {
-    /// The path with its first link replaced by the link's target. The result has to be resolved
-    /// from the beginning.
+    /// Returns the absolute path in which the first symbolic link is replaced by its target, or
+    /// `None` if there is no link to follow. The result has to be matched to a grant again.
     fn expand_first_link(&self, final_symlink: FinalSymlink) -> Option<PathComponents> {
         let components: Vec<_> = self.relative.components().collect();
         let followed = if final_symlink == FinalSymlink::Follow {
@@ -390,6 +407,7 @@ impl GrantedPath {
         } else {
             components.len().saturating_sub(1)
         };
+
         (1..=followed).find_map(|end| {
             let (prefix, rest) = components.split_at_checked(end)?;
             let prefix: PathBuf = prefix.iter().collect();

@@ -18,7 +18,7 @@ use crate::limits::{Limit, Limits};
 const MAX_ENTRIES: usize = 100_000;
 
 impl CallFiles {
-    /// A regular file, opened for reading.
+    /// Opens a regular file for reading.
     pub(crate) fn open(&self, path: &str) -> Result<std::fs::File, FileError> {
         self.with_resolved_path(
             "open",
@@ -79,6 +79,8 @@ impl CallFiles {
         how: WriteMode,
         mode: u32,
     ) -> Result<u64, FileError> {
+        // A path that ends in a slash cannot name a file. It is still checked against the grants,
+        // so that a refusal takes precedence.
         if path.ends_with('/') {
             let refused = |_: &Dir, _: &Path| {
                 Err(FailedOperation {
@@ -90,9 +92,11 @@ impl CallFiles {
                 .with_granted_path("open", path, Access::Write, FinalSymlink::Follow, refused)
                 .map_err(|error| is_a_directory(error, path));
         }
+
         if how == WriteMode::Atomic {
             return self.begin_replacement(path, mode)?.commit(contents);
         }
+
         // A link is kept, and its target is written. A file that must be new cannot have the name
         // of a link.
         let final_symlink = if how == WriteMode::CreateNew {
@@ -111,13 +115,15 @@ impl CallFiles {
         } else {
             ("lstat", FinalSymlink::NoFollow)
         };
-        // Providers look at a file's directory before they write it. That must not take a grant for the
-        // whole root.
+
+        // Providers look at a file's directory before they write it. That must not take a grant for
+        // the whole root.
         if self.is_root(path)
             && let Ok(metadata) = std::fs::metadata(self.root())
         {
             return Ok(describe(&Metadata::from_just_metadata(metadata)));
         }
+
         self.with_granted_path(
             verb,
             path,
@@ -175,6 +181,7 @@ impl CallFiles {
         if !path.is_empty() {
             super::check_path_syntax("mkdir", path)?;
         }
+
         let mut created = 0;
         for part in prefixes(path) {
             match self.stat(part, true) {
@@ -192,11 +199,14 @@ impl CallFiles {
                 Err(error) if error.code == ErrorCode::Denied => {
                     return Err(self.mkdir_refusal(part, error));
                 }
+                // An ancestor that may not be written is left to the grant for `path`, which
+                // creates its own directory.
                 Err(_) if part != path && !self.is_writable(part) && self.is_writable(path) => {
                     continue;
                 }
                 Err(_) => {}
             }
+
             match self.create_one_directory(part, mode) {
                 Ok(count) => created += count,
                 // Another call has created it in the meantime.
@@ -295,8 +305,8 @@ impl CallFiles {
     }
 }
 
-/// Writing to a name that ends in a slash fails with the usual error, unless the parent directory
-/// is missing or not granted.
+/// Gives the error for writing to a name that ends in a slash its usual wording. Other errors, such
+/// as a refusal, are returned unchanged.
 fn is_a_directory(error: FileError, path: &str) -> FileError {
     if error.code == ErrorCode::IsADirectory {
         FailedOperation::host("open", ErrorCode::IsADirectory, "is a directory").for_path(path)
@@ -349,7 +359,7 @@ fn write_in_place(
     Ok(created)
 }
 
-/// Opens a file for writing. Also returns whether it was created.
+/// Opens a file for writing. Also returns the number of files created, which is 0 or 1.
 fn open_to_write(entry: &DirectoryEntry, how: WriteMode, mode: u32) -> io::Result<(File, u64)> {
     let create = |flags| {
         entry
@@ -367,6 +377,7 @@ fn open_to_write(entry: &DirectoryEntry, how: WriteMode, mode: u32) -> io::Resul
     }
 }
 
+/// Fails unless `file` is a regular file that was named without a trailing slash.
 fn check_regular(verb: &'static str, file: &File, path: &str) -> Result<(), FailedOperation> {
     let metadata = file.metadata().during(verb)?;
     if metadata.is_dir() {

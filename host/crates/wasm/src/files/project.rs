@@ -1,7 +1,8 @@
 //! Keeps a third party's component from the states, plans and code in its granted directories.
 //!
-//! `pravo_protected` says which files those are. Unlike the guard, which holds every component to the
-//! files that this run has loaded, it also knows the other tools and the other roots.
+//! `pravo_protected` says which files those are. The guard applies to every component, but knows
+//! only the files that this run has loaded. These rules also cover the files of other tools and
+//! other roots.
 
 use std::path::{Path, PathBuf};
 
@@ -26,7 +27,8 @@ impl FileSandbox {
         })
     }
 
-    /// Checks the use of a real path, which is `None` for a bundled provider.
+    /// Checks `access` to the real path of a file. `real` is `None` for a bundled provider, to
+    /// which these rules do not apply.
     pub(super) fn check_project_rules(
         &self,
         verb: &'static str,
@@ -41,7 +43,7 @@ impl FileSandbox {
             .map_err(|refusal| self.explain(verb, &refusal, access))
     }
 
-    /// Checks what a rename would take along, both where it is and where it would be.
+    /// Checks everything that a rename would move, both at its old path and at its new one.
     pub(super) fn check_rename(
         &self,
         from: &DirectoryEntry,
@@ -52,10 +54,12 @@ impl FileSandbox {
             return Ok(());
         };
         hidden::check_new_entry(verb, &to.directory, &to.name)?;
+
         let moved = from.directory.symlink_metadata(&from.name).during(verb)?;
         if moved.is_file() {
             return Ok(());
         }
+
         let contents: Vec<PathBuf> = hidden::movable_contents(verb, from)?;
         for directory in [old, new] {
             self.project()
@@ -74,6 +78,7 @@ impl FileSandbox {
         Ok(())
     }
 
+    /// Converts a refusal into an error, with advice if a grant would lift the refusal.
     fn explain(&self, verb: &'static str, refusal: &Refusal, access: Access) -> FailedOperation {
         let Some(path) = refusal.remedy.as_deref().map(Path::to_string_lossy) else {
             return FailedOperation::denied(verb, refusal);

@@ -47,12 +47,14 @@ impl CallFiles {
         let Some(recorder) = &self.recorder else {
             return outcome;
         };
+
         let (name, access) = operation.name_and_access();
         let kind = match &outcome {
             Err(error) if error.is_refusal => Kind::Refused,
             _ if access == Access::Write => Kind::Write,
             _ => Kind::Read,
         };
+
         let paths = match operation {
             FileOperation::RenameTo(new) => vec![path, new],
             _ => vec![path],
@@ -72,6 +74,8 @@ impl CallFiles {
                 outcome: reason,
             },
         );
+
+        // Note which grants were needed. Looking at the root directory needs none.
         if kind != Kind::Refused && !(operation == FileOperation::Stat && self.is_root(path)) {
             let has_moved_directory = outcome.is_ok()
                 && match operation {
@@ -87,7 +91,8 @@ impl CallFiles {
         outcome
     }
 
-    /// A long path is shown without its detours, so that they cannot push its end out of the record.
+    /// The form of a path for the activity record. A long path is normalized, so that padding such
+    /// as `a/../` cannot push its end out of the record.
     fn display_path(&self, path: &str) -> String {
         const LONG: usize = 150;
         if path.len() <= LONG || path.len() > super::MAX_PATH {
@@ -99,8 +104,10 @@ impl CallFiles {
             .map_or_else(|| normal.to_absolute_path(), |steps| steps.join("/"))
     }
 
-    /// Notes the grant that an operation needs. For a file, that is the directory around it, which a
-    /// provider may have to create on another machine, unless that is the root.
+    /// Records the narrowest grant that would have allowed an operation. For a file, that is its
+    /// directory, which the provider may have to create on another machine, unless that directory
+    /// is the root. `needs_parent` asks for the parent in any case, as moving or removing a
+    /// directory does.
     fn note_needed_grant(
         &self,
         recorder: &Recorder,
@@ -121,6 +128,7 @@ impl CallFiles {
                 access,
             }
         };
+
         let parent = narrowed(relative.parent()?);
         let is_about_directory = matches!(
             operation,

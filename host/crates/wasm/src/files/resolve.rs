@@ -17,7 +17,7 @@ pub(crate) const MAX_PATH: usize = 4096;
 pub(crate) struct PathComponents(Vec<String>);
 
 impl PathComponents {
-    /// The components of an absolute path as written, including `..`.
+    /// Splits an absolute path into its components. `..` is kept.
     pub(crate) fn parse(path: &str) -> Self {
         Self(
             path.split('/')
@@ -40,14 +40,14 @@ impl PathComponents {
         Self(components)
     }
 
-    /// The directory that contains it.
+    /// The directory that contains the path.
     pub(super) fn parent(&self) -> Self {
         let mut parent = self.normalized();
         parent.0.pop();
         parent
     }
 
-    /// The part of `self` that is below `above`.
+    /// The components that follow `directory`, if the path starts with `directory`.
     pub(super) fn strip_prefix(&self, directory: &PathComponents) -> Option<&[String]> {
         self.0.strip_prefix(directory.0.as_slice())
     }
@@ -56,7 +56,6 @@ impl PathComponents {
         self.0.len()
     }
 
-    /// The absolute path.
     pub(crate) fn to_absolute_path(&self) -> String {
         format!("/{}", self.0.join("/"))
     }
@@ -81,6 +80,7 @@ pub(crate) fn relative_path(
     })
 }
 
+/// Whether no `..` in a relative path ever leads above the directory where the path starts.
 fn stays_below(rest: &[String]) -> bool {
     let mut depth = 0_usize;
     for component in rest {
@@ -93,8 +93,9 @@ fn stays_below(rest: &[String]) -> bool {
     true
 }
 
-/// The grant for a file or directory. It is relative, so that it also works in
-/// another checkout, unless the guest gave an absolute path outside the root.
+/// The grant to suggest for `target`, which the guest wrote as `path`. The grant is relative to
+/// `root`, so that it also works in another checkout. It is absolute if the target is outside the
+/// root, and either `path` is absolute or the two have no directory in common.
 pub(crate) fn suggested_grant(
     path: &str,
     target: &PathComponents,
