@@ -68,7 +68,7 @@ impl Cache {
         Ok(Self { directory, key })
     }
 
-    /// The name of an entry.
+    /// The name of the entry for a component that this engine compiles.
     pub(crate) fn name(engine: &Engine, content_hash: &str) -> String {
         let mut hasher = NameHasher(blake3::Hasher::new());
         content_hash.hash(&mut hasher);
@@ -90,6 +90,7 @@ impl Cache {
                 return None;
             }
         }
+
         match load_compiled(engine, &path) {
             Ok(component) => Some(component),
             Err(error) => {
@@ -127,17 +128,21 @@ impl Cache {
         hasher
     }
 
+    /// Whether an entry is the user's own file and matches its keyed hash. If so, it is also marked
+    /// as recently used.
     fn verify(&self, name: &str, path: &Path) -> io::Result<bool> {
         let file = File::open(path)?;
         if !is_private_file(&file.metadata()?) {
             return Ok(false);
         }
+
         let mut expected = String::new();
         File::open(self.entry(name, "mac"))?
             .take(64)
             .read_to_string(&mut expected)?;
         let mut hasher = self.hasher(name);
         hasher.update_reader(&file)?;
+
         // Hashes are compared in constant time.
         let intact =
             blake3::Hash::from_hex(&expected).is_ok_and(|expected| expected == hasher.finalize());
@@ -172,6 +177,7 @@ impl Cache {
                 Some((path.metadata().ok()?.modified().ok()?, path))
             })
             .collect();
+
         found.sort_unstable_by(|a, b| b.cmp(a));
         for (_, path) in found.iter().skip(MAX_ENTRIES) {
             drop(fs::remove_file(path));
@@ -193,6 +199,7 @@ fn load_compiled(engine: &Engine, path: &Path) -> wasmtime::Result<Component> {
     unsafe { Component::deserialize_file(engine, path) }
 }
 
+/// Feeds values that implement [`Hash`] into BLAKE3.
 struct NameHasher(blake3::Hasher);
 
 impl Hasher for NameHasher {
@@ -218,6 +225,7 @@ fn private_directory(directory: &Path) -> io::Result<()> {
     #[cfg(unix)]
     std::os::unix::fs::DirBuilderExt::mode(&mut builder, 0o700);
     builder.create(directory)?;
+
     let metadata = fs::symlink_metadata(directory)?;
     if !metadata.is_dir() {
         return Err(io::Error::other(format!(

@@ -14,14 +14,14 @@ pub(crate) const HINT: &str = "it keeps reading the clock, which is frozen witho
 /// clock.
 pub(crate) const MONOTONIC_START: u64 = 1;
 
-/// More readings than timestamps could explain.
+/// A guest that reads a clock more often than this without any I/O is taken to be spinning.
 const MAX_READINGS: u64 = 1_000_000;
 
 /// Measuring a duration takes two readings. More than that, with sleeps in between, suggests a
 /// polling loop.
 const HARMLESS_POLLS: u64 = 2;
 
-/// How long such a loop may sleep.
+/// How long a loop that polls the wall clock may sleep in total before it is stopped.
 const MAX_POLLING_SLEEP: Duration = Duration::from_secs(3);
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -68,17 +68,20 @@ impl ClockUsage {
         self.since_last_io.has_just_slept = true;
     }
 
-    /// Notes that the guest has used a file or the network, so that may be what it is waiting for.
+    /// Notes that the guest has used a file or the network. It may be waiting for those rather than
+    /// for the clock, so the counts start again.
     pub(crate) fn note_io(&mut self) {
         self.since_last_io = SinceLastIo::default();
     }
 
+    /// Whether the guest is waiting for a clock that will never advance.
     pub(crate) fn is_endless(&self) -> bool {
         self.since_last_io.readings > MAX_READINGS
             || (self.since_last_io.polls > HARMLESS_POLLS
                 && self.since_last_io.slept >= MAX_POLLING_SLEEP)
     }
 
+    /// Whether the frozen wall clock may be why the call has reached a time limit.
     pub(crate) fn is_polling_suspected(&self) -> bool {
         self.wall_readings > HARMLESS_POLLS
     }

@@ -37,8 +37,8 @@ pub struct HostOptions {
     pub root_directory: PathBuf,
 }
 
-/// Keeps components loaded across hosts. These need the same limits and variables, because they then also
-/// share the engine and the schemas.
+/// Keeps components loaded across hosts. The hosts must have the same limits and environment
+/// variables, because they also share the engine and the schemas.
 #[doc(hidden)]
 #[derive(Clone, Default)]
 pub struct SharedComponents(Arc<Mutex<HashMap<String, Arc<PreparedComponent>>>>);
@@ -86,7 +86,7 @@ impl WasmHost {
         }
     }
 
-    /// Sets who is told about long compilations.
+    /// Sets the callback that reports long compilations.
     #[doc(hidden)]
     #[must_use]
     pub fn with_progress(self, progress: Progress) -> Self {
@@ -127,8 +127,8 @@ impl WasmHost {
             .extend(more);
     }
 
-    /// Says what files are whose names need not give them away, so that the components of third parties
-    /// are kept from them.
+    /// Keeps the components of third parties from these files. The kind of each file is given,
+    /// because its name need not reveal that it is a state or a key.
     #[doc(hidden)]
     pub fn withhold(&self, files: impl IntoIterator<Item = (PathBuf, Kind)>) {
         self.withheld
@@ -185,6 +185,8 @@ impl WasmHost {
         )
     }
 
+    /// Loads a component whose hash has been checked. `bytes` is called only if the component has
+    /// to be compiled.
     fn load_checked<B: AsRef<[u8]>>(
         &self,
         hash: String,
@@ -221,6 +223,7 @@ impl WasmHost {
         })
     }
 
+    /// Obtains native code for a component, and links its imports.
     fn prepare<B: AsRef<[u8]>>(
         &self,
         content_hash: &str,
@@ -240,6 +243,7 @@ impl WasmHost {
             })
             .clone()
             .map_err(LoadError::Compile)?;
+
         let compile = || {
             let name = &inspection.manifest.name;
             let bytes = bytes();
@@ -248,6 +252,7 @@ impl WasmHost {
             })
         };
         let component = machine.component(content_hash, compile).map_err(failed)?;
+
         let mut linker = crate::linker::linker(&machine.engine).map_err(failed)?;
         crate::wasi_http::refuse_calls(&mut linker, &component).map_err(failed)?;
         let world = linker
@@ -300,8 +305,9 @@ impl LoadedComponent {
         self.provider_beside(name, grants, [])
     }
 
-    /// Creates a provider that is only asked to describe itself. Besides these variables it gets only
-    /// randomness, with which many runtimes seed themselves before they run any of the provider's code.
+    /// Creates a provider that is only asked for its schema. It gets the environment variables
+    /// `env`, and randomness, with which many runtimes seed themselves before they run any of the
+    /// provider's code.
     #[doc(hidden)]
     pub fn provider_for_schema(
         &self,
@@ -347,6 +353,9 @@ impl LoadedComponent {
             .unwrap_or_else(PoisonError::into_inner)
             .clone();
         let root = &self.options.root_directory;
+
+        // The provider may not change any file that a credential comes from, and may not read the
+        // secrets and scripts among them.
         let mut concealed = Vec::new();
         let has_file_grants = !grants.fs.is_empty() || !entries.is_empty();
         if has_file_grants {
@@ -356,6 +365,7 @@ impl LoadedComponent {
                 concealed.extend(files.secrets.iter().chain(&files.scripts).cloned());
             }
         }
+
         let withheld = self
             .withheld
             .lock()
@@ -369,6 +379,7 @@ impl LoadedComponent {
             .concealing(concealed)
             .withholding(withheld, &self.run.environment)
             .within(self.run.network.scope().with_all_but_git());
+
         let shared = ProviderContext::new(
             name,
             grants.clone(),

@@ -10,6 +10,7 @@ use pravo_model::contract::shape::{Shape, each};
 use pravo_model::schema::{AttributeKind, BlockDocs, Nesting};
 use pravo_model::{Name, Value, json};
 
+/// The defaults of the attributes of one object, and of the objects nested in it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Defaults {
     values: BTreeMap<Name, Value>,
@@ -17,7 +18,9 @@ pub(crate) struct Defaults {
 }
 
 impl Defaults {
-    /// `None` if there are none. One that does not fit its attribute is only documentation.
+    /// Reads the defaults from the documentation in a schema, or returns `None` if there are none.
+    /// `prefix` is the dotted path of the object. A default that does not fit its attribute's type
+    /// is ignored.
     pub(crate) fn of(shape: Shape<'_>, docs: &BlockDocs, prefix: &str) -> Option<Self> {
         let mut defaults = Self::default();
         let mut nest = |name: &Name, nesting, shape| {
@@ -46,8 +49,8 @@ impl Defaults {
         (!defaults.values.is_empty() || !defaults.nested.is_empty()).then_some(defaults)
     }
 
-    /// Takes from a plan the top-level defaults that a schema does not state: the sensitive ones, and
-    /// all those of a Terraform provider.
+    /// Adds the top-level defaults that a plan reveals but the schema does not state: those of
+    /// sensitive attributes, and all defaults of a Terraform provider.
     pub(crate) fn add_unstated(
         &mut self,
         shape: Shape<'_>,
@@ -69,8 +72,8 @@ impl Defaults {
         }
     }
 
-    /// The object with defaults in place of nulls, in and below the selected attributes. `None` if it
-    /// lacks none of them.
+    /// Returns `object` with defaults in place of nulls, in and below the selected attributes.
+    /// Returns `None` if that would change nothing.
     pub(crate) fn fill(&self, object: &Value, selected: &dyn Fn(&str) -> bool) -> Option<Value> {
         let mut changed = BTreeMap::new();
         let entries = object.as_map()?;
@@ -79,6 +82,7 @@ impl Defaults {
                 changed.insert(name, default.clone());
             }
         }
+
         for (name, (nesting, inner)) in self.nested.iter().filter(|(name, _)| selected(name)) {
             let value = changed.get(name).unwrap_or(object.attribute(name));
             let filled = each(*nesting, value, |element| {

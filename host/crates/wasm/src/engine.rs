@@ -14,8 +14,9 @@ use crate::limits::{Limit, Limits};
 /// The stack space that remains for host functions after a guest has used up its own.
 const HOST_STACK: usize = 2 << 20;
 
-/// The address space for a linear memory if there is little of it. The native code in the binary
-/// cannot be used then, so the bundled providers are compiled on first use like any other.
+/// The address space that is reserved for a linear memory if address space is scarce. The native
+/// code in the binary cannot be used then, so the bundled providers are compiled on first use like
+/// any other.
 const SMALL_RESERVATION: u64 = 16 << 20;
 
 /// The guard region around such a memory. wasmtime's default would be larger than the memory.
@@ -66,7 +67,8 @@ pub(crate) fn explain_lack_of_memory() -> String {
     }
 }
 
-/// `ulimit -v` limits the address space, and some kernels for Arm have only 39 bits of it.
+/// Whether there is enough address space for full reservations. `ulimit -v` may limit it, and some
+/// kernels for Arm have only 39 bits of it.
 fn has_ample_address_space() -> bool {
     let limit = getrlimit(Resource::As).current;
     limit.is_none_or(|limit| limit >= AMPLE_ADDRESS_SPACE)

@@ -31,6 +31,7 @@ pub(crate) fn failure(operation: &str, error: &wasmtime::Error, guest: &Guest) -
     // The causes include the guest's backtrace, but not the host's.
     let causes: Vec<_> = error.chain().map(|cause| cause.to_string()).collect();
     let trace = printable(causes.join("\n").trim_end(), MAX_DETAIL);
+
     let detail = if printed.is_empty() {
         trace
     } else if kind == FailureKind::Crashed && crate::panic::has_stack_trace(&output) {
@@ -79,6 +80,7 @@ pub(crate) fn timed_out(guest: &Guest, operation: &str, exceeded: Exceeded) -> P
     )
 }
 
+/// Describes an exceeded limit, with a hint if the guest seems to have waited for the frozen clock.
 fn explain(exceeded: Exceeded, guest: &Guest) -> String {
     let waited = matches!(exceeded.limit, Limit::WallClock | Limit::CpuTime)
         && guest.call.clock_usage.is_polling_suspected();
@@ -93,6 +95,8 @@ fn message(shared: &ProviderContext, operation: &str, what: &str) -> String {
     format!("the provider {} failed to {operation}: {what}", shared.name)
 }
 
+/// Decides why a call failed, from its error and the guest's last output. Returns the kind of
+/// failure and the reason for the message.
 fn classify(error: &wasmtime::Error, guest: &Guest, output: &str) -> (FailureKind, String) {
     let limited = |limit: Limit| {
         (
@@ -100,6 +104,7 @@ fn classify(error: &wasmtime::Error, guest: &Guest, output: &str) -> (FailureKin
             guest.shared.limits.exceeded(limit).to_string(),
         )
     };
+
     if let Some(exceeded) = error.downcast_ref::<Exceeded>() {
         return (FailureKind::Limit, explain(*exceeded, guest));
     }
@@ -121,6 +126,7 @@ fn classify(error: &wasmtime::Error, guest: &Guest, output: &str) -> (FailureKin
     if crate::engine::is_out_of_memory(error) {
         return (FailureKind::Limit, crate::engine::explain_lack_of_memory());
     }
+
     // wasmtime has no error types for these two. Tests trigger both, so a change in wording will be
     // noticed.
     let root = error.root_cause().to_string();
@@ -130,9 +136,12 @@ fn classify(error: &wasmtime::Error, guest: &Guest, output: &str) -> (FailureKin
     if root.contains("store handle limit exceeded") {
         return limited(Limit::Handles);
     }
+
+    // A guest that was refused memory usually aborts, which would otherwise look like a crash.
     if guest.memory.refused {
         return limited(Limit::Memory);
     }
+
     if let Some(panic) = crate::panic::describe(output) {
         return (
             FailureKind::Crashed,

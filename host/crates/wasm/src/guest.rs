@@ -148,19 +148,20 @@ pub(crate) struct CallState {
     pub(crate) written: u64,
     /// Files and directories created.
     pub(crate) created: u64,
+    /// Whether the guest has tried to read a file through the `files` import.
     pub(crate) has_read_file: bool,
-    /// Set while the guest plans.
+    /// Collects the files that the guest looks at. Set while the guest plans.
     pub(crate) inputs: Option<InputRecorder>,
+    /// What the call's requests may have changed.
     pub(crate) effect: Effect,
     /// Whether the guest has asked to send a request that may be a write.
     pub(crate) has_tried_write: bool,
     pub(crate) clock_usage: ClockUsage,
-    /// A request that pravo refused, or else the latest one if it got no response.
+    /// A request that pravo refused, or else the error of the latest request if it got no response.
     pub(crate) failed_request: Option<pravo_net::egress::Error>,
-    /// The method and the `https` URL of the latest request, if that is `failed_request` and was
-    /// without TLS.
+    /// If the latest request failed and used `http`: its method, and its URL with `https` instead.
     pub(crate) failed_without_tls: Option<(String, String)>,
-    /// The removal of a file that no grant covers.
+    /// The error message, if the guest tried to remove a file that no grant covers.
     pub(crate) refused_removal: Option<String>,
     /// The object that the guest has saved last.
     pub(crate) checkpoint: Option<crate::bindings::types::Object>,
@@ -270,6 +271,7 @@ impl WasiView for Guest {
 pub(crate) struct MemoryLimiter {
     limit: usize,
     used: usize,
+    /// The size of the latest growth, which is taken back if the growth then fails.
     last_growth: usize,
     /// Whether the guest has asked for more than the limit. Most guests abort after that.
     pub(crate) refused: bool,

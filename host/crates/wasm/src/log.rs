@@ -15,7 +15,8 @@ use crate::text::one_line;
 const MAX_LINE: usize = 8 << 10;
 
 impl Guest {
-    /// Counts a line. Returns `None` if it is dropped.
+    /// Counts a message against the limits. Returns it as one printable line, or `None` if it is
+    /// dropped.
     fn admit_line(&mut self, message: &str) -> Option<String> {
         let bytes = u64::try_from(message.len()).unwrap_or(u64::MAX);
         self.call.logged = self.call.logged.saturating_add(bytes).saturating_add(1);

@@ -15,7 +15,8 @@ use crate::manifest::Inspection;
 use crate::schema::SchemaCell;
 use crate::ticker::Ticker;
 
-/// What all components share.
+/// What all components of a host share: wasmtime's engine, the timer that interrupts guests, and
+/// the cache of compiled code.
 pub(crate) struct Machine {
     pub(crate) engine: Engine,
     pub(crate) ticker: Ticker,
@@ -59,6 +60,7 @@ impl Machine {
         if let Some(component) = cache.load(&self.engine, &name) {
             return Ok(component);
         }
+
         let component = unpack_or_compile()?;
         let stored = component
             .serialize()

@@ -185,12 +185,14 @@ fn scan_sections(bytes: &[u8]) -> Result<(Vec<&[u8]>, BTreeSet<String>), LoadErr
     Ok((sections, imports))
 }
 
+/// Parses and validates the contents of the manifest section.
 fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
     if section.len() > MAX_MANIFEST {
         return Err(LoadError::Manifest(format!(
             "is larger than {MAX_MANIFEST} bytes"
         )));
     }
+
     // The world is read first, because the manifest of another world may have a different format.
     #[derive(Deserialize)]
     struct World {
@@ -207,6 +209,7 @@ fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
                 .collect(),
         });
     }
+
     let manifest: Manifest = serde_json::from_slice(section).map_err(broken)?;
     if !is_provider_name(&manifest.name) {
         return Err(LoadError::Manifest(format!(
@@ -242,8 +245,8 @@ fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
     Ok(manifest)
 }
 
-/// A component may suggest the variable that holds a token. Only the operator can name files,
-/// commands, proxies and clusters.
+/// Rejects needs that only the operator may state. A component may suggest the environment variable
+/// that holds a token, but cannot name files, commands, proxies or clusters.
 fn check_needs(needs: &Needs) -> Result<(), LoadError> {
     let mut sources = needs.net.iter().flat_map(|host| host.terms().sources());
     if needs.proxies.is_empty()
@@ -263,6 +266,8 @@ fn abbreviate(text: &str) -> String {
     text.chars().take(80).collect()
 }
 
+/// Fails unless the host offers an interface, such as `wasi:io/streams@0.2.0`, in the world of the
+/// manifest.
 fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
     let refused = || {
         LoadError::Import(
@@ -276,6 +281,7 @@ fn check_import(import: &str, manifest: &Manifest) -> Result<(), LoadError> {
     let (interface, version) = import.split_once('@').ok_or_else(refused)?;
     let (package, name) = interface.split_once('/').ok_or_else(refused)?;
     let version = semver::Version::parse(version).map_err(|_| refused())?;
+
     let is_wasi = matches!(
         package,
         "wasi:cli"

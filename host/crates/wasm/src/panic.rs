@@ -16,8 +16,8 @@ pub(crate) fn describe(output: &str) -> Option<String> {
     Some(one_line(&what, 8 * MAX_TEXT))
 }
 
-/// The output from the start of a panic in Go. Builds of pravo 0.5 and earlier print their debug
-/// log before that.
+/// Drops the output that precedes a panic in Go. Components that pravo 0.5 and earlier built print
+/// their debug log there.
 pub(crate) fn without_log(output: &str) -> &str {
     let start = output.split_once("\n\ngoroutine ").and_then(|(before, _)| {
         before
@@ -36,6 +36,7 @@ pub(crate) fn has_stack_trace(output: &str) -> bool {
         && crash.contains("\n\ngoroutine ")
 }
 
+/// Returns the source location and the message of the last panic in the output of Rust code.
 fn parse_rust_panic(output: &str) -> Option<(&str, &str)> {
     let (_, rest) = output.rsplit_once(" panicked at ")?;
     let (place, rest) = rest.split_once('\n')?;
@@ -43,7 +44,9 @@ fn parse_rust_panic(output: &str) -> Option<(&str, &str)> {
     Some((place.strip_suffix(':')?, text))
 }
 
-/// Each frame has a line for its function, and an indented one for its place.
+/// Returns the source location and the message of a panic in Go. The location is that of the first
+/// frame outside Go's runtime. Each frame has a line for its function, and an indented line for its
+/// location.
 fn parse_go_panic(output: &str) -> Option<(&str, &str)> {
     let (before, stack) = output.split_once("\n\ngoroutine ")?;
     let (_, text) = before.rsplit_once("panic: ")?;

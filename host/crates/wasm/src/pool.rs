@@ -35,7 +35,8 @@ pub(crate) struct Instance {
     pub(crate) store: Store<Guest>,
     world: Option<ProviderWorld>,
     configured: Option<ConfiguredHandle>,
-    /// Held until the instance is configured or dropped.
+    /// The lock on [`InstancePool::configuring`], held until this instance is configured or
+    /// dropped.
     configuration_turn: Option<OwnedMutexGuard<()>>,
 }
 
@@ -67,7 +68,7 @@ impl ReadyInstance<'_> {
 pub(crate) type GuestCall<T> =
     Box<dyn for<'a> FnOnce(ReadyInstance<'a>) -> BoxFuture<'a, wasmtime::Result<T>> + Send>;
 
-/// What a call is for. By default, it may change nothing.
+/// The settings of one call. By default, the call may change nothing.
 #[derive(Default)]
 pub(crate) struct CallOptions {
     pub(crate) caller: Caller,
@@ -76,8 +77,10 @@ pub(crate) struct CallOptions {
     pub(crate) seconds: Option<u64>,
 }
 
+/// The provider's encoded configuration.
 #[derive(Clone)]
 struct Configuration {
+    /// Increases with each new configuration, so that outdated instances can be recognised.
     generation: u64,
     config: Arc<Vec<u8>>,
 }
@@ -90,6 +93,7 @@ pub(crate) struct InstancePool {
     permits: Semaphore,
     /// The number of permits, which is the most instances that may run.
     size: u32,
+    /// Lets only one instance be configured at a time.
     configuring: Arc<tokio::sync::Mutex<()>>,
     configuration: Mutex<Option<Configuration>>,
 }
@@ -123,7 +127,8 @@ impl InstancePool {
             .0
     }
 
-    /// Makes a call on the configured provider. Also returns what the guest did, however the call ended.
+    /// Makes a call on the configured provider. Also returns what the guest did, however the call
+    /// ended.
     pub(crate) async fn call_observed<T: Send>(
         &self,
         operation: &str,
@@ -155,6 +160,7 @@ impl InstancePool {
         let operation = "configure itself";
         let _permit = self.acquire_permit(operation).await?;
         let _configuration_turn = self.configuring.lock().await;
+
         let mut instance = self.new_instance();
         let bytes = config.clone();
         let run: GuestCall<ConfigureOutcome> = Box::new(move |ready| {
@@ -202,6 +208,8 @@ impl InstancePool {
         generation
     }
 
+    /// Makes a call on an instance with this configuration, and keeps the instance if the call ends
+    /// normally.
     async fn run<T: Send>(
         &self,
         operation: &str,
@@ -224,8 +232,9 @@ impl InstancePool {
         (outcome, call)
     }
 
-    /// An instance for a call. If it has yet to be configured, this waits for its turn, which does
-    /// not count against the call's time.
+    /// Takes an idle instance or creates one. If the instance has yet to be configured, this waits
+    /// until no other instance is being configured. The wait does not count against the call's
+    /// time.
     async fn instance_for(&self, configuration: Option<&Configuration>) -> Instance {
         let is_ready = |instance: &Instance| {
             configuration.is_none_or(|wanted| {
@@ -239,12 +248,14 @@ impl InstancePool {
             let index = idle.iter().rposition(is_ready)?;
             Some(idle.remove(index))
         };
+
         if let Some(instance) = take_ready() {
             return instance;
         }
         if configuration.is_none() {
             return self.new_instance();
         }
+
         let configuration_turn = Some(Arc::clone(&self.configuring).lock_owned().await);
         // Another call may have ended in the meantime.
         take_ready().unwrap_or_else(|| {
@@ -284,6 +295,7 @@ impl InstancePool {
             progress,
             ..CallState::default()
         };
+
         // The deadline is the next tick. The callback then decides whether the time is up.
         instance.store.set_epoch_deadline(1);
         let ticking = self.loaded.machine.ticker.run();
@@ -303,6 +315,9 @@ impl InstancePool {
             .ok_or_else(|| limits.exceeded(Limit::WallClock));
         drop(ticking);
         instance.store.data_mut().report_dropped_lines();
+
+        // From the outside in, the errors are the wall-clock limit, a panic in pravo, and the
+        // failure of the guest's call.
         match outcome {
             Ok(Ok(Ok(value))) => Ok(value),
             Ok(Ok(Err(error))) => Err(failure::failure(operation, &error, instance.store.data())),
@@ -334,6 +349,7 @@ impl InstancePool {
         }
     }
 
+    /// Waits until the limit on concurrent instances allows another call.
     async fn acquire_permit(
         &self,
         operation: &str,
@@ -408,6 +424,7 @@ impl Instance {
             None => loaded.world.instantiate_async(&mut self.store).await?,
         };
         let world = self.world.insert(world);
+
         let Some(configuration) = configuration else {
             return Ok(ReadyInstance {
                 store: &mut self.store,

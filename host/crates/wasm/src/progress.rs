@@ -11,8 +11,8 @@ const MIN_REPORTED_SIZE: usize = 5_000_000;
 
 const INTERVAL: Duration = Duration::from_secs(10);
 
-/// Runs the compilation of a component with `size` bytes. wasmtime does not say how far it has come,
-/// so the reports show the time.
+/// Runs `compile`, and reports on it if the component is large. `size` is in bytes. wasmtime does
+/// not report its progress, so the reports show the elapsed time.
 pub(crate) fn compiling<T>(
     name: &str,
     size: usize,
@@ -38,6 +38,7 @@ pub(crate) fn compiling<T>(
     report_while(INTERVAL, report, compile)
 }
 
+/// Runs `work`, and calls `report` on another thread after each `interval` until the work is done.
 fn report_while<T>(interval: Duration, report: impl Fn() + Send, work: impl FnOnce() -> T) -> T {
     thread::scope(|scope| {
         let (_working, finished) = mpsc::channel::<()>();

@@ -44,7 +44,7 @@ const MAX_CLUSTER_ID: usize = 128;
 /// A component with grants and, once it is configured, a configuration.
 pub(crate) struct WasmProvider {
     pool: Arc<InstancePool>,
-    /// What its calls are about, if that is known.
+    /// The resource that the calls are made for, if that is known.
     resource: Option<Address>,
 }
 
@@ -85,6 +85,7 @@ impl WasmProvider {
             .0
     }
 
+    /// The component's schema. Only the first successful call asks the component.
     async fn typed_schema(&self) -> Result<Arc<TypedSchema>, ProviderFailure> {
         let operation = "return its schema";
         let ask = async {
@@ -114,6 +115,7 @@ impl WasmProvider {
         failure::plain(&self.pool.shared, operation, FailureKind::Invalid, what)
     }
 
+    /// Looks up a resource type, data source or ephemeral in the schema.
     fn object_type<'a>(
         &self,
         operation: &str,
@@ -136,6 +138,8 @@ impl WasmProvider {
         })
     }
 
+    /// What the component declares about itself as a Terraform provider. `None` if it is not one,
+    /// or if its schema has not been requested yet.
     fn terraform(&self) -> Option<&Terraform> {
         self.pool.loaded.schema.known()?.terraform.as_ref()
     }
@@ -159,6 +163,7 @@ impl WasmProvider {
         })
     }
 
+    /// Encodes a configuration. For a Terraform provider, absent nested blocks are filled in first.
     fn encode_config(
         &self,
         operation: &str,
@@ -172,8 +177,9 @@ impl WasmProvider {
         self.encode(operation, config, object_type.kind)
     }
 
-    /// Terraform's SDKs and the SDK of world 0.1 normalize strings to Unicode form C. This restores
-    /// the original spelling of the strings that such a component returns unchanged.
+    /// Decodes an object that the guest has returned. Terraform's SDKs and the SDK of world 0.1
+    /// normalize strings to Unicode form C, so strings that such a component returns unchanged get
+    /// back the spelling that they have in `sent`.
     fn decode_object(
         &self,
         bytes: &[u8],
@@ -291,6 +297,7 @@ impl WasmProvider {
         })
     }
 
+    /// Fails unless the guest has returned one answer for each request.
     fn check_answer_count<T>(
         &self,
         operation: &str,
@@ -439,6 +446,8 @@ impl Provider for WasmProvider {
         let typed = self.typed_schema().await?;
         let object_type =
             self.object_type(&operation, &typed, Kind::Resource, &stored.type_name)?;
+
+        // Some components normalize strings. The stored object has the spelling to restore.
         let may_be_respelled = typed.terraform.is_some()
             || (self.pool.loaded.is_first_world() && !stored.json.is_ascii());
         let sent = if may_be_respelled {
@@ -446,6 +455,7 @@ impl Provider for WasmProvider {
         } else {
             Value::default()
         };
+
         let stored = types::StoredObject {
             type_name: stored.type_name.clone(),
             schema_version: stored.version,
@@ -515,6 +525,7 @@ impl Provider for WasmProvider {
                 "the provider does not declare {former} as a former name of {type_name}"
             )));
         }
+
         let version = schema
             .get(Kind::Resource, type_name)
             .map_or(0, |resource| resource.version);
@@ -525,6 +536,7 @@ impl Provider for WasmProvider {
                 stored.version
             )));
         }
+
         let renamed = StoredObject {
             type_name: type_name.to_owned(),
             ..stored.clone()
@@ -657,6 +669,7 @@ impl Provider for WasmProvider {
                 ),
             ));
         }
+
         let encoded = arguments
             .iter()
             .zip(&function.parameters)

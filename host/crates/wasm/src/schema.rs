@@ -92,6 +92,7 @@ impl TypedSchema {
                 "a schema of format {format}, but this pravo reads format {SCHEMA_FORMAT}"
             ));
         }
+
         // The other features of a binary stand for calls that the provider world does not have.
         let features = |declared: &Terraform| TerraformFeatures {
             variadic: declared.variadic.clone(),
@@ -102,6 +103,7 @@ impl TypedSchema {
             ..deserialize(bytes)?
         };
         check_schema(&schema)?;
+
         let mut types = BTreeMap::new();
         for (kind, schemas) in [
             (Kind::Resource, &schema.resources),
@@ -112,6 +114,7 @@ impl TypedSchema {
                 types.insert((kind, name.clone()), resource.block.value_type());
             }
         }
+
         let defaults = schema.resources.iter().filter_map(|(name, resource)| {
             let docs = schema.docs(Documented::Type(Kind::Resource, name))?;
             Some((
@@ -211,6 +214,8 @@ fn check_resource(
     }
 }
 
+/// Says what is wrong with the features that a resource type declares, in words that follow the
+/// type's name.
 fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> Option<String> {
     // The host copies these from the configuration into the record.
     let is_setting =
@@ -219,6 +224,7 @@ fn features_problem(features: &ResourceFeatures, resource: &ResourceSchema) -> O
                 !(setting.computed || setting.write_only || setting.sensitive)
             })
         };
+
     if features.identifies_objects && (resource.identity.len() != 1 || !resource.exclusive) {
         let problem = "identifies its objects, but is not exclusive or does not have exactly \
                        one identity attribute";

@@ -21,8 +21,8 @@ use crate::pool::{GuestCall, ReadyInstance};
 #[derive(Debug, Default, PartialEq, Eq, Deserialize)]
 #[serde(default)]
 pub(crate) struct Terraform {
-    /// The resource types on the old SDK, whose plans may contradict their configurations, and
-    /// whose results their plans.
+    /// The resource types on Terraform's old plugin SDK. Their plans may contradict their
+    /// configurations, and their results may contradict their plans.
     pub(crate) legacy_types: BTreeSet<String>,
     /// Whether changes may be applied in several instances at once. A provider that was written for
     /// one process may rely on locks in its memory, which instances do not share.
@@ -39,7 +39,8 @@ pub(crate) fn encode(value: &Value, kind: &Type) -> Result<Vec<u8>, String> {
     crate::convert::encode(&*normalize(value, kind)?, kind)
 }
 
-/// Decodes a value, spelled as the `sent` values are. An object gets every nested block of `block`.
+/// Decodes a value, and restores the spelling that its strings have in `sent`. If `block` is given,
+/// the nested blocks that the object lacks are filled in.
 pub(crate) fn decode(
     bytes: &[u8],
     kind: &Type,

@@ -22,8 +22,8 @@ use crate::limits::Limit;
 type Outcome<T> = wasmtime::Result<Result<T, Error>>;
 
 impl Guest {
-    /// Runs the requests of one host call, and charges them to the guest's call. `if_cut_off` is their
-    /// effect if the call reaches its time limit in the meantime.
+    /// Runs the requests of one host call, and charges them to the guest's call. `if_cut_off` is
+    /// the effect to assume if the call reaches its time limit before the requests finish.
     async fn with_sender<T>(
         &mut self,
         if_cut_off: Effect,
@@ -63,15 +63,18 @@ impl Guest {
         } else {
             Effect::None
         };
+
         let sole_request = match requests.as_slice() {
             [request] if is_terraform => Some((request.method.clone(), request.url.clone())),
             _ => None,
         };
-        // In builds of pravo 0.5 and earlier, logging a request first sends a copy without TLS. The
-        // refusal of that copy says nothing about the object.
+        // A component that pravo 0.5 or earlier built sends a copy of a request without TLS when it
+        // logs the request. The refusal of that copy says nothing about the object, so it is
+        // forgotten when the real request follows.
         if self.call.failed_without_tls.take() == sole_request && sole_request.is_some() {
             self.call.failed_request = None;
         }
+
         let outcomes: Vec<_> = self
             .with_sender(if_cut_off, |sender| {
                 let sending = futures::stream::iter(requests).map(move |request| {

@@ -37,6 +37,7 @@ impl WasmProvider {
         else {
             return Ok(observed);
         };
+
         let identity = Identity::of(resource_schema, request, object);
         if identity.is_missing() {
             return Err(match observed.crash {
@@ -51,6 +52,7 @@ impl WasmProvider {
         Ok(observed)
     }
 
+    /// Calls the guest's `apply`, and corrects its reply with what the host has observed.
     async fn call_apply(
         &self,
         type_name: &str,
@@ -66,6 +68,7 @@ impl WasmProvider {
             config: self.encode(&operation, &request.config, object_type.kind)?,
             private: request.private.clone(),
         };
+
         let schema = typed.schema.get(Kind::Resource, type_name);
         let call_options = CallOptions {
             progress: Some(progress),
@@ -107,6 +110,7 @@ impl WasmProvider {
                 failed.as_ref(),
             ))
         });
+
         if request.prior.is_null() {
             let object = call.checkpoint.take();
             let saved = || {
@@ -118,6 +122,7 @@ impl WasmProvider {
             };
             return judge_create(called, saved, &call);
         }
+
         // The original `local_file` ignores all errors, but a missing grant must not pass for a
         // deletion.
         let is_local_file = typed
@@ -132,7 +137,8 @@ impl WasmProvider {
     }
 }
 
-/// Fails a change of which a list has refused a request, whatever the guest has made of that.
+/// Turns a reply into a failure because a list of allowed requests has refused a request of the
+/// change, even if the guest has ignored that.
 fn fail_with_refusal(mut reply: Reply<CurrentObject>, refusal: &str) -> Reply<CurrentObject> {
     reply.value = reply.value.filter(|object| !object.value.is_null());
     let is_reported = reply.diagnostics.iter().any(|diagnostic| {
@@ -147,8 +153,10 @@ fn fail_with_refusal(mut reply: Reply<CurrentObject>, refusal: &str) -> Reply<Cu
     reply
 }
 
-/// The result has an object if one is known to exist, and none if nothing can exist. Otherwise it is
-/// an error, which leaves the create interrupted.
+/// Decides what a create has left behind. `saved` returns the object of the last checkpoint.
+///
+/// The result has an object if one is known to exist, and none if nothing can exist. If an object
+/// may exist but is not known, this returns an error, which leaves the create interrupted.
 fn judge_create(
     called: Called<CurrentObject>,
     saved: impl FnOnce() -> Option<CurrentObject>,
@@ -169,12 +177,14 @@ fn judge_create(
         .value
         .filter(exists)
         .or_else(|| saved().filter(exists));
+
     let has_written_file = call.written > 0 || call.created > 0;
     let has_failed = crash.is_some() || reply.diagnostics.iter().any(|diagnostic| diagnostic.error);
     // If every write was refused, the object that the guest names may be somebody else's.
     if has_failed && call.has_tried_write && call.effect == Effect::None && !has_written_file {
         reply.value = None;
     }
+
     // An operation on a file has a definite result, so only a crash leaves that in doubt.
     let may_exist = call.effect != Effect::None || (crash.is_some() && has_written_file);
     if reply.value.is_none() && may_exist {
@@ -199,6 +209,7 @@ fn without_identity(type_name: &str, names: &[String]) -> ProviderFailure {
     }
 }
 
+/// The failure for a change whose outcome is unknown, with the first error of the reply.
 fn interruption(reply: Reply<CurrentObject>) -> ProviderFailure {
     match reply
         .diagnostics

@@ -38,7 +38,7 @@ impl<'a> Identity<'a> {
         }
     }
 
-    /// Whether the provider had to compute it, and has left all of it empty.
+    /// Whether the provider had to compute the identity, but has left all of its attributes empty.
     pub(super) fn is_missing(&self) -> bool {
         let is_empty_in = |object: &Value| {
             self.names
@@ -51,8 +51,8 @@ impl<'a> Identity<'a> {
             && (prior.is_null() || !is_empty_in(prior))
     }
 
-    /// Whether the configuration has chosen it. An ID that the service has issued would show that the
-    /// object is new.
+    /// Whether the configuration has chosen the identity, so that the object may have existed
+    /// before. An ID that the service has issued would show that the object is new.
     pub(super) fn is_configured(&self) -> bool {
         let is_configurable = |name: &str| {
             let attribute = self.schema.block.attributes.get(name);
@@ -72,7 +72,7 @@ impl<'a> Identity<'a> {
     }
 }
 
-/// Zero may be a real ID.
+/// Whether an attribute of an identity has no value. The number zero may be a real ID.
 fn is_empty(part: &Value) -> bool {
     part.is_unknown() || (part.is_zero() && !matches!(part, Value::Number(_)))
 }

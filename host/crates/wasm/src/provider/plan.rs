@@ -11,8 +11,9 @@ use crate::files::InputRecorder;
 use crate::pool::GuestCall;
 
 impl WasmProvider {
-    /// Plans objects, and adds the files that the guest reads to `inputs`. No object is replaced
-    /// because its record lacks a [default](crate::defaults).
+    /// Plans objects, and adds the files that the guest reads to `inputs`. If an object would be
+    /// replaced because its record lacks a [default](crate::defaults), it is planned again with
+    /// that default.
     pub(super) async fn plan_objects(
         &self,
         type_name: &str,
@@ -24,6 +25,7 @@ impl WasmProvider {
         let Some(schema) = typed.schema.get(Kind::Resource, type_name) else {
             return Ok(replies);
         };
+
         let shape = (&schema.block).into();
         for (reply, request) in replies.iter_mut().zip(requests) {
             let PlanRequest { prior, config, .. } = request;
@@ -34,6 +36,7 @@ impl WasmProvider {
             else {
                 continue;
             };
+
             let replaces = |name: &str| {
                 plan.requires_replace
                     .iter()
@@ -44,6 +47,7 @@ impl WasmProvider {
             let Some(filled) = defaults.fill(prior, &replaces) else {
                 continue;
             };
+
             let request = [PlanRequest {
                 proposed: proposed_new(shape, &filled, config),
                 prior: filled.clone(),
@@ -52,6 +56,7 @@ impl WasmProvider {
             if let Some(again) = self.call_plan(type_name, &request, inputs).await?.pop() {
                 *reply = again;
             }
+
             // The type may have no update, so the default alone is no change either.
             if let Some(plan) = &mut reply.value
                 && plan.planned == filled
@@ -84,6 +89,7 @@ impl WasmProvider {
             .iter()
             .map(encoded)
             .collect::<Result<_, ProviderFailure>>()?;
+
         let name = type_name.to_owned();
         let plan: GuestCall<_> = call_configured!(call_plan, &name, &encoded);
         let inputs = inputs.cloned();
@@ -92,6 +98,7 @@ impl WasmProvider {
             ready.store.data_mut().call.inputs = inputs;
             plan(ready)
         });
+
         let answers = self.call_configured(&operation, run).await?;
         let answers = self.check_answer_count(&operation, requests.len(), answers)?;
         answers

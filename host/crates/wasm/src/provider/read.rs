@@ -28,8 +28,10 @@ impl WasmProvider {
             }
         }
         let mut replies = self.call_read(type_name, &sent).await?;
-        // A service may leave a new attribute out of an old object. The TypeScript SDK accepts that
-        // only if the record lacks it too.
+
+        // If the guest reports an error about an attribute that was filled in, read the object
+        // again as it was recorded. A service may leave a new attribute out of an old object, and
+        // the TypeScript SDK accepts that only if the record lacks it too.
         for ((reply, sent), object) in replies.iter_mut().zip(&*sent).zip(objects) {
             let is_filled = |name: &str| sent.value.attribute(name) != object.value.attribute(name);
             let mut errors = reply
@@ -66,6 +68,7 @@ impl WasmProvider {
             .iter()
             .map(encoded)
             .collect::<Result<_, ProviderFailure>>()?;
+
         let name = type_name.to_owned();
         if let Some(recorder) = self.pool.shared.egress.recorder() {
             recorder.note_read(type_name, objects);
