@@ -162,7 +162,7 @@ pub trait AttributeValue: Sized {
     fn to_value(&self) -> Value;
 }
 
-fn refuse<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
+fn mismatch_error<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
     let unknown = value.is_unknown();
     let problem = match value {
         Value::Unknown => format!("{wanted} is required, but the value is not known yet"),
@@ -195,7 +195,7 @@ macro_rules! scalar {
             fn from_value($value: &Value) -> Result<Self, Mismatch> {
                 match $from {
                     Some(value) => Ok(value),
-                    None => refuse($value, $wanted),
+                    None => mismatch_error($value, $wanted),
                 }
             }
             fn to_value(&self) -> Value {
@@ -249,7 +249,7 @@ fn value_type(kind: AttributeKind) -> Type {
 
 fn elements<T: AttributeValue>(value: &Value, wanted: &str) -> Result<Vec<T>, Mismatch> {
     let Some(elements) = value.as_list() else {
-        return refuse(value, wanted);
+        return mismatch_error(value, wanted);
     };
     let elements = elements.iter().zip(0..).map(|(value, index)| {
         T::from_value(value).map_err(|error| error.below(PathStep::Index(index)))
@@ -302,7 +302,7 @@ impl<T: AttributeValue> AttributeValue for BTreeMap<String, T> {
     }
     fn from_value(value: &Value) -> Result<Self, Mismatch> {
         let Some(entries) = value.as_map() else {
-            return refuse(value, "a map");
+            return mismatch_error(value, "a map");
         };
         let entries = entries.iter().map(|(key, value)| {
             let value =

@@ -75,7 +75,7 @@ fn encode(value: &Value, kind: &Type) -> Coded<Vec<u8>> {
 
 /// An object that cannot be encoded is reported when the operation returns it.
 pub(crate) fn save_checkpoint<O: crate::Object>(object: &O, private: &[u8]) {
-    let value = crate::nested::without(&O::fields(), &object.to_value(), |field| {
+    let value = crate::nested::without_fields(&O::fields(), &object.to_value(), |field| {
         field.attribute.write_only
     });
     if let Ok(bytes) = encode(&value, &crate::object::block::<O>().value_type()) {

@@ -52,7 +52,7 @@ pub fn send_all(requests: Vec<Request>) -> Vec<Result<Response>> {
         .map(|(request, _)| request);
     let mut results = backend::send_all(valid.collect()).into_iter();
     let mut next = |label: String| match results.next() {
-        Some(result) => result.map(|response| response.to(label)),
+        Some(result) => result.map(|response| response.with_request_label(label)),
         None => Err(Error::new(
             ErrorCode::Other,
             format!("{label}: the host returned no result"),

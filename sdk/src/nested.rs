@@ -10,14 +10,19 @@ use crate::object::Field;
 
 /// Returns a field's new value, given the object and its counterpart. `None` keeps the value and
 /// descends into it.
-pub(crate) type Rule<'a> = &'a dyn Fn(&Field, &Value, &Value) -> Option<Value>;
+pub(crate) type FieldRule<'a> = &'a dyn Fn(&Field, &Value, &Value) -> Option<Value>;
 
 /// Applies a rule to every field at every depth. Null attributes are left out, as in what the host
 /// sends.
 ///
 /// Nested objects are paired with their counterparts in `other` by index, by key, or in sets by
 /// their configured attributes.
-pub(crate) fn rewrite(fields: &[Field], object: &Value, other: &Value, rule: Rule<'_>) -> Value {
+pub(crate) fn rewrite_fields(
+    fields: &[Field],
+    object: &Value,
+    other: &Value,
+    rule: FieldRule<'_>,
+) -> Value {
     let Value::Map(entries) = object else {
         return object.clone();
     };
@@ -27,8 +32,8 @@ pub(crate) fn rewrite(fields: &[Field], object: &Value, other: &Value, rule: Rul
             Some(rewrite_nested(
                 field,
                 field.nesting()?,
-                field.of(object),
-                field.of(other),
+                field.value_in(object),
+                field.value_in(other),
                 rule,
             ))
         };
@@ -45,32 +50,35 @@ fn rewrite_nested(
     nesting: Nesting,
     value: &Value,
     other: &Value,
-    rule: Rule<'_>,
+    rule: FieldRule<'_>,
 ) -> Value {
-    let one = |value: &Value, other: &Value| rewrite(&field.nested, value, other, rule);
+    let for_object =
+        |value: &Value, other: &Value| rewrite_fields(&field.nested, value, other, rule);
     let others = other.as_list().unwrap_or_default();
     match (nesting, value) {
         (Nesting::List, Value::List(elements)) => Value::List(
             elements
                 .iter()
                 .enumerate()
-                .map(|(index, element)| one(element, others.get(index).unwrap_or(&Value::Null)))
+                .map(|(index, element)| {
+                    for_object(element, others.get(index).unwrap_or(&Value::Null))
+                })
                 .collect(),
         ),
         (Nesting::Set, Value::List(elements)) => Value::set(
             elements
                 .iter()
                 .zip(counterparts(&field.nested, elements, others))
-                .map(|(element, other)| one(element, other))
+                .map(|(element, other)| for_object(element, other))
                 .collect(),
         ),
         (Nesting::Map, Value::Map(entries)) => Value::Map(
             entries
                 .iter()
-                .map(|(key, element)| (key.clone(), one(element, other.attribute(key))))
+                .map(|(key, element)| (key.clone(), for_object(element, other.attribute(key))))
                 .collect(),
         ),
-        _ => one(value, other),
+        _ => for_object(value, other),
     }
 }
 
@@ -86,8 +94,8 @@ pub(crate) fn counterparts<'v>(
         return found;
     }
     let key = |element: &Value| {
-        without(fields, element, |field| {
-            field.is_provided() || field.attribute.write_only
+        without_fields(fields, element, |field| {
+            field.is_computed_by_provider() || field.attribute.write_only
         })
     };
     let mut unused: BTreeMap<Value, Vec<&Value>> = BTreeMap::new();
@@ -99,15 +107,15 @@ pub(crate) fn counterparts<'v>(
     waiting.sort_by_key(|(element, _)| {
         fields
             .iter()
-            .filter(|field| field.of(element).is_null())
+            .filter(|field| field.value_in(element).is_null())
             .count()
     });
     for (element, found) in waiting {
         let agrees = |other: &&Value| {
             let mut pairs = fields
                 .iter()
-                .filter(|field| field.is_provided())
-                .map(|field| (field.of(element), field.of(other)));
+                .filter(|field| field.is_computed_by_provider())
+                .map(|field| (field.value_in(element), field.value_in(other)));
             pairs.all(|(own, other)| own.is_null() || other.is_null() || own == other)
         };
         if let Some(candidates) = unused.get_mut(&key(element))
@@ -120,19 +128,23 @@ pub(crate) fn counterparts<'v>(
 }
 
 /// The object without the selected fields, at every depth.
-pub(crate) fn without(fields: &[Field], object: &Value, selected: fn(&Field) -> bool) -> Value {
-    rewrite(fields, object, &Value::Null, &|field, _, _| {
+pub(crate) fn without_fields(
+    fields: &[Field],
+    object: &Value,
+    selected: fn(&Field) -> bool,
+) -> Value {
+    rewrite_fields(fields, object, &Value::Null, &|field, _, _| {
         selected(field).then_some(Value::Null)
     })
 }
 
 /// A configuration with defaults for the attributes that are not set.
 pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
-    rewrite(fields, config, &Value::Null, &|field, object, _| {
+    rewrite_fields(fields, config, &Value::Null, &|field, object, _| {
         let default = field
             .default
             .as_ref()
-            .filter(|_| field.of(object).is_null())?;
+            .filter(|_| field.value_in(object).is_null())?;
         Some(field.nesting().map_or_else(
             || default.clone(),
             |nesting| {
@@ -145,19 +157,20 @@ pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
 }
 
 /// The object with the spelling of `earlier` wherever both have equivalent values.
-pub(crate) fn respelled(fields: &[Field], object: Value, earlier: &Value) -> Value {
-    if !any(fields, |field| field.equivalence.is_some()) {
+pub(crate) fn keep_equivalent_spelling(fields: &[Field], object: Value, earlier: &Value) -> Value {
+    if !any_field(fields, |field| field.equivalence.is_some()) {
         return object;
     }
-    rewrite(fields, &object, earlier, &|field, object, earlier| {
+    rewrite_fields(fields, &object, earlier, &|field, object, earlier| {
         let is_equivalent = field.equivalence.as_ref()?;
-        is_equivalent(field.of(object), field.of(earlier)).then(|| field.of(earlier).clone())
+        is_equivalent(field.value_in(object), field.value_in(earlier))
+            .then(|| field.value_in(earlier).clone())
     })
 }
 
 /// Whether any field at any depth is selected.
-pub(crate) fn any(fields: &[Field], selected: fn(&Field) -> bool) -> bool {
+pub(crate) fn any_field(fields: &[Field], selected: fn(&Field) -> bool) -> bool {
     fields
         .iter()
-        .any(|field| selected(field) || any(&field.nested, selected))
+        .any(|field| selected(field) || any_field(&field.nested, selected))
 }

@@ -10,7 +10,7 @@ use pravo_model::{Entries, Name, Path, PathStep, Value};
 
 use crate::attribute::{AttributeValue, Mismatch};
 pub use field::{Change, Field};
-pub(crate) use field::{check_fields, prepared};
+pub(crate) use field::{check_fields, with_implied_defaults};
 
 /// A struct whose fields are attributes. Implement it with one of the derive macros.
 ///
@@ -86,7 +86,7 @@ pub fn block<T: Object>() -> Block {
         attribute,
         is_block,
         ..
-    } in prepared(T::fields())
+    } in with_implied_defaults(T::fields())
     {
         match attribute {
             Attribute {
@@ -120,7 +120,7 @@ pub fn block<T: Object>() -> Block {
 }
 
 fn attributes<T: Object>() -> BTreeMap<Name, Attribute> {
-    prepared(T::fields())
+    with_implied_defaults(T::fields())
         .into_iter()
         .map(|field| (Name::new_static(field.name), field.attribute))
         .collect()

@@ -13,24 +13,25 @@ use pravo_model::Value;
 use pravo_model::provider::PlanRequest;
 use pravo_model::schema::Nesting;
 
-use crate::nested::{respelled, rewrite, with_defaults, without};
+use crate::nested::{keep_equivalent_spelling, rewrite_fields, with_defaults, without_fields};
 use crate::object::{Change, Field};
 
 /// The part of the plan that the schema determines.
-pub(crate) fn fill(fields: &[Field], request: &PlanRequest) -> Value {
-    let desired = respelled(
+pub(crate) fn plan_from_schema(fields: &[Field], request: &PlanRequest) -> Value {
+    let desired = keep_equivalent_spelling(
         fields,
         with_defaults(fields, &request.config),
         &request.prior,
     );
-    let prior = lists::aligned(fields, &request.prior, &desired);
+    let prior = lists::align_with_desired(fields, &request.prior, &desired);
     // The host proposes null for a computed object that was configured and no longer is.
     let is_withdrawn = |field: &Field| {
-        is_open(field, &desired) && field.of(&request.proposed) != field.of(&request.prior)
+        needs_computed_value(field, &desired)
+            && field.value_in(&request.proposed) != field.value_in(&request.prior)
     };
     if !request.prior.is_null() && !fields.iter().any(is_withdrawn) {
-        let unchanged = with_recorded(fields, &desired, &prior);
-        if unchanged == without(fields, &request.prior, |_| false) {
+        let unchanged = with_recorded_values(fields, &desired, &prior);
+        if unchanged == without_fields(fields, &request.prior, |_| false) {
             return unchanged;
         }
     }
@@ -38,36 +39,36 @@ pub(crate) fn fill(fields: &[Field], request: &PlanRequest) -> Value {
 }
 
 /// Whether the provider has to supply the field's value.
-fn is_open(field: &Field, desired: &Value) -> bool {
-    field.is_provided() && field.of(desired).is_null()
+fn needs_computed_value(field: &Field, desired: &Value) -> bool {
+    field.is_computed_by_provider() && field.value_in(desired).is_null()
 }
 
 /// The planned value of a field whose configuration does not decide it. `prior` is null if there is
 /// no value to keep.
-fn provided(field: &Field, desired: &Value, prior: &Value) -> Option<Value> {
+fn unconfigured_value(field: &Field, desired: &Value, prior: &Value) -> Option<Value> {
     if field.attribute.write_only {
         return Some(Value::Null);
     }
-    is_open(field, desired).then(|| {
+    needs_computed_value(field, desired).then(|| {
         if prior.is_null() {
             Value::Unknown
         } else {
-            field.of(prior).clone()
+            field.value_in(prior).clone()
         }
     })
 }
 
 /// The plan in which all computed attributes keep their values.
-fn with_recorded(fields: &[Field], desired: &Value, prior: &Value) -> Value {
-    rewrite(fields, desired, prior, &provided)
+fn with_recorded_values(fields: &[Field], desired: &Value, prior: &Value) -> Value {
+    rewrite_fields(fields, desired, prior, &unconfigured_value)
 }
 
 fn with_unknowns(fields: &[Field], desired: &Value, prior: &Value) -> Value {
-    rewrite(fields, desired, prior, &|field, desired, prior| {
+    rewrite_fields(fields, desired, prior, &|field, desired, prior| {
         if is_needlessly_replacing(field, desired, prior) {
-            return Some(field.of(prior).clone());
+            return Some(field.value_in(prior).clone());
         }
-        provided(
+        unconfigured_value(
             field,
             desired,
             if field.keeps_prior {
@@ -84,9 +85,9 @@ fn is_needlessly_replacing(field: &Field, desired: &Value, prior: &Value) -> boo
     let Some(decide) = field.replaces.filter(|_| !prior.is_null()) else {
         return false;
     };
-    if is_open(field, desired) {
+    if needs_computed_value(field, desired) {
         return decide(Change {
-            prior: field.of(prior),
+            prior: field.value_in(prior),
             config: &Value::Null,
             planned: &Value::Unknown,
         });
@@ -94,13 +95,13 @@ fn is_needlessly_replacing(field: &Field, desired: &Value, prior: &Value) -> boo
     let alone = std::slice::from_ref(field);
     field.always_replaces
         && !field.nested.is_empty()
-        && field.of(&with_recorded(alone, desired, prior))
-            == field.of(&without(alone, prior, |_| false))
+        && field.value_in(&with_recorded_values(alone, desired, prior))
+            == field.value_in(&without_fields(alone, prior, |_| false))
 }
 
 /// Applies a hook's changes, from `seen` to `changed`, to `original`, which may contain unknowns
 /// that the struct cannot represent.
-pub(crate) fn carry_over(
+pub(crate) fn apply_hook_changes(
     fields: &[Field],
     original: &Value,
     seen: &Value,
@@ -114,23 +115,34 @@ pub(crate) fn carry_over(
     };
     for field in fields
         .iter()
-        .filter(|field| field.of(original) != field.of(seen))
+        .filter(|field| field.value_in(original) != field.value_in(seen))
     {
         let changed = entries.remove(field.name).unwrap_or_default();
         entries.insert(
             field.name.into(),
-            carry_over_nested(field, field.of(original), field.of(seen), changed),
+            apply_nested_hook_changes(
+                field,
+                field.value_in(original),
+                field.value_in(seen),
+                changed,
+            ),
         );
     }
     Value::Map(entries)
 }
 
-fn carry_over_nested(field: &Field, original: &Value, seen: &Value, changed: Value) -> Value {
-    let one = |original, seen, changed| carry_over(&field.nested, original, seen, changed);
+fn apply_nested_hook_changes(
+    field: &Field,
+    original: &Value,
+    seen: &Value,
+    changed: Value,
+) -> Value {
+    let for_object =
+        |original, seen, changed| apply_hook_changes(&field.nested, original, seen, changed);
     match (field.nesting(), original, seen, changed) {
         (.., changed) if changed == *seen => original.clone(),
         (Some(Nesting::Single), Value::Map(_), Value::Map(_), changed) => {
-            one(original, seen, changed)
+            for_object(original, seen, changed)
         }
         (Some(Nesting::List), Value::List(original), Value::List(seen), Value::List(changed))
             if original.len() == changed.len() =>
@@ -140,7 +152,7 @@ fn carry_over_nested(field: &Field, original: &Value, seen: &Value, changed: Val
                     .iter()
                     .zip(seen)
                     .zip(changed)
-                    .map(|((original, seen), changed)| one(original, seen, changed))
+                    .map(|((original, seen), changed)| for_object(original, seen, changed))
                     .collect(),
             )
         }
@@ -150,7 +162,7 @@ fn carry_over_nested(field: &Field, original: &Value, seen: &Value, changed: Val
                 .map(|(key, changed)| {
                     (
                         key.clone(),
-                        one(original.attribute(&key), seen.attribute(&key), changed),
+                        for_object(original.attribute(&key), seen.attribute(&key), changed),
                     )
                 })
                 .collect(),

@@ -19,7 +19,7 @@ use crate::function::FunctionDefinition;
 use crate::list::List;
 use crate::object::Object;
 use crate::registered::{
-    AnyDataSource, AnyEphemeral, AnyResource, Home, Registered, RegisteredList,
+    AnyDataSource, AnyEphemeral, AnyResource, ObjectLocation, Registered, RegisteredList,
 };
 use crate::resource::{DataSource, Ephemeral, Resource};
 
@@ -225,7 +225,7 @@ fn missing<T>(what: &str, name: &str) -> Reply<T> {
 }
 
 /// The reply to a call with one object.
-pub(crate) fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
+pub(crate) fn only_reply<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
     replies.pop().unwrap_or(Reply {
         value: None,
         diagnostics: Vec::new(),
@@ -320,7 +320,7 @@ impl Server {
         type_name: &str,
         object: &CurrentObject,
     ) -> Reply<CurrentObject> {
-        only(self.read_all(configured, type_name, slice::from_ref(object)))
+        only_reply(self.read_all(configured, type_name, slice::from_ref(object)))
     }
 
     /// Reads objects of one type.
@@ -340,7 +340,7 @@ impl Server {
     pub fn plan(&self, type_name: &str, request: &PlanRequest) -> Reply<PlannedObject> {
         self.resources.get(type_name).map_or_else(
             || missing("resource", type_name),
-            |resource| only(resource.plan(slice::from_ref(request), None)),
+            |resource| only_reply(resource.plan(slice::from_ref(request), None)),
         )
     }
 
@@ -368,14 +368,14 @@ impl Server {
             .schema
             .features(type_name)
             .is_some_and(|features| features.self_contained || features.local_file);
-        let home = if self.needs_network && !is_local {
-            Home::Service
+        let location = if self.needs_network && !is_local {
+            ObjectLocation::Service
         } else {
-            Home::Local
+            ObjectLocation::Local
         };
         self.resources.get(type_name).map_or_else(
             || missing("resource", type_name),
-            |resource| resource.apply(request, &*configured.0, home),
+            |resource| resource.apply(request, &*configured.0, location),
         )
     }
 

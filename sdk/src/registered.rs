@@ -14,11 +14,11 @@ use pravo_model::{Path, Type, Value};
 
 use crate::attribute::Mismatch;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
-use crate::nested::{any, rewrite, with_defaults};
-use crate::object::{Field, Object, block, check_fields, prepared};
+use crate::nested::{any_field, rewrite_fields, with_defaults};
+use crate::object::{Field, Object, block, check_fields, with_implied_defaults};
 use crate::resource::{Context, DataSource, Ephemeral};
 pub(crate) use list::RegisteredList;
-pub(crate) use resource::{AnyResource, Home};
+pub(crate) use resource::{AnyResource, ObjectLocation};
 
 /// A data source.
 pub(crate) trait AnyDataSource {
@@ -42,7 +42,7 @@ pub(crate) struct Registered<T> {
     kind: Type,
     has_write_only: bool,
     /// Whether a field can be null or unknown although its Rust type cannot represent that.
-    has_stand_ins: bool,
+    needs_substitutes: bool,
     /// Whether `plan_reads` keeps a field from the planning hooks.
     has_blanks: bool,
     object: PhantomData<T>,
@@ -51,7 +51,7 @@ pub(crate) struct Registered<T> {
 impl<T: Object> Registered<T> {
     /// The type of a struct, and its schema.
     pub(crate) fn new() -> (Self, ResourceSchema) {
-        let fields = prepared(T::fields());
+        let fields = with_implied_defaults(T::fields());
         let names = |is_marked: fn(&&Field) -> bool| {
             fields
                 .iter()
@@ -71,15 +71,16 @@ impl<T: Object> Registered<T> {
             apply_seconds: T::TIMEOUT_SECONDS,
             ..ResourceSchema::default()
         };
-        let has_write_only = any(&fields, |field| field.attribute.write_only);
-        let has_stand_ins = any(&fields, |field| lacks_null(field) || lacks_unknown(field));
-        let has_blanks = any(&fields, |field| field.blank.is_some());
+        let has_write_only = any_field(&fields, |field| field.attribute.write_only);
+        let needs_substitutes =
+            any_field(&fields, |field| lacks_null(field) || lacks_unknown(field));
+        let has_blanks = any_field(&fields, |field| field.blank.is_some());
         (
             Self {
                 fields,
                 kind: schema.block.value_type(),
                 has_write_only,
-                has_stand_ins,
+                needs_substitutes,
                 has_blanks,
                 object: PhantomData,
             },
@@ -101,18 +102,18 @@ impl<T: Object> Registered<T> {
     /// Decodes a plan as the struct. A field that is unset or still to be computed is empty if its
     /// type cannot represent that.
     fn decode_plan(&self, planned: &Value, config: &Value) -> std::result::Result<T, Mismatch> {
-        if !self.has_stand_ins {
+        if !self.needs_substitutes {
             return T::from_value(planned);
         }
-        T::from_value(&rewrite(
+        T::from_value(&rewrite_fields(
             &self.fields,
             planned,
             config,
-            &|field, planned, config| match field.of(planned) {
+            &|field, planned, config| match field.value_in(planned) {
                 Value::Null if lacks_null(field) => {
                     field.default.clone().or_else(|| field.empty.clone())
                 }
-                Value::Unknown if lacks_unknown(field) && field.of(config).is_null() => {
+                Value::Unknown if lacks_unknown(field) && field.value_in(config).is_null() => {
                     Some(field.empty.clone().unwrap_or_default())
                 }
                 _ => None,
@@ -131,10 +132,10 @@ impl<T: Object> Registered<T> {
         diagnostics
     }
 
-    fn check(&self, config: &Value, own: fn(&T, &mut Diagnostics)) -> Diagnostics {
+    fn check(&self, config: &Value, validate_struct: fn(&T, &mut Diagnostics)) -> Diagnostics {
         let mut diagnostics = self.check_fields(config);
         match self.decode(config) {
-            Ok(typed) => own(&typed, &mut diagnostics),
+            Ok(typed) => validate_struct(&typed, &mut diagnostics),
             Err(mismatch) if mismatch.unknown => {}
             Err(mismatch) => diagnostics.0.extend(Diagnostics::from(mismatch).0),
         }
@@ -147,10 +148,10 @@ fn lacks_null(field: &Field) -> bool {
 }
 
 fn lacks_unknown(field: &Field) -> bool {
-    field.is_provided() && !field.holds_unknown
+    field.is_computed_by_provider() && !field.holds_unknown
 }
 
-fn failed<V>(problems: Diagnostics) -> Reply<V> {
+fn failed_reply<V>(problems: Diagnostics) -> Reply<V> {
     Reply {
         value: None,
         diagnostics: problems.0,
@@ -158,7 +159,7 @@ fn failed<V>(problems: Diagnostics) -> Reply<V> {
 }
 
 /// The provider's configured state.
-fn state<C: 'static>(configuration: &dyn Any) -> Result<&C> {
+fn configured_state<C: 'static>(configuration: &dyn Any) -> Result<&C> {
     let detail = "The provider's configured state does not match this type's Configuration. This \
                   is a bug in the provider.";
     configuration
@@ -167,13 +168,13 @@ fn state<C: 'static>(configuration: &dyn Any) -> Result<&C> {
 }
 
 /// Runs an operation with its context, and gathers its warnings and partial result.
-fn run<C: 'static, T, V>(
+fn run_with_context<C: 'static, T, V>(
     configuration: &dyn Any,
     operation: impl FnOnce(&Context<'_, C>) -> Result<T>,
     value: impl FnOnce(T) -> V,
     partial: impl FnOnce(Value) -> V,
 ) -> Reply<V> {
-    state(configuration).map_or_else(failed, |configuration| {
+    configured_state(configuration).map_or_else(failed_reply, |configuration| {
         let context = Context::new(configuration);
         let result = operation(&context).map(value);
         context.finish(result, partial)
@@ -190,7 +191,7 @@ impl<D: DataSource> AnyDataSource for Registered<D> {
     }
 
     fn read(&self, config: &Value, configuration: &dyn Any) -> Reply<Value> {
-        run(
+        run_with_context(
             configuration,
             |context| D::read(self.decode_config(config)?, context),
             |object: D| object.to_value(),
@@ -209,7 +210,7 @@ impl<E: Ephemeral> AnyEphemeral for Registered<E> {
     }
 
     fn open(&self, config: &Value, configuration: &dyn Any) -> Reply<OpenedEphemeral> {
-        run(
+        run_with_context(
             configuration,
             |context| E::open(self.decode_config(config)?, context),
             |opened| OpenedEphemeral {
@@ -226,7 +227,7 @@ impl<E: Ephemeral> AnyEphemeral for Registered<E> {
     }
 
     fn renew(&self, private: &[u8], configuration: &dyn Any) -> Reply<OpenedEphemeral> {
-        run(
+        run_with_context(
             configuration,
             |context| E::renew(private, context),
             |opened| OpenedEphemeral {
@@ -243,7 +244,7 @@ impl<E: Ephemeral> AnyEphemeral for Registered<E> {
     }
 
     fn close(&self, private: &[u8], configuration: &dyn Any) -> Reply<()> {
-        run(
+        run_with_context(
             configuration,
             |context| E::close(private, context),
             |()| (),

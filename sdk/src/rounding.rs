@@ -7,21 +7,25 @@ use pravo_model::Value;
 use crate::attribute::AttributeValue as _;
 
 /// `result` with the exact numbers of `expected` in place of their rounded forms.
-pub(crate) fn restored(mut result: Value, expected: &Value) -> Value {
+pub(crate) fn restore_exact_numbers(mut result: Value, expected: &Value) -> Value {
     let mut exact = BTreeMap::new();
-    collect(expected, &mut exact);
+    collect_exact_numbers(expected, &mut exact);
     exact.retain(|rounded, number| rounded != *number);
     if !exact.is_empty() {
-        result = replaced(&result, &exact);
+        result = replace_numbers(&result, &exact);
     }
     result
 }
 
 /// Maps the rounded form of each number to the number. One that needs no rounding stands for itself.
-fn collect<'v>(value: &'v Value, exact: &mut BTreeMap<Value, &'v Value>) {
+fn collect_exact_numbers<'v>(value: &'v Value, exact: &mut BTreeMap<Value, &'v Value>) {
     match value {
-        Value::List(elements) => elements.iter().for_each(|one| collect(one, exact)),
-        Value::Map(entries) => entries.iter().for_each(|(_, one)| collect(one, exact)),
+        Value::List(elements) => elements
+            .iter()
+            .for_each(|inner| collect_exact_numbers(inner, exact)),
+        Value::Map(entries) => entries
+            .iter()
+            .for_each(|(_, inner)| collect_exact_numbers(inner, exact)),
         Value::Number(number) => {
             let rounded = if number.as_i64().is_some() {
                 value.clone()
@@ -36,15 +40,18 @@ fn collect<'v>(value: &'v Value, exact: &mut BTreeMap<Value, &'v Value>) {
     }
 }
 
-fn replaced(value: &Value, exact: &BTreeMap<Value, &Value>) -> Value {
+fn replace_numbers(value: &Value, exact: &BTreeMap<Value, &Value>) -> Value {
     match value {
-        Value::List(elements) => {
-            Value::List(elements.iter().map(|one| replaced(one, exact)).collect())
-        }
+        Value::List(elements) => Value::List(
+            elements
+                .iter()
+                .map(|inner| replace_numbers(inner, exact))
+                .collect(),
+        ),
         Value::Map(entries) => Value::Map(
             entries
                 .iter()
-                .map(|(key, one)| (key.clone(), replaced(one, exact)))
+                .map(|(key, inner)| (key.clone(), replace_numbers(inner, exact)))
                 .collect(),
         ),
         Value::Number(_) => exact.get(value).copied().unwrap_or(value).clone(),

@@ -104,7 +104,7 @@ impl Connection {
     pub fn receive(&mut self, length: usize) -> Result<Vec<u8>> {
         let mut bytes = Vec::new();
         while bytes.len() < length {
-            match self.next(length - bytes.len())? {
+            match self.read_chunk(length - bytes.len())? {
                 more if more.is_empty() => {
                     return Err(Error::new(
                         ErrorCode::Lost,
@@ -117,8 +117,8 @@ impl Connection {
         Ok(bytes)
     }
 
-    fn next(&mut self, most: usize) -> Result<Vec<u8>> {
-        self.stream.read(most.min(CHUNK), self.timeout)
+    fn read_chunk(&mut self, max_bytes: usize) -> Result<Vec<u8>> {
+        self.stream.read(max_bytes.min(CHUNK), self.timeout)
     }
 }
 
@@ -140,7 +140,7 @@ fn io_error(error: Error) -> io::Error {
 
 impl io::Read for Connection {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
-        self.next(buffer.len())
+        self.read_chunk(buffer.len())
             .map_err(io_error)?
             .as_slice()
             .read(buffer)

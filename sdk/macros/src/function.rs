@@ -29,9 +29,10 @@ pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
                 "each parameter must be a plain name, not a pattern",
             ));
         };
-        let (parameter, kind) = (ident.ident.to_string(), &input.ty);
-        parameters.push(quote!(::pravo_sdk::function::parameter::<#kind>(#parameter)));
-        arguments.push(quote!(::pravo_sdk::function::argument::<#kind>(arguments, #index)?));
+        let (parameter, parameter_type) = (ident.ident.to_string(), &input.ty);
+        parameters.push(quote!(::pravo_sdk::function::parameter::<#parameter_type>(#parameter)));
+        arguments
+            .push(quote!(::pravo_sdk::function::argument::<#parameter_type>(arguments, #index)?));
     }
     Ok(quote! {
         #item

@@ -4,16 +4,16 @@
 //! The macros are re-exported by `pravo-sdk`, which documents their options.
 
 mod enumeration;
+mod field_options;
 mod function;
-mod head;
 mod manifest;
-mod marks;
 mod object;
+mod struct_options;
 
 use proc_macro::TokenStream;
 use syn::{DeriveInput, parse_macro_input};
 
-use crate::marks::Role;
+use crate::field_options::Role;
 
 /// Derives the attributes of a managed resource from a struct.
 #[proc_macro_derive(Resource, attributes(pravo))]

@@ -4,11 +4,11 @@ use proc_macro2::TokenStream;
 use quote::quote;
 use syn::{Attribute, Data, DeriveInput, Error, Expr, ExprLit, Field, Fields, Lit, Meta};
 
-use crate::head::Head;
-use crate::marks::{Marks, Role};
+use crate::field_options::{FieldOptions, Role};
+use crate::struct_options::StructOptions;
 
 /// Options that only work if the schema or the planner can reach the field.
-const RULES: [&str; 7] = [
+const RULE_OPTIONS: [&str; 7] = [
     "equivalent",
     "default",
     "validate",
@@ -32,22 +32,24 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
         ));
     };
     let name = &input.ident;
-    let head = Head::parse(input, fields, role)?;
-    let constants = &head.constants;
+    let struct_options = StructOptions::parse(input, fields, role)?;
+    let constants = &struct_options.constants;
     let description = documentation(&input.attrs);
     let (mut definitions, mut assertions, mut rules) = (Vec::new(), Vec::new(), Vec::new());
     let (mut readers, mut writers) = (Vec::new(), Vec::new());
     let (mut flattened, mut flattened_readers) = (Vec::new(), Vec::new());
     for field in &fields.named {
-        let (ident, kind) = (&field.ident, &field.ty);
-        let marks = Marks::parse(field, role)?;
-        let label = marks.new_name().unwrap_or_else(|| label(field));
-        let unread = head.is_unread(field).then(|| quote!(.unread_by_plan()));
-        if marks.has("flatten") {
-            rules.push(quote!(<#kind as ::pravo_sdk::Object>::HAS_RULES));
-            definitions.push(quote!(for field in <#kind as ::pravo_sdk::Object>::fields() { fields.push(field #unread); }));
+        let (ident, field_type) = (&field.ident, &field.ty);
+        let options = FieldOptions::parse(field, role)?;
+        let label = options.new_name().unwrap_or_else(|| attribute_name(field));
+        let unread = struct_options
+            .is_unread_by_plan(field)
+            .then(|| quote!(.unread_by_plan()));
+        if options.has("flatten") {
+            rules.push(quote!(<#field_type as ::pravo_sdk::Object>::HAS_RULES));
+            definitions.push(quote!(for field in <#field_type as ::pravo_sdk::Object>::fields() { fields.push(field #unread); }));
             flattened_readers
-                .push(quote!(#ident: <#kind as ::pravo_sdk::Object>::from_value(value)?));
+                .push(quote!(#ident: <#field_type as ::pravo_sdk::Object>::from_value(value)?));
             flattened.push(quote!(::pravo_sdk::Object::to_value(&self.#ident)));
             continue;
         }
@@ -57,11 +59,12 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
                 format!("another attribute is already called {label}"),
             ));
         }
-        let (calls, description) = (marks.calls(field)?, documentation(&field.attrs));
-        definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#kind>(#label).description(#description) #calls #unread);));
-        assertions.push(marks.assertions(field, role));
-        rules.push(marks.find(&RULES).map_or_else(
-            || quote!(<#kind as ::pravo_sdk::AttributeValue>::FORM.has_rules()),
+        let (builder_calls, description) =
+            (options.builder_calls(field)?, documentation(&field.attrs));
+        definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#field_type>(#label).description(#description) #builder_calls #unread);));
+        assertions.push(options.assertions(field, role));
+        rules.push(options.find(&RULE_OPTIONS).map_or_else(
+            || quote!(<#field_type as ::pravo_sdk::AttributeValue>::FORM.has_rules()),
             |_| quote!(true),
         ));
         readers.push((
@@ -117,7 +120,7 @@ fn attribute_value(name: &syn::Ident) -> TokenStream {
 }
 
 /// The attribute name of a field: its identifier without `r#`.
-fn label(field: &Field) -> String {
+fn attribute_name(field: &Field) -> String {
     field
         .ident
         .as_ref()

@@ -13,7 +13,7 @@ use pravo_model::limits::Limit;
 use pravo_model::reserved;
 
 use super::{Error, ErrorCode, FileType, Metadata, Result, WriteMode};
-use crate::testing::sandbox::{call, scoped};
+use crate::testing::sandbox::{with_current_call, with_thread_local};
 
 thread_local! {
     static ROOT: RefCell<Option<PathBuf>> = const { RefCell::new(None) };
@@ -22,14 +22,14 @@ thread_local! {
 
 /// Runs `operation` with `root` as the root directory for [`crate::files`].
 pub fn with_root<T>(root: &Path, operation: impl FnOnce() -> T) -> T {
-    scoped(&ROOT, Some(root.to_owned()), operation)
+    with_thread_local(&ROOT, Some(root.to_owned()), operation)
 }
 
 /// Runs `operation` with access to an additional directory.
 pub fn with_directory<T>(directory: &Path, operation: impl FnOnce() -> T) -> T {
     let mut granted = GRANTED.with_borrow(Clone::clone);
     granted.push(resolved(directory));
-    scoped(&GRANTED, granted, operation)
+    with_thread_local(&GRANTED, granted, operation)
 }
 
 /// Resolves links and `..` in a path. Its last components need not exist.
@@ -45,7 +45,7 @@ fn resolved(path: &Path) -> PathBuf {
     })
 }
 
-fn refusal(code: ErrorCode, path: &str, reason: impl Display) -> Error {
+fn path_error(code: ErrorCode, path: &str, reason: impl Display) -> Error {
     Error {
         code,
         message: format!("{path}: {reason}"),
@@ -53,20 +53,20 @@ fn refusal(code: ErrorCode, path: &str, reason: impl Display) -> Error {
 }
 
 fn spend(path: &str, limit: Limit, amount: usize) -> Result<()> {
-    call(|call| {
+    with_current_call(|call| {
         call.spend(limit, amount);
         call.exceeded().map_or(Ok(()), |exceeded| {
-            Err(refusal(ErrorCode::Quota, path, exceeded))
+            Err(path_error(ErrorCode::Quota, path, exceeded))
         })
     })
 }
 
-fn transfer(path: &str, contents: &[u8]) -> Result<()> {
-    call(|call| call.transfer(contents.len()))
-        .map_err(|exceeded| refusal(ErrorCode::TooLarge, path, exceeded))
+fn check_transfer(path: &str, contents: &[u8]) -> Result<()> {
+    with_current_call(|call| call.transfer(contents.len()))
+        .map_err(|exceeded| path_error(ErrorCode::TooLarge, path, exceeded))
 }
 
-fn count_new(path: &str) -> Result<()> {
+fn count_created(path: &str) -> Result<()> {
     spend(
         path,
         Limit::Files,
@@ -78,12 +78,12 @@ fn count_new(path: &str) -> Result<()> {
 }
 
 /// The grants for an access, each with its real path.
-fn granted(root: &Path, access: Access) -> Vec<(PathBuf, FileGrant)> {
+fn grants_for(root: &Path, access: Access) -> Vec<(PathBuf, FileGrant)> {
     let whole = || FileGrant {
         path: GrantPath::root(),
         access: Access::Write,
     };
-    let grants = call(|call| {
+    let grants = with_current_call(|call| {
         call.permissions
             .stated()
             .map_or_else(|| [whole()].into(), |grants| grants.fs.clone())
@@ -103,8 +103,8 @@ fn granted(root: &Path, access: Access) -> Vec<(PathBuf, FileGrant)> {
 /// Applies the host's rules for changes to the grants that contain `target`, and creates the granted
 /// directory as the host does.
 fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)>) -> Result<()> {
-    let denied = |reason| Err(refusal(ErrorCode::Denied, path, reason));
-    grants.retain(|(_, grant)| call(|call| call.allows(Mutation::File(grant))));
+    let denied = |reason| Err(path_error(ErrorCode::Denied, path, reason));
+    grants.retain(|(_, grant)| with_current_call(|call| call.allows(Mutation::File(grant))));
     if grants.is_empty() {
         return denied(
             "files may be changed only in an apply, or by a data source whose grant has during_plan",
@@ -122,7 +122,7 @@ fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)
         .parent()
         .filter(|_| granted == target)
         .unwrap_or(granted);
-    fs::create_dir_all(directory).map_err(|error| failure(path, &error))
+    fs::create_dir_all(directory).map_err(|error| from_io_error(path, &error))
 }
 
 /// Resolves a path if access to it is granted. Without a root, all access is denied, as in a
@@ -135,7 +135,7 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
         });
     }
     let not_granted = || {
-        refusal(
+        path_error(
             ErrorCode::Denied,
             path,
             format!("it is not in any directory that is granted with {access} access"),
@@ -143,20 +143,20 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
     };
     let root = ROOT.with_borrow(Clone::clone).ok_or_else(not_granted)?;
     let target = resolved(&root.join(path));
-    let mut grants = granted(&root, access);
+    let mut grants = grants_for(&root, access);
     grants.retain(|(directory, _)| target.starts_with(directory));
     if grants.is_empty() {
         return Err(not_granted());
     }
     if target.iter().any(is_git_name) {
-        return Err(refusal(ErrorCode::Denied, path, "it belongs to Git"));
+        return Err(path_error(ErrorCode::Denied, path, "it belongs to Git"));
     }
     if access == Access::Write
         && target
             .strip_prefix(resolved(&root))
             .is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root))
     {
-        return Err(refusal(ErrorCode::Denied, path, reserved::DENIAL));
+        return Err(path_error(ErrorCode::Denied, path, reserved::DENIAL));
     }
     if access == Access::Write {
         prepare_write(path, &target, grants)?;
@@ -164,7 +164,7 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
     Ok(root.join(path))
 }
 
-fn failure(path: &str, error: &io::Error) -> Error {
+fn from_io_error(path: &str, error: &io::Error) -> Error {
     let code = match error.kind() {
         ErrorKind::NotFound => ErrorCode::NotFound,
         ErrorKind::PermissionDenied => ErrorCode::Denied,
@@ -177,11 +177,15 @@ fn failure(path: &str, error: &io::Error) -> Error {
         ErrorKind::ResourceBusy => ErrorCode::Busy,
         _ => ErrorCode::Other,
     };
-    refusal(code, path, error)
+    path_error(code, path, error)
 }
 
-fn at<T>(path: &str, access: Access, operation: impl FnOnce(&Path) -> io::Result<T>) -> Result<T> {
-    operation(&locate(path, access)?).map_err(|error| failure(path, &error))
+fn with_granted_path<T>(
+    path: &str,
+    access: Access,
+    operation: impl FnOnce(&Path) -> io::Result<T>,
+) -> Result<T> {
+    operation(&locate(path, access)?).map_err(|error| from_io_error(path, &error))
 }
 
 pub fn root() -> String {
@@ -193,32 +197,33 @@ pub fn root() -> String {
 }
 
 pub fn read(path: &str) -> Result<Vec<u8>> {
-    read_unbounded(path).and_then(|contents| transfer(path, &contents).map(|()| contents))
+    read_unbounded(path).and_then(|contents| check_transfer(path, &contents).map(|()| contents))
 }
 
 pub fn read_unbounded(path: &str) -> Result<Vec<u8>> {
-    at(path, Access::Read, |place| fs::read(place))
+    with_granted_path(path, Access::Read, |target| fs::read(target))
 }
 
 pub fn write(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<()> {
-    transfer(path, contents)?;
+    check_transfer(path, contents)?;
     write_unbounded(path, contents, how, mode)
 }
 
 pub fn write_unbounded(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<()> {
-    count_new(path)?;
+    count_created(path)?;
     spend(path, Limit::Written, contents.len())?;
-    at(path, Access::Write, |place| {
+    with_granted_path(path, Access::Write, |target| {
         if how == WriteMode::Atomic {
-            let beside = place.with_added_extension("pravo-new");
-            open(&beside, WriteMode::Truncate, mode)?.write_all(contents)?;
-            return fs::rename(&beside, place).inspect_err(|_| drop(fs::remove_file(&beside)));
+            let temporary = target.with_added_extension("pravo-new");
+            open(&temporary, WriteMode::Truncate, mode)?.write_all(contents)?;
+            return fs::rename(&temporary, target)
+                .inspect_err(|_| drop(fs::remove_file(&temporary)));
         }
-        open(place, how, mode)?.write_all(contents)
+        open(target, how, mode)?.write_all(contents)
     })
 }
 
-fn open(place: &Path, how: WriteMode, mode: u32) -> io::Result<fs::File> {
+fn open(target: &Path, how: WriteMode, mode: u32) -> io::Result<fs::File> {
     let mut options = fs::OpenOptions::new();
     match how {
         WriteMode::Truncate | WriteMode::Atomic => options.write(true).create(true).truncate(true),
@@ -229,15 +234,15 @@ fn open(place: &Path, how: WriteMode, mode: u32) -> io::Result<fs::File> {
     std::os::unix::fs::OpenOptionsExt::mode(&mut options, mode);
     #[cfg(not(unix))]
     let _ = mode;
-    options.open(place)
+    options.open(target)
 }
 
 pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
-    at(path, Access::Read, |place| {
+    with_granted_path(path, Access::Read, |target| {
         let metadata = if follow {
-            fs::metadata(place)
+            fs::metadata(target)
         } else {
-            fs::symlink_metadata(place)
+            fs::symlink_metadata(target)
         }?;
         let kind = metadata.file_type();
         let file_type = if kind.is_file() {
@@ -266,34 +271,34 @@ pub fn stat(path: &str, follow: bool) -> Result<Metadata> {
 }
 
 pub fn create_directory(path: &str, mode: u32, recursive: bool) -> Result<()> {
-    count_new(path)?;
-    at(path, Access::Write, |place| {
+    count_created(path)?;
+    with_granted_path(path, Access::Write, |target| {
         let mut builder = fs::DirBuilder::new();
         builder.recursive(recursive);
         #[cfg(unix)]
         std::os::unix::fs::DirBuilderExt::mode(&mut builder, mode);
         #[cfg(not(unix))]
         let _ = mode;
-        builder.create(place)
+        builder.create(target)
     })
 }
 
 pub fn remove_file(path: &str) -> Result<()> {
-    at(path, Access::Write, |place| fs::remove_file(place))
+    with_granted_path(path, Access::Write, |target| fs::remove_file(target))
 }
 
 pub fn remove_directory(path: &str) -> Result<()> {
-    at(path, Access::Write, |place| fs::remove_dir(place))
+    with_granted_path(path, Access::Write, |target| fs::remove_dir(target))
 }
 
 pub fn rename(old: &str, new: &str) -> Result<()> {
     let new = locate(new, Access::Write)?;
-    at(old, Access::Write, |place| fs::rename(place, new))
+    with_granted_path(old, Access::Write, |target| fs::rename(target, new))
 }
 
 pub fn list_directory(path: &str) -> Result<Vec<String>> {
-    at(path, Access::Read, |place| {
-        fs::read_dir(place)?
+    with_granted_path(path, Access::Read, |target| {
+        fs::read_dir(target)?
             .map(|entry| Ok(entry?.file_name().to_string_lossy().into_owned()))
             .collect()
     })

@@ -7,7 +7,7 @@ use pravo_model::capability::{Denial, Host, HttpRequest, Mutation};
 
 use super::{Cluster, Error, ErrorCode, Request, Response, Result};
 use crate::files::{self, WriteMode};
-use crate::testing::sandbox::{Call, call, scoped};
+use crate::testing::sandbox::{CallState, with_current_call, with_thread_local};
 
 type Handler = Box<dyn FnMut(&Request) -> Result<Response>>;
 
@@ -21,19 +21,19 @@ pub fn with_server<T>(
     server: impl FnMut(&Request) -> Result<Response> + 'static,
     operation: impl FnOnce() -> T,
 ) -> T {
-    scoped(&SERVER, Some(Box::new(server)), operation)
+    with_thread_local(&SERVER, Some(Box::new(server)), operation)
 }
 
 /// Runs `operation` with `cluster` as the [`crate::http::current_cluster`].
 pub fn with_cluster<T>(cluster: Cluster, operation: impl FnOnce() -> T) -> T {
-    scoped(&CLUSTER, Some(cluster), operation)
+    with_thread_local(&CLUSTER, Some(cluster), operation)
 }
 
 pub(crate) fn send(mut request: Request) -> Result<Response> {
     let label = request.checked_label()?;
     let error = |code, reason: &str| Error::new(code, format!("{label}: {reason}"));
     let bounded = |body: &[u8]| {
-        call(|call| call.transfer(body.len()))
+        with_current_call(|call| call.transfer(body.len()))
             .map_err(|exceeded| error(ErrorCode::TooLarge, &exceeded.to_string()))
     };
     let host = host_of(&request).ok_or_else(|| {
@@ -42,7 +42,7 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
             "the URL must use http or https, have a host, and have no user name",
         )
     })?;
-    call(|call| check(call, &request, &host))
+    with_current_call(|call| check(call, &request, &host))
         .map_err(|denial| error(ErrorCode::Denied, &denial.to_string()))?;
     bounded(request.body.as_deref().unwrap_or_default())?;
     if let Some(path) = &request.body_file {
@@ -79,7 +79,7 @@ fn host_of(request: &Request) -> Option<Host> {
         .ok()
 }
 
-fn check(call: &Call, request: &Request, host: &Host) -> std::result::Result<(), Denial> {
+fn check(call: &CallState, request: &Request, host: &Host) -> std::result::Result<(), Denial> {
     let in_cluster = current_cluster()
         .and_then(|cluster| request.url.strip_prefix(&cluster.server))
         .filter(|rest| rest.starts_with('/'));

@@ -208,7 +208,7 @@ impl Request {
     /// Fails if the request is denied, or no complete response arrives.
     pub fn send(self) -> Result<Response> {
         let label = self.checked_label()?;
-        backend::send(self).map(|response| response.to(label))
+        backend::send(self).map(|response| response.with_request_label(label))
     }
 
     /// Sends the request with its own `Accept-Encoding` header, and leaves the response body
@@ -219,7 +219,7 @@ impl Request {
     /// As [`Request::send`].
     pub fn send_encoded(self) -> Result<Response> {
         let label = self.checked_label()?;
-        backend::send_encoded(self).map(|response| response.to(label))
+        backend::send_encoded(self).map(|response| response.with_request_label(label))
     }
 
     /// The method and URL for messages, without the password and query, which may contain secrets.

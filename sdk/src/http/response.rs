@@ -7,7 +7,7 @@ use serde::de::DeserializeOwned;
 use super::{Error, ErrorCode, Result, find_header, json};
 
 /// How many bytes of a body an error message quotes.
-const QUOTED: usize = 1000;
+const MAX_QUOTED: usize = 1000;
 
 /// An HTTP response, with any status.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -56,7 +56,7 @@ impl Response {
             .with_body(json.to_string())
     }
 
-    pub(super) fn to(self, request: String) -> Self {
+    pub(super) fn with_request_label(self, request: String) -> Self {
         Self { request, ..self }
     }
 
@@ -125,14 +125,18 @@ impl Response {
     }
 
     fn quote(&self) -> String {
-        let start = String::from_utf8_lossy(self.body.get(..QUOTED).unwrap_or(&self.body));
+        let start = String::from_utf8_lossy(self.body.get(..MAX_QUOTED).unwrap_or(&self.body));
         let line = start.split_whitespace().collect::<Vec<_>>().join(" ");
         if line.is_empty() {
             line
         } else {
             format!(
                 ": {line}{}",
-                if self.body.len() > QUOTED { "…" } else { "" }
+                if self.body.len() > MAX_QUOTED {
+                    "…"
+                } else {
+                    ""
+                }
             )
         }
     }

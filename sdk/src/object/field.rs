@@ -64,11 +64,14 @@ pub struct Field {
 impl Field {
     /// Creates an attribute whose type corresponds to the Rust type `T`.
     pub fn new<T: AttributeValue>(name: &'static str) -> Self {
-        let (attribute, nested) = (Attribute::new(T::kind()), prepared(T::nested_fields()));
+        let (attribute, nested) = (
+            Attribute::new(T::kind()),
+            with_implied_defaults(T::nested_fields()),
+        );
         let holds = |value: &Value| T::from_value(value).is_ok();
         let holds_null = holds(&Value::Null);
         let empty = (!holds_null)
-            .then(|| empty(&attribute.value_type(), &nested))
+            .then(|| empty_value(&attribute.value_type(), &nested))
             .filter(holds);
         let holds_unknown = holds(&Value::Unknown);
         Self {
@@ -253,7 +256,7 @@ impl Field {
     }
 
     /// This field's value in an object.
-    pub(crate) fn of<'v>(&self, object: &'v Value) -> &'v Value {
+    pub(crate) fn value_in<'v>(&self, object: &'v Value) -> &'v Value {
         object.attribute(self.name)
     }
 
@@ -266,7 +269,7 @@ impl Field {
     }
 
     /// Whether the provider's code supplies the value if none is configured.
-    pub(crate) fn is_provided(&self) -> bool {
+    pub(crate) fn is_computed_by_provider(&self) -> bool {
         self.attribute.computed && self.default.is_none()
     }
 
@@ -297,7 +300,7 @@ impl Field {
     }
 }
 
-fn empty(kind: &Type, nested: &[Field]) -> Value {
+fn empty_value(kind: &Type, nested: &[Field]) -> Value {
     match kind {
         Type::Bool => false.into(),
         Type::Number => 0.into(),
@@ -315,7 +318,7 @@ fn empty(kind: &Type, nested: &[Field]) -> Value {
 
 /// Applies what the options imply: an optional attribute whose Rust type cannot represent null
 /// defaults to the empty value.
-pub(crate) fn prepared(mut fields: Vec<Field>) -> Vec<Field> {
+pub(crate) fn with_implied_defaults(mut fields: Vec<Field>) -> Vec<Field> {
     for field in &mut fields {
         let Attribute {
             optional,
@@ -342,6 +345,6 @@ pub(crate) fn check_fields(
         .iter()
         .filter(|field| !field.checks.is_empty() || !field.nested.is_empty())
     {
-        field.check(field.of(config), path, diagnostics);
+        field.check(field.value_in(config), path, diagnostics);
     }
 }

@@ -7,20 +7,27 @@ use pravo_model::Value;
 use pravo_model::contract::shape::each;
 use pravo_model::schema::Nesting;
 
-use crate::nested::{rewrite, without};
+use crate::nested::{rewrite_fields, without_fields};
 use crate::object::Field;
 
 /// The record with its lists in the order of `desired`, and null for each new element.
-pub(super) fn aligned(fields: &[Field], prior: &Value, desired: &Value) -> Value {
-    rewrite(fields, prior, desired, &|field, prior, desired| {
+pub(super) fn align_with_desired(fields: &[Field], prior: &Value, desired: &Value) -> Value {
+    rewrite_fields(fields, prior, desired, &|field, prior, desired| {
         field
             .nesting()
             .filter(|nesting| *nesting == Nesting::List)?;
-        let (old, new) = (field.of(prior).as_list()?, field.of(desired).as_list()?);
+        let (old, new) = (
+            field.value_in(prior).as_list()?,
+            field.value_in(desired).as_list()?,
+        );
         let pairs = counterparts(&field.nested, old, new).into_iter().zip(new);
         Some(Value::List(
             pairs
-                .map(|(old, new)| old.map_or(Value::Null, |old| aligned(&field.nested, old, new)))
+                .map(|(old, new)| {
+                    old.map_or(Value::Null, |old| {
+                        align_with_desired(&field.nested, old, new)
+                    })
+                })
                 .collect(),
         ))
     })
@@ -41,16 +48,17 @@ fn counterparts<'v>(
         .iter()
         .filter(|field| {
             !field.attribute.write_only
-                && (!field.is_provided() || new.iter().all(|element| !field.of(element).is_null()))
+                && (!field.is_computed_by_provider()
+                    || new.iter().all(|element| !field.value_in(element).is_null()))
         })
         .collect();
     let setting = |field: &Field, element: &Value| match field.nesting() {
-        Some(nesting) => each(nesting, field.of(element), |inner| {
-            without(&field.nested, inner, |field| {
-                field.is_provided() || field.attribute.write_only
+        Some(nesting) => each(nesting, field.value_in(element), |inner| {
+            without_fields(&field.nested, inner, |field| {
+                field.is_computed_by_provider() || field.attribute.write_only
             })
         }),
-        None => field.of(element).clone(),
+        None => field.value_in(element).clone(),
     };
     pairing.pair_by(|element| {
         Some(Value::List(

@@ -9,11 +9,11 @@ pub(super) fn exists(
     fits: impl Fn(usize, usize) -> bool,
 ) -> bool {
     let mut holders = vec![None; partners];
-    seekers.all(|seeker| place(seeker, &mut holders, &fits))
+    seekers.all(|seeker| assign_partner(seeker, &mut holders, &fits))
 }
 
 /// Finds a partner for one more seeker. If all that fit are taken, their holders move on to others.
-fn place(
+fn assign_partner(
     seeker: usize,
     holders: &mut [Option<usize>],
     fits: impl Fn(usize, usize) -> bool,

@@ -8,7 +8,7 @@ use pravo_model::schema::Nesting;
 use pravo_model::{Path, PathStep, Value};
 
 use super::pairing;
-use crate::nested::{any, counterparts, rewrite, with_defaults, without};
+use crate::nested::{any_field, counterparts, rewrite_fields, with_defaults, without_fields};
 use crate::object::{Change, Field};
 
 /// Adds the paths that force a replacement; `objects` are those at `path`.
@@ -19,9 +19,9 @@ pub(crate) fn collect(fields: &[Field], objects: Change<'_>, path: &Path, found:
         .any(|step| matches!(step, PathStep::Index(_)));
     for field in fields
         .iter()
-        .filter(|field| is_marked(field) || any(&field.nested, is_marked))
+        .filter(|field| has_replace_option(field) || any_field(&field.nested, has_replace_option))
     {
-        let change = select(objects, |object| part(object, field.name));
+        let change = map_change(objects, |object| part(object, field.name));
         let is_yet_to_compute =
             change.prior.is_null() && change.config.is_null() && change.planned.is_unknown();
         if change.planned == change.prior
@@ -40,15 +40,15 @@ pub(crate) fn collect(fields: &[Field], objects: Change<'_>, path: &Path, found:
     }
 }
 
-fn is_marked(field: &Field) -> bool {
+fn has_replace_option(field: &Field) -> bool {
     field.replaces.is_some()
 }
 
 /// Whether a field differs only in values that the provider has yet to compute. An edited element of
 /// a list or set may lose its recorded ones, but the user has not changed them.
 fn is_only_recomputed(field: &Field, objects: Change<'_>) -> bool {
-    let change = select(objects, |object| part(object, field.name));
-    if field.is_provided() && change.planned.is_unknown() {
+    let change = map_change(objects, |object| part(object, field.name));
+    if field.is_computed_by_provider() && change.planned.is_unknown() {
         return change.config.is_null() || !field.attribute.optional;
     }
     if change.planned.is_wholly_known() || !change.config.is_wholly_known() {
@@ -56,14 +56,18 @@ fn is_only_recomputed(field: &Field, objects: Change<'_>) -> bool {
     }
     let alone = std::slice::from_ref(field);
     let recorded = |field: &Field, planned: &Value, prior: &Value| {
-        let is_open = field.of(planned).is_unknown();
-        is_open.then(|| field.of(prior).clone())
+        let is_unknown = field.value_in(planned).is_unknown();
+        is_unknown.then(|| field.value_in(prior).clone())
     };
-    field.of(&rewrite(alone, objects.planned, objects.prior, &recorded))
-        == field.of(&without(alone, objects.prior, |_| false))
+    field.value_in(&rewrite_fields(
+        alone,
+        objects.planned,
+        objects.prior,
+        &recorded,
+    )) == field.value_in(&without_fields(alone, objects.prior, |_| false))
 }
 
-fn select<'a>(change: Change<'a>, inner: impl Fn(&'a Value) -> &'a Value) -> Change<'a> {
+fn map_change<'a>(change: Change<'a>, inner: impl Fn(&'a Value) -> &'a Value) -> Change<'a> {
     Change {
         prior: inner(change.prior),
         config: inner(change.config),
@@ -87,14 +91,14 @@ fn collect_nested(
             let mut priors = elements(nesting, change.prior)
                 .into_iter()
                 .chain([&Value::Null]);
-            if priors.any(|prior| forces(fields, Change { prior, ..change })) {
+            if priors.any(|prior| forces_replacement(fields, Change { prior, ..change })) {
                 found.push(path);
             }
         }
         Nesting::List => {
             let length = change.planned.as_list().map_or(0, <[Value]>::len);
             for index in 0..length {
-                let change = select(change, |list| {
+                let change = map_change(change, |list| {
                     list.as_list()
                         .and_then(|list| list.get(index))
                         .unwrap_or(&Value::Null)
@@ -107,7 +111,7 @@ fn collect_nested(
                 );
             }
             let mut removed = elements(nesting, change.prior).into_iter().skip(length);
-            if removed.any(|prior| forces(fields, removal(prior))) {
+            if removed.any(|prior| forces_replacement(fields, removal(prior))) {
                 found.push(path);
             }
         }
@@ -120,7 +124,7 @@ fn collect_nested(
             {
                 collect(
                     fields,
-                    select(change, |map| map.attribute(key)),
+                    map_change(change, |map| map.attribute(key)),
                     &path.then(PathStep::Key(key.clone())),
                     found,
                 );
@@ -143,7 +147,7 @@ fn removal(prior: &Value) -> Change<'_> {
 }
 
 /// Whether the change of one element forces a replacement.
-fn forces(fields: &[Field], element: Change<'_>) -> bool {
+fn forces_replacement(fields: &[Field], element: Change<'_>) -> bool {
     let mut found = Vec::new();
     let anywhere = Path::root().then(PathStep::Index(0));
     collect(fields, element, &anywhere, &mut found);
@@ -162,9 +166,9 @@ fn is_updatable_set(fields: &[Field], set: Change<'_>) -> bool {
             config: &configs[to],
             planned: &new[to],
         };
-        !forces(fields, change)
+        !forces_replacement(fields, change)
     };
-    let cannot_go = (0..old.len()).filter(|from| forces(fields, removal(&old[*from])));
+    let cannot_go = (0..old.len()).filter(|from| forces_replacement(fields, removal(&old[*from])));
     let cannot_come = (0..new.len()).filter(|to| !can_become(&Value::Null, *to));
     // If each side has a pairing, one pairing serves both (the Mendelsohn-Dulmage theorem).
     pairing::exists(cannot_go, new.len(), |from, to| can_become(&old[from], to))
@@ -183,7 +187,7 @@ fn configurations(fields: &[Field], config: &[Value], planned: &[Value]) -> Vec<
             match plans.iter().position(|plan| std::ptr::eq(*plan, element)) {
                 Some(index) => config[index].clone(),
                 // A hook has made or changed this element.
-                None => without(fields, element, Field::is_provided),
+                None => without_fields(fields, element, Field::is_computed_by_provider),
             }
         })
         .collect()

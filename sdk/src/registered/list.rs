@@ -7,7 +7,7 @@ use pravo_model::provider::Reply;
 use pravo_model::schema::{ResourceSchema, listing};
 use pravo_model::{Type, Value};
 
-use super::{AnyDataSource, Registered, run};
+use super::{AnyDataSource, Registered, run_with_context};
 use crate::{AttributeValue, Context, Diagnostics, List, Listed, Result};
 
 pub(crate) struct RegisteredList<R: List> {
@@ -72,7 +72,7 @@ impl<R: List> AnyDataSource for RegisteredList<R> {
     }
 
     fn read(&self, request: &Value, configuration: &dyn Any) -> Reply<Value> {
-        run(
+        run_with_context(
             configuration,
             |context| self.list(request, context),
             |value| value,

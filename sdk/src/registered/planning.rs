@@ -10,9 +10,9 @@ use crate::attribute::Mismatch;
 use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics};
 use crate::host::{self, Level};
-use crate::nested::{rewrite, without};
+use crate::nested::{rewrite_fields, without_fields};
 use crate::object::Change;
-use crate::plan::{carry_over, fill, replace};
+use crate::plan::{apply_hook_changes, plan_from_schema, replace};
 use crate::resource::{Plan, Resource};
 
 /// A plan between the schema's rules and the reply.
@@ -75,11 +75,11 @@ impl<R: Resource> Registered<R> {
             }
             return draft;
         }
-        draft.object = fill(&self.fields, request);
-        match self.typed(request, &draft.object) {
+        draft.object = plan_from_schema(&self.fields, request);
+        match self.typed_plan(request, &draft.object) {
             Ok(mut plan) => {
                 let may_differ =
-                    self.has_stand_ins || self.has_blanks || !request.config.is_wholly_known();
+                    self.needs_substitutes || self.has_blanks || !request.config.is_wholly_known();
                 draft.seen = may_differ.then(|| plan.planned.to_value());
                 // A check needs the real values, so it is deferred until the apply if the struct
                 // cannot represent them.
@@ -96,14 +96,14 @@ impl<R: Resource> Registered<R> {
                 draft.plan = Some(plan);
             }
             Err(mismatch) if mismatch.unknown => {
-                postpone(R::NAME, mismatch.path, &mut draft.diagnostics)
+                report_deferred_hooks(R::NAME, mismatch.path, &mut draft.diagnostics)
             }
             Err(mismatch) => draft.diagnostics = mismatch.into(),
         }
         draft
     }
 
-    fn typed(&self, request: &PlanRequest, object: &Value) -> Result<Plan<R>, Mismatch> {
+    fn typed_plan(&self, request: &PlanRequest, object: &Value) -> Result<Plan<R>, Mismatch> {
         Ok(Plan {
             prior: (!request.prior.is_null())
                 .then(|| self.decode(&self.blanked(&request.prior)))
@@ -121,7 +121,7 @@ impl<R: Resource> Registered<R> {
         if !self.has_blanks {
             return Cow::Borrowed(object);
         }
-        Cow::Owned(rewrite(
+        Cow::Owned(rewrite_fields(
             &self.fields,
             object,
             &Value::Null,
@@ -141,11 +141,14 @@ impl<R: Resource> Registered<R> {
         let mut requires_replace = Vec::new();
         if let Some(plan) = plan {
             planned = match seen {
-                Some(seen) => carry_over(&self.fields, &planned, &seen, plan.planned.to_value()),
+                Some(seen) => {
+                    apply_hook_changes(&self.fields, &planned, &seen, plan.planned.to_value())
+                }
                 None => plan.planned.to_value(),
             };
             if self.has_write_only {
-                planned = without(&self.fields, &planned, |field| field.attribute.write_only);
+                planned =
+                    without_fields(&self.fields, &planned, |field| field.attribute.write_only);
             }
             requires_replace = plan.replace;
             diagnostics.extend(plan.diagnostics.0);
@@ -198,7 +201,7 @@ fn plan_delete<R: Resource>(
 /// Reports that the hooks are deferred until the apply. For a bare scalar that is evident from the
 /// type; inside a collection it is easy to miss, so the author's tests get a warning. Users do not:
 /// they cannot act on it, and the type may not have any hooks.
-fn postpone(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
+fn report_deferred_hooks(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
     let detail = format!(
         "{path} is not known yet, so {type_name} runs its own checks and planning during the \
          apply."

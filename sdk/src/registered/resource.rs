@@ -6,16 +6,16 @@ use pravo_model::contract::shape::{each, known_part};
 use pravo_model::provider::{ApplyRequest, CurrentObject, PlanRequest, PlannedObject, Reply};
 use pravo_model::{Name, Type, Value, json};
 
-use super::{Registered, failed, state};
+use super::{Registered, configured_state, failed_reply};
 use crate::context::Context;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
-use crate::nested::{respelled, rewrite, with_defaults, without};
+use crate::nested::{keep_equivalent_spelling, rewrite_fields, with_defaults, without_fields};
 use crate::resource::Resource;
-use crate::rounding::restored;
+use crate::rounding::restore_exact_numbers;
 
 /// Where the objects of a type are.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Home {
+pub(crate) enum ObjectLocation {
     Service,
     Local,
 }
@@ -36,7 +36,7 @@ pub(crate) trait AnyResource {
         &self,
         request: &ApplyRequest,
         configuration: &dyn Any,
-        home: Home,
+        location: ObjectLocation,
     ) -> Reply<CurrentObject>;
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject>;
     fn upgrade(&self, version: u64, json: &[u8]) -> Reply<Value>;
@@ -56,9 +56,9 @@ impl<R: Resource> AnyResource for Registered<R> {
         requests: &[PlanRequest],
         configuration: Option<&dyn Any>,
     ) -> Vec<Reply<PlannedObject>> {
-        match configuration.map(state).transpose() {
+        match configuration.map(configured_state).transpose() {
             Ok(configuration) => self.plan_all(requests, configuration),
-            Err(problems) => vec![failed(problems); requests.len()],
+            Err(problems) => vec![failed_reply(problems); requests.len()],
         }
     }
 
@@ -67,9 +67,9 @@ impl<R: Resource> AnyResource for Registered<R> {
         objects: &[CurrentObject],
         configuration: &dyn Any,
     ) -> Vec<Reply<CurrentObject>> {
-        let configuration = match state(configuration) {
+        let configuration = match configured_state(configuration) {
             Ok(configuration) => configuration,
-            Err(problems) => return vec![failed(problems); objects.len()],
+            Err(problems) => return vec![failed_reply(problems); objects.len()],
         };
         let contexts: Vec<_> = objects
             .iter()
@@ -108,15 +108,15 @@ impl<R: Resource> AnyResource for Registered<R> {
         &self,
         request: &ApplyRequest,
         configuration: &dyn Any,
-        home: Home,
+        location: ObjectLocation,
     ) -> Reply<CurrentObject> {
-        let mut reply = self.run(
+        let mut reply = self.run_with_context(
             configuration,
             &request.private,
             &request.planned,
             |context| {
                 let implemented = |method: &str| {
-                    if home == Home::Service && context.ran_default.get() {
+                    if location == ObjectLocation::Service && context.ran_default.get() {
                         Err(not_implemented(R::NAME, method))
                     } else {
                         Ok(())
@@ -150,25 +150,25 @@ impl<R: Resource> AnyResource for Registered<R> {
     }
 
     fn import(&self, id: &str, configuration: &dyn Any) -> Reply<CurrentObject> {
-        self.run(configuration, &[], &Value::Null, |context| {
+        self.run_with_context(configuration, &[], &Value::Null, |context| {
             R::import(id, context).map(Some)
         })
     }
 
     fn upgrade(&self, version: u64, stored: &[u8]) -> Reply<Value> {
-        upgrade::<R>(&self.kind, version, stored).map_or_else(failed, Reply::of)
+        upgrade::<R>(&self.kind, version, stored).map_or_else(failed_reply, Reply::of)
     }
 }
 
 impl<R: Resource> Registered<R> {
-    fn run(
+    fn run_with_context(
         &self,
         configuration: &dyn Any,
         private: &[u8],
         expected: &Value,
         operation: impl FnOnce(&Context<'_, R::Configuration>) -> Result<Option<R>>,
     ) -> Reply<CurrentObject> {
-        state(configuration).map_or_else(failed, |configuration| {
+        configured_state(configuration).map_or_else(failed_reply, |configuration| {
             let context = Context::with_private(configuration, private);
             let result = operation(&context);
             self.reply(context, result, expected)
@@ -189,7 +189,11 @@ impl<R: Resource> Registered<R> {
         );
         Reply {
             value: value.map(|value| CurrentObject {
-                value: self.storable(respelled(&self.fields, restored(value, expected), expected)),
+                value: self.storable(keep_equivalent_spelling(
+                    &self.fields,
+                    restore_exact_numbers(value, expected),
+                    expected,
+                )),
                 private,
             }),
             diagnostics,
@@ -202,11 +206,16 @@ impl<R: Resource> Registered<R> {
             return Ok(self.decode_plan(&request.planned, &request.config)?);
         }
         let config = with_defaults(&self.fields, &request.config);
-        let planned = rewrite(
+        let planned = rewrite_fields(
             &self.fields,
             &request.planned,
             &config,
-            &|field, _, config| field.attribute.write_only.then(|| field.of(config).clone()),
+            &|field, _, config| {
+                field
+                    .attribute
+                    .write_only
+                    .then(|| field.value_in(config).clone())
+            },
         );
         Ok(self.decode_plan(&planned, &request.config)?)
     }
@@ -215,7 +224,7 @@ impl<R: Resource> Registered<R> {
     /// null.
     pub(super) fn storable(&self, mut value: Value) -> Value {
         if self.has_write_only {
-            value = without(&self.fields, &value, |field| field.attribute.write_only);
+            value = without_fields(&self.fields, &value, |field| field.attribute.write_only);
         }
         let Value::Map(attributes) = &mut value else {
             return value;

@@ -9,7 +9,7 @@ use std::time::Duration;
 use pravo_model::capability::Host;
 
 use crate::http::{Error, ErrorCode, Result, Tls};
-use crate::testing::sandbox::{call, scoped};
+use crate::testing::sandbox::{with_current_call, with_thread_local};
 
 /// The server's end of a connection in a native test. The provider's reads and writes call these
 /// methods, with decrypted bytes.
@@ -49,7 +49,7 @@ pub fn with_tcp_server<P: Peer + 'static, T>(
     operation: impl FnOnce() -> T,
 ) -> T {
     let acceptor: Acceptor = Box::new(move |host, port| Ok(Box::new(accept(host, port)?)));
-    scoped(&SERVER, Some(acceptor), operation)
+    with_thread_local(&SERVER, Some(acceptor), operation)
 }
 
 pub(super) struct Stream {
@@ -66,7 +66,7 @@ impl Stream {
         let label = super::label(name, port);
         let host = Host::tcp(name, port)
             .map_err(|error| failure(&label, ErrorCode::Invalid, error.reason))?;
-        let granted = call(|call| {
+        let granted = with_current_call(|call| {
             call.permissions
                 .stated()
                 .map(|grants| grants.grant_for(&host).cloned())
@@ -117,10 +117,10 @@ impl Stream {
         Vec::new()
     }
 
-    pub(super) fn read(&mut self, most: usize, timeout: Option<Duration>) -> Result<Vec<u8>> {
+    pub(super) fn read(&mut self, max_bytes: usize, timeout: Option<Duration>) -> Result<Vec<u8>> {
         let (peer, mut bytes) = (
             self.peer.as_mut().ok_or_else(|| closed(&self.label))?,
-            vec![0; most],
+            vec![0; max_bytes],
         );
         let length = peer
             .set_read_timeout(timeout)

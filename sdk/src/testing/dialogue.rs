@@ -8,7 +8,7 @@ use std::rc::Rc;
 use crate::tcp::native::{Peer, with_tcp_server};
 
 #[derive(Debug)]
-enum Step {
+enum DialogueStep {
     Expect(Vec<u8>),
     Reply(Vec<u8>),
     StartTls,
@@ -32,7 +32,7 @@ enum Step {
 /// ```
 #[derive(Clone, Debug, Default)]
 #[must_use]
-pub struct Dialogue(Rc<RefCell<VecDeque<Step>>>);
+pub struct Dialogue(Rc<RefCell<VecDeque<DialogueStep>>>);
 
 impl Dialogue {
     /// A server that expects nothing yet.
@@ -42,17 +42,17 @@ impl Dialogue {
 
     /// Expects the provider to send these bytes, in any number of writes.
     pub fn expect(self, bytes: impl Into<Vec<u8>>) -> Self {
-        self.then(Step::Expect(bytes.into()))
+        self.then(DialogueStep::Expect(bytes.into()))
     }
 
     /// Sends these bytes to the provider.
     pub fn reply(self, bytes: impl Into<Vec<u8>>) -> Self {
-        self.then(Step::Reply(bytes.into()))
+        self.then(DialogueStep::Reply(bytes.into()))
     }
 
     /// Expects the provider to start TLS.
     pub fn expect_tls(self) -> Self {
-        self.then(Step::StartTls)
+        self.then(DialogueStep::StartTls)
     }
 
     /// Runs `operation` against this server. All of its connections share the steps.
@@ -74,8 +74,9 @@ impl Dialogue {
         Ok(result)
     }
 
-    fn then(self, step: Step) -> Self {
-        if !matches!(&step, Step::Expect(bytes) | Step::Reply(bytes) if bytes.is_empty()) {
+    fn then(self, step: DialogueStep) -> Self {
+        if !matches!(&step, DialogueStep::Expect(bytes) | DialogueStep::Reply(bytes) if bytes.is_empty())
+        {
             self.0.borrow_mut().push_back(step);
         }
         self
@@ -83,9 +84,9 @@ impl Dialogue {
 
     fn next_step(&self) -> String {
         match self.0.borrow().front() {
-            Some(Step::Expect(bytes)) => format!("expect(\"{}\")", bytes.escape_ascii()),
-            Some(Step::Reply(bytes)) => format!("reply(\"{}\")", bytes.escape_ascii()),
-            Some(Step::StartTls) => "expect_tls()".to_owned(),
+            Some(DialogueStep::Expect(bytes)) => format!("expect(\"{}\")", bytes.escape_ascii()),
+            Some(DialogueStep::Reply(bytes)) => format!("reply(\"{}\")", bytes.escape_ascii()),
+            Some(DialogueStep::StartTls) => "expect_tls()".to_owned(),
             None => "after the last one".to_owned(),
         }
     }
@@ -94,7 +95,9 @@ impl Dialogue {
     fn advance(&self, length: usize) -> usize {
         let mut steps = self.0.borrow_mut();
         match steps.front_mut() {
-            Some(Step::Expect(bytes) | Step::Reply(bytes)) if length < bytes.len() => {
+            Some(DialogueStep::Expect(bytes) | DialogueStep::Reply(bytes))
+                if length < bytes.len() =>
+            {
                 drop(bytes.drain(..length))
             }
             _ => drop(steps.pop_front()),
@@ -106,7 +109,7 @@ impl Dialogue {
 impl Read for Dialogue {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         let length = match self.0.borrow().front() {
-            Some(Step::Reply(bytes)) => bytes.as_slice().read(buffer)?,
+            Some(DialogueStep::Reply(bytes)) => bytes.as_slice().read(buffer)?,
             Some(_) => panic!(
                 "the provider waits for a reply at the step {}",
                 self.next_step()
@@ -120,7 +123,9 @@ impl Read for Dialogue {
 impl Write for Dialogue {
     fn write(&mut self, sent: &[u8]) -> io::Result<usize> {
         let length = match self.0.borrow().front() {
-            Some(Step::Expect(bytes)) if bytes.starts_with(sent) || sent.starts_with(bytes) => {
+            Some(DialogueStep::Expect(bytes))
+                if bytes.starts_with(sent) || sent.starts_with(bytes) =>
+            {
                 bytes.len().min(sent.len())
             }
             _ => panic!(
@@ -140,7 +145,7 @@ impl Write for Dialogue {
 impl Peer for Dialogue {
     fn start_tls(&mut self) -> io::Result<()> {
         assert!(
-            matches!(self.0.borrow().front(), Some(Step::StartTls)),
+            matches!(self.0.borrow().front(), Some(DialogueStep::StartTls)),
             "the provider started TLS at the step {}",
             self.next_step()
         );

@@ -10,18 +10,18 @@ use pravo_model::{Type, Value, codec, msgpack};
 
 use super::limits::Limits;
 use super::meter::measure;
-use super::sandbox::{CALL, Call, Permissions, scoped};
+use super::sandbox::{CALL, CallState, Permissions, with_thread_local};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 
 #[derive(Default)]
-pub(super) struct Host {
+pub(super) struct TestHost {
     pub(super) limits: Limits,
     pub(super) permissions: Permissions,
     pub(super) warnings: RefCell<Vec<Diagnostic>>,
     pub(super) progress: RefCell<Vec<String>>,
 }
 
-impl Host {
+impl TestHost {
     /// A call before the apply.
     pub(super) fn ask<T>(&self, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
         self.ask_in(Phase::Plan, operation)
@@ -47,18 +47,18 @@ impl Host {
         )
     }
 
-    fn call(&self, phase: Phase, limits: limits::Limits) -> Call {
-        Call {
+    fn call(&self, phase: Phase, limits: limits::Limits) -> CallState {
+        CallState {
             phase: Some(phase),
             limits,
             permissions: self.permissions.clone(),
-            ..Call::default()
+            ..CallState::default()
         }
     }
 
-    fn run<T>(&self, call: Call, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
+    fn run<T>(&self, call: CallState, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
         let _watchdog = super::watchdog::Watchdog::for_call(&call.limits);
-        let ((reply, usage), mut call) = scoped(&CALL, Some(call), || {
+        let ((reply, usage), mut call) = with_thread_local(&CALL, Some(call), || {
             (measure(operation), CALL.take().unwrap_or_default())
         });
         self.progress.borrow_mut().append(&mut call.progress);
@@ -80,7 +80,7 @@ impl Host {
         call.spend(Limit::CpuTime, usage.cpu_time.as_millis());
         call.spend(Limit::WallClock, usage.elapsed.as_millis());
         if let Some(exceeded) = call.exceeded() {
-            return Err(beyond(exceeded));
+            return Err(limit_error(exceeded));
         }
         let failed = reply.has_errors();
         reply
@@ -101,27 +101,30 @@ impl Host {
         self.received_within(value, kind, self.limits.transfer)
     }
 
-    fn received_within(&self, value: &Value, kind: &Type, most: usize) -> Result<Value> {
+    fn received_within(&self, value: &Value, kind: &Type, max_bytes: usize) -> Result<Value> {
         let bytes = msgpack::encode(value, kind).map_err(untransferable)?;
-        if bytes.len() > most {
-            return Err(beyond(self.limits.for_host().exceeded(Limit::Transfer)));
+        if bytes.len() > max_bytes {
+            return Err(limit_error(
+                self.limits.for_host().exceeded(Limit::Transfer),
+            ));
         }
         msgpack::decode(&bytes, kind, any_size()).map_err(untransferable)
     }
 
     /// Checks that a result fits its type and the limit, and is wholly known.
     pub(super) fn result(&self, value: Value, kind: &Type) -> Result<Value> {
-        self.received(&value, kind).and_then(|_| known(value))
+        self.received(&value, kind)
+            .and_then(|_| require_known(value))
     }
 
-    /// Like [`Host::result`], for the result of a data source.
+    /// Like [`TestHost::result`], for the result of a data source.
     pub(super) fn data_result(&self, value: Value, kind: &Type) -> Result<Value> {
         self.received_within(&value, kind, self.limits.for_host().data_result())
-            .and_then(|_| known(value))
+            .and_then(|_| require_known(value))
     }
 }
 
-fn known(result: Value) -> Result<Value> {
+fn require_known(result: Value) -> Result<Value> {
     if !result.is_wholly_known() {
         return Err(Diagnostic::error(
             "Provider returned an unknown value",
@@ -139,7 +142,7 @@ fn any_size() -> codec::Limits {
     }
 }
 
-fn beyond(exceeded: Exceeded) -> Diagnostics {
+fn limit_error(exceeded: Exceeded) -> Diagnostics {
     let is_time = matches!(exceeded.limit, Limit::CpuTime | Limit::WallClock);
     let help = if is_time {
         " A resource type can ask for more time with #[pravo(timeout = \"1h\")]."

@@ -9,7 +9,7 @@ use pravo_model::provider::{OpenedEphemeral, Reply};
 use pravo_model::schema::{Block, listing};
 use pravo_model::{Type, Value};
 
-use super::host::Host;
+use super::host::TestHost;
 use super::limits::Limits;
 use super::sandbox::Permissions;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Result};
@@ -25,7 +25,7 @@ pub struct Lab {
     /// The provider.
     pub server: Server,
     pub(super) configured: Configured,
-    pub(super) host: Host,
+    pub(super) host: TestHost,
     config: Value,
     /// The grants before settings are turned into hosts.
     needs: Grants,
@@ -118,9 +118,9 @@ impl Lab {
         permissions: Permissions,
     ) -> Result<Self> {
         let server = provider.serve();
-        let host = Host {
+        let host = TestHost {
             permissions,
-            ..Host::default()
+            ..TestHost::default()
         };
         let config = Shape::from(&server.schema().provider).complete(config);
         host.ask(|| checked(server.validate_provider(&config)))?;

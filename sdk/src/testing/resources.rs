@@ -12,7 +12,7 @@ use pravo_model::provider::{
 
 use super::Lab;
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
-use crate::provider::{Kind, only};
+use crate::provider::{Kind, only_reply};
 
 const INVALID_PLAN: &str = "Provider produced an invalid plan";
 
@@ -39,7 +39,7 @@ impl Lab {
             },
         )?;
         let planned = self.host.received(&plan.planned, &kind)?;
-        refuse(
+        fail_on_problems(
             INVALID_PLAN,
             assert_plan_valid(shape, &prior, &config, &planned),
         )?;
@@ -73,7 +73,7 @@ impl Lab {
             private: plan.private,
         };
         let result = self.record(type_name, self.ask_apply(type_name, &request)?)?;
-        refuse(
+        fail_on_problems(
             "Provider produced an inconsistent result",
             assert_resource_compatible(
                 &self.server.schema().resources[type_name],
@@ -187,7 +187,7 @@ impl Lab {
 
     fn ask_plan(&self, type_name: &str, request: PlanRequest) -> Result<PlannedObject> {
         self.host.ask(|| {
-            only(
+            only_reply(
                 self.server
                     .plan_all(&self.configured, type_name, &[request]),
             )
@@ -220,7 +220,7 @@ impl Lab {
     }
 }
 
-fn refuse(summary: &str, problems: Vec<Problem>) -> Result<()> {
+fn fail_on_problems(summary: &str, problems: Vec<Problem>) -> Result<()> {
     let errors: Vec<_> = problems
         .into_iter()
         .map(|problem| Diagnostic::error(summary, problem.message).at(problem.path))

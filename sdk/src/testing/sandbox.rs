@@ -28,7 +28,7 @@ impl Permissions {
 
 /// The running call of a [`super::Lab`].
 #[derive(Default)]
-pub(crate) struct Call {
+pub(crate) struct CallState {
     pub(crate) limits: Limits,
     pub(crate) permissions: Permissions,
     /// `None` outside a [`super::Lab`], where a test may change anything.
@@ -38,7 +38,7 @@ pub(crate) struct Call {
     pub(super) used: BTreeMap<Limit, u64>,
 }
 
-impl Call {
+impl CallState {
     pub(crate) fn allows(&self, mutation: Mutation<'_>) -> bool {
         self.phase.is_none_or(|phase| phase.allows(mutation))
     }
@@ -68,13 +68,13 @@ impl Call {
 }
 
 thread_local! {
-    pub(crate) static CALL: RefCell<Option<Call>> = const { RefCell::new(None) };
-    static SKIPPED: Cell<Duration> = const { Cell::new(Duration::ZERO) };
-    static INTERRUPT: RefCell<Option<Duration>> = const { RefCell::new(None) };
+    pub(crate) static CALL: RefCell<Option<CallState>> = const { RefCell::new(None) };
+    static SKIPPED_TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    static INTERRUPT_AT: RefCell<Option<Duration>> = const { RefCell::new(None) };
 }
 
 /// Sets a thread-local variable for the duration of an operation.
-pub(crate) fn scoped<V, T>(
+pub(crate) fn with_thread_local<V, T>(
     key: &'static LocalKey<RefCell<V>>,
     value: V,
     operation: impl FnOnce() -> T,
@@ -86,39 +86,39 @@ pub(crate) fn scoped<V, T>(
 }
 
 /// Accesses the running call, or a default one outside a [`super::Lab`].
-pub(crate) fn call<T>(look: impl FnOnce(&mut Call) -> T) -> T {
-    CALL.with_borrow_mut(|call| look(call.as_mut().unwrap_or(&mut Call::default())))
+pub(crate) fn with_current_call<T>(access: impl FnOnce(&mut CallState) -> T) -> T {
+    CALL.with_borrow_mut(|call| access(call.as_mut().unwrap_or(&mut CallState::default())))
 }
 
 /// Runs `operation` as if the operator pressed Ctrl-C once the provider has paused for a total of
 /// `after`.
 pub fn with_interrupt<T>(after: Duration, operation: impl FnOnce() -> T) -> T {
-    scoped(
-        &INTERRUPT,
-        Some(SKIPPED.get().saturating_add(after)),
+    with_thread_local(
+        &INTERRUPT_AT,
+        Some(SKIPPED_TIME.get().saturating_add(after)),
         operation,
     )
 }
 
 pub(crate) fn stopping() -> bool {
-    INTERRUPT.with_borrow(|at| at.is_some_and(|at| SKIPPED.get() >= at))
-        || call(|call| call.exceeded().is_some())
+    INTERRUPT_AT.with_borrow(|at| at.is_some_and(|at| SKIPPED_TIME.get() >= at))
+        || with_current_call(|call| call.exceeded().is_some())
 }
 
 /// Whether the pause ran to its end.
 pub(crate) fn sleep(duration: Duration) -> bool {
-    SKIPPED.set(SKIPPED.get().saturating_add(duration));
-    call(|call| call.spend(Limit::WallClock, duration.as_nanos().div_ceil(1_000_000)));
+    SKIPPED_TIME.set(SKIPPED_TIME.get().saturating_add(duration));
+    with_current_call(|call| call.spend(Limit::WallClock, duration.as_nanos().div_ceil(1_000_000)));
     !stopping()
 }
 
 pub(crate) fn log(level: impl std::fmt::Debug, message: &str) {
-    call(|call| call.spend(Limit::Log, message.len() + 1));
+    with_current_call(|call| call.spend(Limit::Log, message.len() + 1));
     eprintln!("{level:?}: {message}");
 }
 
 pub(crate) fn progress(message: &str) {
-    call(|call| {
+    with_current_call(|call| {
         call.spend(Limit::Log, message.len() + 1);
         call.progress.push(message.to_owned());
     });

@@ -5,21 +5,21 @@ use quote::quote;
 use syn::parse::{Parse, ParseStream};
 use syn::{DeriveInput, Error, Field, FieldsNamed, Ident, LitInt, LitStr};
 
-use crate::marks::Role;
+use crate::field_options::Role;
 
 const USAGE: &str = "unknown option: a struct accepts name, version and deprecated; a resource \
                      also accepts bulk, repeatable, expires, plans_delete, plan_reads, timeout and \
                      former_name";
 
-pub struct Head {
+pub struct StructOptions {
     /// The constants of `Object` that the options set.
     pub constants: TokenStream,
     plan_reads: Option<Vec<Ident>>,
 }
 
-impl Head {
+impl StructOptions {
     pub fn parse(input: &DeriveInput, fields: &FieldsNamed, role: Role) -> Result<Self, Error> {
-        let (mut name, mut version, mut deprecated, mut more) =
+        let (mut name, mut version, mut deprecated, mut extra_constants) =
             (String::new(), 0_u64, quote!(None), Vec::new());
         let mut plan_reads = None;
         let mut former_names = Vec::<LitStr>::new();
@@ -33,15 +33,15 @@ impl Head {
                     ("name", _) => name = meta.value()?.parse::<LitStr>()?.value(),
                     ("version", _) => version = meta.value()?.parse::<LitInt>()?.base10_parse()?,
                     ("deprecated", _) => deprecated = meta.value()?.parse().map(|text: LitStr| quote!(Some(#text)))?,
-                    ("bulk", _) => more.push(quote! { const BULK: bool = true; }),
-                    ("repeatable", Role::Resource) => more.push(quote! { const REPEATABLE: bool = true; }),
-                    ("expires", Role::Resource) => more.push(quote! { const EXPIRES: bool = true; }),
-                    ("plans_delete", Role::Resource) => more.push(quote! { const PLANS_DELETE: bool = true; }),
+                    ("bulk", _) => extra_constants.push(quote! { const BULK: bool = true; }),
+                    ("repeatable", Role::Resource) => extra_constants.push(quote! { const REPEATABLE: bool = true; }),
+                    ("expires", Role::Resource) => extra_constants.push(quote! { const EXPIRES: bool = true; }),
+                    ("plans_delete", Role::Resource) => extra_constants.push(quote! { const PLANS_DELETE: bool = true; }),
                     ("plan_reads", Role::Resource) => plan_reads = Some(field_names(meta.input, fields)?),
                     ("former_name", Role::Resource) => former_names.push(meta.value()?.parse()?),
                     ("timeout", Role::Resource) => {
-                        let seconds = seconds(&meta.value()?.parse()?)?;
-                        more.push(quote! { const TIMEOUT_SECONDS: ::core::option::Option<u64> = ::core::option::Option::Some(#seconds); });
+                        let seconds = timeout_seconds(&meta.value()?.parse()?)?;
+                        extra_constants.push(quote! { const TIMEOUT_SECONDS: ::core::option::Option<u64> = ::core::option::Option::Some(#seconds); });
                     }
                     _ => return Err(meta.error(USAGE)),
                 }
@@ -53,7 +53,7 @@ impl Head {
             const VERSION: u64 = #version;
             const DEPRECATED: ::core::option::Option<&'static str> = ::core::option::Option::#deprecated;
             const FORMER_NAMES: &'static [&'static str] = &[#(#former_names),*];
-            #(#more)*
+            #(#extra_constants)*
         };
         Ok(Self {
             constants,
@@ -62,7 +62,7 @@ impl Head {
     }
 
     /// Whether the struct has a `plan_reads` that omits this field.
-    pub fn is_unread(&self, field: &Field) -> bool {
+    pub fn is_unread_by_plan(&self, field: &Field) -> bool {
         self.plan_reads
             .as_ref()
             .zip(field.ident.as_ref())
@@ -94,7 +94,7 @@ fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident
         .collect()
 }
 
-fn seconds(text: &LitStr) -> Result<u64, Error> {
+fn timeout_seconds(text: &LitStr) -> Result<u64, Error> {
     let seconds = humantime::parse_duration(&text.value())
         .ok()
         .map(|duration| duration.as_secs());

@@ -47,11 +47,11 @@ const CONFLICTS: [(&str, &[&str], &str); 5] = [
 ];
 
 /// The options of one field, in order.
-pub struct Marks(Vec<(Ident, Option<Expr>)>);
+pub struct FieldOptions(Vec<(Ident, Option<Expr>)>);
 
-impl Marks {
+impl FieldOptions {
     pub fn parse(field: &Field, role: Role) -> Result<Self, Error> {
-        let mut marks = Self(Vec::new());
+        let mut options = Self(Vec::new());
         for attribute in field
             .attrs
             .iter()
@@ -63,13 +63,13 @@ impl Marks {
                     .peek(syn::Token![=])
                     .then(|| meta.value()?.parse())
                     .transpose()?;
-                marks.0.push((meta.path.require_ident()?.clone(), value));
+                options.0.push((meta.path.require_ident()?.clone(), value));
                 Ok(())
             })?;
         }
-        marks.check(role)?;
+        options.check(role)?;
         if role == Role::Resource
-            && marks
+            && options
                 .find(&[
                     "required", "optional", "computed", "default", "flatten", "block",
                 ])
@@ -80,7 +80,7 @@ impl Marks {
                 "this attribute can never be set: mark it `required`, `optional` or `computed`",
             ));
         }
-        Ok(marks)
+        Ok(options)
     }
 
     /// The first option on the field that is one of `words`.
@@ -138,8 +138,8 @@ impl Marks {
     }
 
     /// Generates the calls to `Field`'s builder methods.
-    pub fn calls(&self, field: &Field) -> Result<TokenStream, Error> {
-        let kind = &field.ty;
+    pub fn builder_calls(&self, field: &Field) -> Result<TokenStream, Error> {
+        let field_type = &field.ty;
         let call = |(word, value): &(Ident, Option<Expr>)| match (word.to_string().as_str(), value)
         {
             (
@@ -148,11 +148,11 @@ impl Marks {
                 None,
             ) => Ok(quote!(.#word())),
             ("replace", Some(decide)) => Ok(quote!(.replace_if(#decide))),
-            ("default", Some(default)) => {
-                Ok(quote!(.default_value(&<#kind as ::core::convert::From<_>>::from(#default))))
-            }
-            ("validate", Some(check)) => Ok(quote!(.validate::<#kind, _>(#check))),
-            ("equivalent", Some(compare)) => Ok(quote!(.equivalent::<#kind>(#compare))),
+            ("default", Some(default)) => Ok(
+                quote!(.default_value(&<#field_type as ::core::convert::From<_>>::from(#default))),
+            ),
+            ("validate", Some(check)) => Ok(quote!(.validate::<#field_type, _>(#check))),
+            ("equivalent", Some(compare)) => Ok(quote!(.equivalent::<#field_type>(#compare))),
             ("rename", Some(_)) if self.new_name().is_some() => Ok(TokenStream::new()),
             ("deprecated", Some(reason)) => Ok(quote!(.deprecated(#reason))),
             _ => Err(Error::new_spanned(
@@ -199,11 +199,11 @@ impl Marks {
     /// Compile-time checks that need the field's type, and a warning for an option that is harmless
     /// but has no effect.
     pub fn assertions(&self, field: &Field, role: Role) -> TokenStream {
-        let (kind, is_block) = (&field.ty, self.has("block"));
-        let idle = self.without_effect(role).map(|(word, condition)| {
+        let (field_type, is_block) = (&field.ty, self.has("block"));
+        let warning = self.without_effect(role).map(|(word, condition)| {
             let note = format!("`{word}` has an effect only {condition}");
             quote_spanned!(word.span()=> #[deprecated(note = #note)] const NO_EFFECT: () = (); NO_EFFECT)
         });
-        quote_spanned!(kind.span()=> const _: () = { <#kind as ::pravo_sdk::AttributeValue>::FORM.assert(#is_block); #idle };)
+        quote_spanned!(field_type.span()=> const _: () = { <#field_type as ::pravo_sdk::AttributeValue>::FORM.assert(#is_block); #warning };)
     }
 }
