@@ -169,7 +169,7 @@ fn mismatch_error<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
         Value::Null => format!("{wanted} is required, but the value is not set"),
         Value::Number(number)
             if number.to_f64().is_infinite()
-                || number.as_i64().is_some() && float(number).is_none() =>
+                || (number.as_i64().is_some() && float(number).is_none()) =>
         {
             "the number is too large".to_owned()
         }
@@ -354,13 +354,11 @@ impl<T: AttributeValue> AttributeValue for Attr<T> {
         match value {
             Value::Null => Ok(Attr::Null),
             Value::Unknown => Ok(Attr::Unknown),
-            value => T::from_value(value).map(Attr::Known).or_else(|mismatch| {
-                if mismatch.unknown {
-                    Ok(Attr::Unknown)
-                } else {
-                    Err(mismatch)
-                }
-            }),
+            value => match T::from_value(value) {
+                Ok(known) => Ok(Attr::Known(known)),
+                Err(mismatch) if mismatch.unknown => Ok(Attr::Unknown),
+                Err(mismatch) => Err(mismatch),
+            },
         }
     }
     fn to_value(&self) -> Value {

@@ -69,12 +69,13 @@ impl<'a, C> Context<'a, C> {
     /// The reply to an operation, with its warnings and, after an error, its partial result.
     pub(crate) fn finish<V>(self, result: Result<V>, partial: impl FnOnce(Value) -> V) -> Reply<V> {
         let mut diagnostics = self.warnings.into_inner();
-        let value = result
-            .map_err(|problems| diagnostics.extend(problems.0))
-            .ok();
-        Reply {
-            value: value.or_else(|| self.partial.into_inner().map(partial)),
-            diagnostics,
-        }
+        let value = match result {
+            Ok(value) => Some(value),
+            Err(problems) => {
+                diagnostics.extend(problems.0);
+                self.partial.into_inner().map(partial)
+            }
+        };
+        Reply { value, diagnostics }
     }
 }

@@ -63,7 +63,13 @@ impl Diagnostics {
 
     /// Returns the result's value, or adds its errors and returns `None`.
     pub fn report<T>(&mut self, result: Result<T>) -> Option<T> {
-        result.map_err(|problems| self.0.extend(problems.0)).ok()
+        match result {
+            Ok(value) => Some(value),
+            Err(problems) => {
+                self.0.extend(problems.0);
+                None
+            }
+        }
     }
 
     /// Whether there is an error.

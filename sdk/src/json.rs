@@ -69,13 +69,14 @@ fn encode(value: Value) -> Result<serde_json::Value, Mismatch> {
 }
 
 fn decode(json: &serde_json::Value, depth: usize) -> Result<Value, Mismatch> {
+    if depth > MAX_DEPTH {
+        return Err(wrong(format!(
+            "the value is nested more than {MAX_DEPTH} levels deep"
+        )));
+    }
+
     let inner = |json, step| decode(json, depth + 1).map_err(|error| error.below(step));
     Ok(match json {
-        _ if depth > MAX_DEPTH => {
-            return Err(wrong(format!(
-                "the value is nested more than {MAX_DEPTH} levels deep"
-            )));
-        }
         serde_json::Value::Null => Value::Null,
         serde_json::Value::Bool(truth) => Value::Bool(*truth),
         serde_json::Value::Number(number) => Value::Number(number.as_str().parse().map_err(wrong)?),

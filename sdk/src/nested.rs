@@ -28,16 +28,19 @@ pub(crate) fn rewrite_fields(
     };
     let mut entries = entries.clone();
     for field in fields {
-        let descend = || {
-            Some(rewrite_nested(
+        let mut replacement = rule(field, object, other);
+        if replacement.is_none()
+            && let Some(nesting) = field.nesting()
+        {
+            replacement = Some(rewrite_nested(
                 field,
-                field.nesting()?,
+                nesting,
                 field.value_in(object),
                 field.value_in(other),
                 rule,
-            ))
-        };
-        if let Some(value) = rule(field, object, other).or_else(descend) {
+            ));
+        }
+        if let Some(value) = replacement {
             entries.insert(Name::new_static(field.name), value);
         }
     }
@@ -138,21 +141,25 @@ pub(crate) fn without_fields(
     })
 }
 
+/// The object without its null attributes, at every depth. That is the form in which
+/// [`rewrite_fields`] returns objects, so the two can be compared.
+pub(crate) fn without_nulls(fields: &[Field], object: &Value) -> Value {
+    without_fields(fields, object, |_| false)
+}
+
 /// A configuration with defaults for the attributes that are not set.
 pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
     rewrite_fields(fields, config, &Value::Null, &|field, object, _| {
-        let default = field
-            .default
-            .as_ref()
-            .filter(|_| field.value_in(object).is_null())?;
-        Some(field.nesting().map_or_else(
-            || default.clone(),
-            |nesting| {
-                each(nesting, default, |inner| {
-                    with_defaults(&field.nested, inner)
-                })
-            },
-        ))
+        let default = field.default.as_ref()?;
+        if !field.value_in(object).is_null() {
+            return None;
+        }
+        Some(match field.nesting() {
+            Some(nesting) => each(nesting, default, |inner| {
+                with_defaults(&field.nested, inner)
+            }),
+            None => default.clone(),
+        })
     })
 }
 

@@ -81,38 +81,32 @@ pub fn block<T: Object>() -> Block {
         deprecated: T::DEPRECATED.map(str::to_owned),
         ..Block::default()
     };
-    for Field {
-        name,
-        attribute,
-        is_block,
-        ..
-    } in with_implied_defaults(T::fields())
-    {
-        match attribute {
+
+    for field in with_implied_defaults(T::fields()) {
+        let name = Name::new_static(field.name);
+        match field.attribute {
             Attribute {
                 kind: AttributeKind::Nested(nesting, attributes),
                 description,
                 deprecated,
                 ..
-            } if is_block => {
+            } if field.is_block => {
                 let inner = Block {
                     attributes,
                     description,
                     deprecated,
                     ..Block::default()
                 };
-                block.blocks.insert(
-                    Name::new_static(name),
-                    NestedBlock {
-                        nesting,
-                        block: inner,
-                        min_items: 0,
-                        max_items: 0,
-                    },
-                );
+                let nested = NestedBlock {
+                    nesting,
+                    block: inner,
+                    min_items: 0,
+                    max_items: 0,
+                };
+                block.blocks.insert(name, nested);
             }
             attribute => {
-                block.attributes.insert(Name::new_static(name), attribute);
+                block.attributes.insert(name, attribute);
             }
         }
     }

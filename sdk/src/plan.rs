@@ -13,7 +13,7 @@ use pravo_model::Value;
 use pravo_model::provider::PlanRequest;
 use pravo_model::schema::Nesting;
 
-use crate::nested::{keep_equivalent_spelling, rewrite_fields, with_defaults, without_fields};
+use crate::nested::{keep_equivalent_spelling, rewrite_fields, with_defaults, without_nulls};
 use crate::object::{Change, Field};
 
 /// The part of the plan that the schema determines.
@@ -31,7 +31,7 @@ pub(crate) fn plan_from_schema(fields: &[Field], request: &PlanRequest) -> Value
     };
     if !request.prior.is_null() && !fields.iter().any(is_withdrawn) {
         let unchanged = with_recorded_values(fields, &desired, &prior);
-        if unchanged == without_fields(fields, &request.prior, |_| false) {
+        if unchanged == without_nulls(fields, &request.prior) {
             return unchanged;
         }
     }
@@ -49,13 +49,14 @@ fn unconfigured_value(field: &Field, desired: &Value, prior: &Value) -> Option<V
     if field.attribute.write_only {
         return Some(Value::Null);
     }
-    needs_computed_value(field, desired).then(|| {
-        if prior.is_null() {
-            Value::Unknown
-        } else {
-            field.value_in(prior).clone()
-        }
-    })
+    if !needs_computed_value(field, desired) {
+        return None;
+    }
+    if prior.is_null() {
+        Some(Value::Unknown)
+    } else {
+        Some(field.value_in(prior).clone())
+    }
 }
 
 /// The plan in which all computed attributes keep their values.
@@ -68,23 +69,24 @@ fn with_unknowns(fields: &[Field], desired: &Value, prior: &Value) -> Value {
         if is_needlessly_replacing(field, desired, prior) {
             return Some(field.value_in(prior).clone());
         }
-        unconfigured_value(
-            field,
-            desired,
-            if field.keeps_prior {
-                prior
-            } else {
-                &Value::Null
-            },
-        )
+        let kept = if field.keeps_prior {
+            prior
+        } else {
+            &Value::Null
+        };
+        unconfigured_value(field, desired, kept)
     })
 }
 
 /// Whether a field is configured as before, but would replace the object if it became unknown.
 fn is_needlessly_replacing(field: &Field, desired: &Value, prior: &Value) -> bool {
-    let Some(decide) = field.replaces.filter(|_| !prior.is_null()) else {
+    let Some(decide) = field.replaces else {
         return false;
     };
+    if prior.is_null() {
+        return false;
+    }
+
     if needs_computed_value(field, desired) {
         return decide(Change {
             prior: field.value_in(prior),
@@ -96,7 +98,7 @@ fn is_needlessly_replacing(field: &Field, desired: &Value, prior: &Value) -> boo
     field.always_replaces
         && !field.nested.is_empty()
         && field.value_in(&with_recorded_values(alone, desired, prior))
-            == field.value_in(&without_fields(alone, prior, |_| false))
+            == field.value_in(&without_nulls(alone, prior))
 }
 
 /// Applies a hook's changes, from `seen` to `changed`, to `original`, which may contain unknowns

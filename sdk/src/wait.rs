@@ -66,8 +66,11 @@ impl Wait {
     /// Fails on the first error from `poll`, on timeout, or on interruption. The last two errors
     /// include the last state.
     pub fn until<T>(self, mut poll: impl FnMut() -> Result<Poll<T>>) -> Result<T> {
-        let (what, start, mut slept) = (&self.what, Instant::now(), Duration::ZERO);
-        let (mut pause, mut reported) = (self.first_pause, None);
+        let what = &self.what;
+        let start = Instant::now();
+        let mut slept = Duration::ZERO;
+        let mut pause = self.first_pause;
+        let mut reported = None;
         loop {
             let state = match poll()? {
                 Poll::Ready(value) => return Ok(value),
@@ -92,7 +95,8 @@ impl Wait {
             }
             host::sleep(pause.min(left)).map_err(|_| ended("Interrupted while"))?;
             slept += pause.min(left);
-            (pause, reported) = (pause.saturating_mul(2).min(self.longest_pause), Some(state));
+            pause = pause.saturating_mul(2).min(self.longest_pause);
+            reported = Some(state);
         }
     }
 }

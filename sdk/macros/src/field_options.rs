@@ -58,23 +58,23 @@ impl FieldOptions {
             .filter(|attribute| attribute.path().is_ident("pravo"))
         {
             attribute.parse_nested_meta(|meta| {
-                let value = meta
-                    .input
-                    .peek(syn::Token![=])
-                    .then(|| meta.value()?.parse())
-                    .transpose()?;
+                let value = if meta.input.peek(syn::Token![=]) {
+                    Some(meta.value()?.parse()?)
+                } else {
+                    None
+                };
                 options.0.push((meta.path.require_ident()?.clone(), value));
                 Ok(())
             })?;
         }
         options.check(role)?;
-        if role == Role::Resource
-            && options
-                .find(&[
-                    "required", "optional", "computed", "default", "flatten", "block",
-                ])
-                .is_none()
-        {
+
+        let can_be_set = options
+            .find(&[
+                "required", "optional", "computed", "default", "flatten", "block",
+            ])
+            .is_some();
+        if role == Role::Resource && !can_be_set {
             return Err(Error::new_spanned(
                 &field.ident,
                 "this attribute can never be set: mark it `required`, `optional` or `computed`",
@@ -107,7 +107,9 @@ impl FieldOptions {
     }
 
     fn check(&self, role: Role) -> Result<(), Error> {
-        if let Some(word) = self.find(&["flatten"]).filter(|_| self.0.len() > 1) {
+        if let Some(word) = self.find(&["flatten"])
+            && self.0.len() > 1
+        {
             return Err(Error::new_spanned(
                 word,
                 "`flatten` cannot be combined with other options: put them on the fields of the \
@@ -115,26 +117,29 @@ impl FieldOptions {
             ));
         }
         for (one, others, reason) in CONFLICTS {
-            if let Some(other) = self.find(others).filter(|_| self.has(one)) {
+            if self.has(one)
+                && let Some(other) = self.find(others)
+            {
                 return Err(Error::new_spanned(
                     other,
                     format!("`{one}` and `{other}` are mutually exclusive: {reason}"),
                 ));
             }
         }
-        if let Some(word) = self.find(&["path"]).filter(|_| !self.has("identity")) {
+        if let Some(word) = self.find(&["path"])
+            && !self.has("identity")
+        {
             return Err(Error::new_spanned(word, "`path` requires `identity`"));
         }
-        match self
-            .find(&["identity", "block"])
-            .filter(|_| role == Role::Nested)
+        if role == Role::Nested
+            && let Some(word) = self.find(&["identity", "block"])
         {
-            Some(word) => Err(Error::new_spanned(
+            return Err(Error::new_spanned(
                 word,
                 format!("`{word}` can only be used on a top-level attribute"),
-            )),
-            None => Ok(()),
+            ));
         }
+        Ok(())
     }
 
     /// Generates the calls to `Field`'s builder methods.
@@ -168,38 +173,36 @@ impl FieldOptions {
 
     /// An option that has no effect here, and where it would have one.
     fn without_effect(&self, role: Role) -> Option<(&Ident, &'static str)> {
-        let rules: [(&[&str], _, _); 3] = [
-            (
-                &[
-                    "replace",
-                    "keep_prior",
-                    "identity",
-                    "write_only",
-                    "equivalent",
-                ],
-                role != Role::Unplanned,
-                "in a resource",
-            ),
-            (
-                &["keep_prior"],
-                self.has("computed") && !self.has("default"),
-                "on a computed attribute without a default",
-            ),
-            (
-                &["validate"],
-                self.find(&["required", "optional", "block"]).is_some(),
-                "on an attribute that can be configured",
-            ),
+        let resource_only = [
+            "replace",
+            "keep_prior",
+            "identity",
+            "write_only",
+            "equivalent",
         ];
-        rules.into_iter().find_map(|(words, works, condition)| {
-            Some((self.find(words).filter(|_| !works)?, condition))
-        })
+        if role == Role::Unplanned
+            && let Some(word) = self.find(&resource_only)
+        {
+            return Some((word, "in a resource"));
+        }
+
+        let is_computed_by_provider = self.has("computed") && !self.has("default");
+        if !is_computed_by_provider && let Some(word) = self.find(&["keep_prior"]) {
+            return Some((word, "on a computed attribute without a default"));
+        }
+
+        let is_configurable = self.find(&["required", "optional", "block"]).is_some();
+        if !is_configurable && let Some(word) = self.find(&["validate"]) {
+            return Some((word, "on an attribute that can be configured"));
+        }
+        None
     }
 
     /// Compile-time checks that need the field's type, and a warning for an option that is harmless
     /// but has no effect.
     pub fn assertions(&self, field: &Field, role: Role) -> TokenStream {
-        let (field_type, is_block) = (&field.ty, self.has("block"));
+        let field_type = &field.ty;
+        let is_block = self.has("block");
         let warning = self.without_effect(role).map(|(word, condition)| {
             let note = format!("`{word}` has an effect only {condition}");
             quote_spanned!(word.span()=> #[deprecated(note = #note)] const NO_EFFECT: () = (); NO_EFFECT)

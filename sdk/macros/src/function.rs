@@ -7,15 +7,19 @@ use syn::{Error, FnArg, ItemFn, Pat, ReturnType};
 use crate::object::documentation;
 
 pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
-    let (name, visibility) = (&item.sig.ident, &item.vis);
-    let (label, description) = (name.to_string(), documentation(&item.attrs));
+    let name = &item.sig.ident;
+    let visibility = &item.vis;
+    let label = name.to_string();
+    let description = documentation(&item.attrs);
     let ReturnType::Type(_, output) = &item.sig.output else {
         return Err(Error::new_spanned(
             &item.sig,
             "a provider function must return Result<T, FunctionError>",
         ));
     };
-    let (mut parameters, mut arguments) = (Vec::new(), Vec::new());
+
+    let mut parameters = Vec::new();
+    let mut arguments = Vec::new();
     for (index, input) in item.sig.inputs.iter().enumerate() {
         let FnArg::Typed(input) = input else {
             return Err(Error::new_spanned(
@@ -29,7 +33,8 @@ pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
                 "each parameter must be a plain name, not a pattern",
             ));
         };
-        let (parameter, parameter_type) = (ident.ident.to_string(), &input.ty);
+        let parameter = ident.ident.to_string();
+        let parameter_type = &input.ty;
         parameters.push(quote!(::pravo_sdk::function::parameter::<#parameter_type>(#parameter)));
         arguments
             .push(quote!(::pravo_sdk::function::argument::<#parameter_type>(arguments, #index)?));

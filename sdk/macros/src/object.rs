@@ -35,11 +35,17 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     let struct_options = StructOptions::parse(input, fields, role)?;
     let constants = &struct_options.constants;
     let description = documentation(&input.attrs);
-    let (mut definitions, mut assertions, mut rules) = (Vec::new(), Vec::new(), Vec::new());
-    let (mut readers, mut writers) = (Vec::new(), Vec::new());
-    let (mut flattened, mut flattened_readers) = (Vec::new(), Vec::new());
+
+    let mut definitions = Vec::new();
+    let mut assertions = Vec::new();
+    let mut rules = Vec::new();
+    let mut readers = Vec::new();
+    let mut writers = Vec::new();
+    let mut flattened = Vec::new();
+    let mut flattened_readers = Vec::new();
     for field in &fields.named {
-        let (ident, field_type) = (&field.ident, &field.ty);
+        let ident = &field.ident;
+        let field_type = &field.ty;
         let options = FieldOptions::parse(field, role)?;
         let label = options.new_name().unwrap_or_else(|| attribute_name(field));
         let unread = struct_options
@@ -59,14 +65,15 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
                 format!("another attribute is already called {label}"),
             ));
         }
-        let (builder_calls, description) =
-            (options.builder_calls(field)?, documentation(&field.attrs));
+        let builder_calls = options.builder_calls(field)?;
+        let description = documentation(&field.attrs);
         definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#field_type>(#label).description(#description) #builder_calls #unread);));
         assertions.push(options.assertions(field, role));
-        rules.push(options.find(&RULE_OPTIONS).map_or_else(
-            || quote!(<#field_type as ::pravo_sdk::AttributeValue>::FORM.has_rules()),
-            |_| quote!(true),
-        ));
+        if options.find(&RULE_OPTIONS).is_some() {
+            rules.push(quote!(true));
+        } else {
+            rules.push(quote!(<#field_type as ::pravo_sdk::AttributeValue>::FORM.has_rules()));
+        }
         readers.push((
             label.clone(),
             quote!(#ident: ::pravo_sdk::object::take(&mut members, #label)?),
@@ -130,25 +137,27 @@ fn attribute_name(field: &Field) -> String {
 
 /// The doc comment, without the leading space on each line.
 pub fn documentation(attributes: &[Attribute]) -> String {
-    let lines = attributes
-        .iter()
-        .filter_map(|attribute| match &attribute.meta {
-            Meta::NameValue(pair) if pair.path.is_ident("doc") => match &pair.value {
-                Expr::Lit(ExprLit {
-                    lit: Lit::Str(text),
-                    ..
-                }) => {
-                    let text = text.value();
-                    Some(
-                        text.strip_prefix(' ')
-                            .unwrap_or(&text)
-                            .trim_end()
-                            .to_owned(),
-                    )
-                }
-                _ => None,
-            },
-            _ => None,
-        });
-    lines.collect::<Vec<_>>().join("\n").trim().to_owned()
+    let lines: Vec<_> = attributes.iter().filter_map(documentation_line).collect();
+    lines.join("\n").trim().to_owned()
+}
+
+/// The text of a `#[doc = "…"]` attribute, or `None` for any other attribute.
+fn documentation_line(attribute: &Attribute) -> Option<String> {
+    let Meta::NameValue(pair) = &attribute.meta else {
+        return None;
+    };
+    if !pair.path.is_ident("doc") {
+        return None;
+    }
+    let Expr::Lit(ExprLit {
+        lit: Lit::Str(text),
+        ..
+    }) = &pair.value
+    else {
+        return None;
+    };
+
+    let text = text.value();
+    let line = text.strip_prefix(' ').unwrap_or(&text);
+    Some(line.trim_end().to_owned())
 }

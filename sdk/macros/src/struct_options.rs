@@ -19,8 +19,10 @@ pub struct StructOptions {
 
 impl StructOptions {
     pub fn parse(input: &DeriveInput, fields: &FieldsNamed, role: Role) -> Result<Self, Error> {
-        let (mut name, mut version, mut deprecated, mut extra_constants) =
-            (String::new(), 0_u64, quote!(None), Vec::new());
+        let mut name = String::new();
+        let mut version = 0_u64;
+        let mut deprecated = quote!(None);
+        let mut extra_constants = Vec::new();
         let mut plan_reads = None;
         let mut former_names = Vec::<LitStr>::new();
         for attribute in input
@@ -63,10 +65,10 @@ impl StructOptions {
 
     /// Whether the struct has a `plan_reads` that omits this field.
     pub fn is_unread_by_plan(&self, field: &Field) -> bool {
-        self.plan_reads
-            .as_ref()
-            .zip(field.ident.as_ref())
-            .is_some_and(|(read, name)| !read.contains(name))
+        match (&self.plan_reads, &field.ident) {
+            (Some(read), Some(name)) => !read.contains(name),
+            _ => false,
+        }
     }
 }
 
@@ -80,18 +82,14 @@ fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident
             .iter()
             .any(|field| field.ident.as_ref() == Some(name))
     };
-    let names = list
-        .parse_terminated(Ident::parse, syn::Token![,])?
-        .into_iter();
-    names
-        .map(|name| {
-            if exists(&name) {
-                Ok(name)
-            } else {
-                Err(Error::new_spanned(name, "the struct has no such field"))
-            }
-        })
-        .collect()
+    let mut names = Vec::new();
+    for name in list.parse_terminated(Ident::parse, syn::Token![,])? {
+        if !exists(&name) {
+            return Err(Error::new_spanned(name, "the struct has no such field"));
+        }
+        names.push(name);
+    }
+    Ok(names)
 }
 
 fn timeout_seconds(text: &LitStr) -> Result<u64, Error> {

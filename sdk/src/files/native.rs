@@ -34,15 +34,20 @@ pub fn with_directory<T>(directory: &Path, operation: impl FnOnce() -> T) -> T {
 
 /// Resolves links and `..` in a path. Its last components need not exist.
 fn resolved(path: &Path) -> PathBuf {
-    path.components().fold(PathBuf::new(), |so_far, part| {
-        let next = so_far.join(part);
-        next.canonicalize().unwrap_or_else(|_| {
-            so_far
-                .parent()
-                .filter(|_| part == Component::ParentDir)
-                .map_or(next, Path::to_owned)
-        })
-    })
+    let mut resolved = PathBuf::new();
+    for component in path.components() {
+        let next = resolved.join(component);
+        if let Ok(real) = next.canonicalize() {
+            resolved = real;
+        } else if component == Component::ParentDir
+            && let Some(parent) = resolved.parent()
+        {
+            resolved = parent.to_owned();
+        } else {
+            resolved = next;
+        }
+    }
+    resolved
 }
 
 fn path_error(code: ErrorCode, path: &str, reason: impl Display) -> Error {
@@ -67,14 +72,9 @@ fn check_transfer(path: &str, contents: &[u8]) -> Result<()> {
 }
 
 fn count_created(path: &str) -> Result<()> {
-    spend(
-        path,
-        Limit::Files,
-        locate(path, Access::Write)?
-            .ancestors()
-            .take_while(|entry| !entry.exists())
-            .count(),
-    )
+    let target = locate(path, Access::Write)?;
+    let missing = target.ancestors().take_while(|entry| !entry.exists());
+    spend(path, Limit::Files, missing.count())
 }
 
 /// The grants for an access, each with its real path.
@@ -118,10 +118,13 @@ fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)
     let Some((granted, _)) = grants.iter().find(names_it) else {
         return denied("a hidden file or directory may be written only if a grant names it");
     };
-    let directory = granted
-        .parent()
-        .filter(|_| granted == target)
-        .unwrap_or(granted);
+
+    // If the grant names the target itself, only the directory above the target is created.
+    let directory = if granted == target {
+        granted.parent().unwrap_or(granted)
+    } else {
+        granted
+    };
     fs::create_dir_all(directory).map_err(|error| from_io_error(path, &error))
 }
 
@@ -151,14 +154,13 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
     if target.iter().any(is_git_name) {
         return Err(path_error(ErrorCode::Denied, path, "it belongs to Git"));
     }
-    if access == Access::Write
-        && target
-            .strip_prefix(resolved(&root))
-            .is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root))
-    {
-        return Err(path_error(ErrorCode::Denied, path, reserved::DENIAL));
-    }
     if access == Access::Write {
+        let is_reserved = target
+            .strip_prefix(resolved(&root))
+            .is_ok_and(|below| below.iter().next().is_some_and(reserved::in_root));
+        if is_reserved {
+            return Err(path_error(ErrorCode::Denied, path, reserved::DENIAL));
+        }
         prepare_write(path, &target, grants)?;
     }
     Ok(root.join(path))
@@ -197,7 +199,9 @@ pub fn root() -> String {
 }
 
 pub fn read(path: &str) -> Result<Vec<u8>> {
-    read_unbounded(path).and_then(|contents| check_transfer(path, &contents).map(|()| contents))
+    let contents = read_unbounded(path)?;
+    check_transfer(path, &contents)?;
+    Ok(contents)
 }
 
 pub fn read_unbounded(path: &str) -> Result<Vec<u8>> {

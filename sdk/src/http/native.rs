@@ -58,7 +58,9 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
             "the test has no server; use testing::Script or testing::with_server",
         )
     })??;
-    if let Some(path) = request.save_to.filter(|_| response.is_success()) {
+    if let Some(path) = request.save_to
+        && response.is_success()
+    {
         let body = std::mem::take(&mut response.body);
         files::native::write_unbounded(&path, &body, WriteMode::Atomic, 0o666)
             .map_err(|failure| error(ErrorCode::File, &failure.message))?;

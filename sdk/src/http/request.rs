@@ -54,10 +54,9 @@ pub struct Request {
 impl Request {
     /// A request with any method.
     pub fn new(method: impl Into<String>, url: impl Into<String>) -> Self {
-        let (method, url) = (method.into(), url.into());
         Self {
-            method,
-            url,
+            method: method.into(),
+            url: url.into(),
             headers: Vec::new(),
             body: None,
             timeout: None,

@@ -23,7 +23,8 @@ impl Change<'_> {
     /// than null.
     pub fn alters_entries(self) -> bool {
         let nothing = Entries::new();
-        let [prior, config] = [self.prior, self.config].map(|map| map.as_map().unwrap_or(&nothing));
+        let prior = self.prior.as_map().unwrap_or(&nothing);
+        let config = self.config.as_map().unwrap_or(&nothing);
         prior
             .iter()
             .any(|(key, before)| config.get(key) != Some(before))
@@ -64,15 +65,15 @@ pub struct Field {
 impl Field {
     /// Creates an attribute whose type corresponds to the Rust type `T`.
     pub fn new<T: AttributeValue>(name: &'static str) -> Self {
-        let (attribute, nested) = (
-            Attribute::new(T::kind()),
-            with_implied_defaults(T::nested_fields()),
-        );
+        let attribute = Attribute::new(T::kind());
+        let nested = with_implied_defaults(T::nested_fields());
         let holds = |value: &Value| T::from_value(value).is_ok();
         let holds_null = holds(&Value::Null);
-        let empty = (!holds_null)
-            .then(|| empty_value(&attribute.value_type(), &nested))
-            .filter(holds);
+        let empty = if holds_null {
+            None
+        } else {
+            Some(empty_value(&attribute.value_type(), &nested)).filter(holds)
+        };
         let holds_unknown = holds(&Value::Unknown);
         Self {
             name,
@@ -121,7 +122,11 @@ impl Field {
     /// Sets the description that users see. The values of an enum are added to it.
     #[must_use]
     pub fn description(mut self, text: &str) -> Self {
-        let choices = Vec::from_iter(self.choices.iter().map(|choice| format!("`{choice}`")));
+        let choices: Vec<_> = self
+            .choices
+            .iter()
+            .map(|choice| format!("`{choice}`"))
+            .collect();
         self.attribute.description = match (text, choices.join(", ")) {
             (_, choices) if choices.is_empty() => text.to_owned(),
             ("", choices) => format!("Allowed values: {choices}."),
@@ -205,7 +210,8 @@ impl Field {
     /// A change forces a replacement if the function returns `true`.
     #[must_use]
     pub fn replace_if(mut self, decide: fn(Change<'_>) -> bool) -> Self {
-        (self.replaces, self.always_replaces) = (Some(decide), false);
+        self.replaces = Some(decide);
+        self.always_replaces = false;
         self
     }
 
@@ -243,9 +249,8 @@ impl Field {
         compare: impl Fn(&T, &T) -> bool + 'static,
     ) -> Self {
         let typed = |value: &Value| {
-            T::from_value(value)
-                .ok()
-                .filter(|_| !value.is_null() && value.is_wholly_known())
+            let typed = T::from_value(value).ok()?;
+            (!value.is_null() && value.is_wholly_known()).then_some(typed)
         };
         self.equivalence = Some(Box::new(move |one, other| {
             typed(one)
@@ -284,17 +289,22 @@ impl Field {
         let mut check =
             |object, step| check_fields(&self.nested, object, &path.then(step), diagnostics);
         match (self.nesting(), value) {
-            (Some(Nesting::List), Value::List(objects)) => objects
-                .iter()
-                .zip(0..)
-                .for_each(|(object, index)| check(object, PathStep::Index(index))),
-            (Some(Nesting::Map), Value::Map(objects)) => objects
-                .iter()
-                .for_each(|(key, object)| check(object, PathStep::Key(key.clone()))),
+            (Some(Nesting::List), Value::List(objects)) => {
+                for (object, index) in objects.iter().zip(0..) {
+                    check(object, PathStep::Index(index));
+                }
+            }
+            (Some(Nesting::Map), Value::Map(objects)) => {
+                for (key, object) in objects.iter() {
+                    check(object, PathStep::Key(key.clone()));
+                }
+            }
             // A set element is identified by its value, which may contain secrets.
-            (Some(Nesting::Set), Value::List(objects)) => objects
-                .iter()
-                .for_each(|object| check(object, PathStep::Element("_".to_owned()))),
+            (Some(Nesting::Set), Value::List(objects)) => {
+                for object in objects {
+                    check(object, PathStep::Element("_".to_owned()));
+                }
+            }
             _ => check_fields(&self.nested, value, &path, diagnostics),
         }
     }
@@ -327,7 +337,8 @@ pub(crate) fn with_implied_defaults(mut fields: Vec<Field>) -> Vec<Field> {
             ..
         } = field.attribute;
         if optional && !computed && !write_only && !field.is_block && field.empty.is_some() {
-            (field.default, field.attribute.computed) = (field.empty.clone(), true);
+            field.default = field.empty.clone();
+            field.attribute.computed = true;
         }
     }
     fields

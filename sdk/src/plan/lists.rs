@@ -13,13 +13,11 @@ use crate::object::Field;
 /// The record with its lists in the order of `desired`, and null for each new element.
 pub(super) fn align_with_desired(fields: &[Field], prior: &Value, desired: &Value) -> Value {
     rewrite_fields(fields, prior, desired, &|field, prior, desired| {
-        field
-            .nesting()
-            .filter(|nesting| *nesting == Nesting::List)?;
-        let (old, new) = (
-            field.value_in(prior).as_list()?,
-            field.value_in(desired).as_list()?,
-        );
+        if field.nesting() != Some(Nesting::List) {
+            return None;
+        }
+        let old = field.value_in(prior).as_list()?;
+        let new = field.value_in(desired).as_list()?;
         let pairs = counterparts(&field.nested, old, new).into_iter().zip(new);
         Some(Value::List(
             pairs
@@ -52,22 +50,7 @@ fn counterparts<'v>(
                     || new.iter().all(|element| !field.value_in(element).is_null()))
         })
         .collect();
-    let setting = |field: &Field, element: &Value| match field.nesting() {
-        Some(nesting) => each(nesting, field.value_in(element), |inner| {
-            without_fields(&field.nested, inner, |field| {
-                field.is_computed_by_provider() || field.attribute.write_only
-            })
-        }),
-        None => field.value_in(element).clone(),
-    };
-    pairing.pair_by(|element| {
-        Some(Value::List(
-            configured
-                .iter()
-                .map(|field| setting(field, element))
-                .collect(),
-        ))
-    });
+    pairing.pair_by(|element| Some(configured_values(&configured, element)));
 
     // An edited element is recognised by a value that no other element has, such as its name. A flag
     // is no such value, and neither is an option next to required attributes.
@@ -76,38 +59,56 @@ fn counterparts<'v>(
         .copied()
         .filter(|field| field.attribute.required)
         .collect();
-    for field in if required.is_empty() {
+    let identifying = if required.is_empty() {
         &configured
     } else {
         &required
-    } {
-        let mut counts = BTreeMap::<_, (usize, usize)>::new();
-        old.iter()
-            .for_each(|element| counts.entry(setting(field, element)).or_default().0 += 1);
-        new.iter()
-            .for_each(|element| counts.entry(setting(field, element)).or_default().1 += 1);
+    };
+    for field in identifying {
+        let old_counts = count_values(field, old);
+        let new_counts = count_values(field, new);
         pairing.pair_by(|element| {
-            Some(setting(field, element)).filter(|value| {
-                !matches!(value, Value::Null | Value::Bool(_))
-                    && field.default.as_ref() != Some(value)
-                    && counts.get(value) == Some(&(1, 1))
-            })
+            let value = configured_value(field, element);
+            let is_distinctive = !matches!(value, Value::Null | Value::Bool(_))
+                && field.default.as_ref() != Some(&value);
+            let is_unique =
+                old_counts.get(&value) == Some(&1) && new_counts.get(&value) == Some(&1);
+            (is_distinctive && is_unique).then_some(value)
         });
     }
 
     // Several required attributes may name an element together.
-
-    pairing.pair_by(|element| {
-        (!required.is_empty()).then(|| {
-            Value::List(
-                required
-                    .iter()
-                    .map(|field| setting(field, element))
-                    .collect(),
-            )
-        })
-    });
+    if !required.is_empty() {
+        pairing.pair_by(|element| Some(configured_values(&required, element)));
+    }
     pairing.found
+}
+
+/// A field's value in an element, without nested attributes that are computed or write-only.
+fn configured_value(field: &Field, element: &Value) -> Value {
+    let Some(nesting) = field.nesting() else {
+        return field.value_in(element).clone();
+    };
+    each(nesting, field.value_in(element), |inner| {
+        without_fields(&field.nested, inner, |field| {
+            field.is_computed_by_provider() || field.attribute.write_only
+        })
+    })
+}
+
+/// The values of several fields in an element, as one key.
+fn configured_values(fields: &[&Field], element: &Value) -> Value {
+    let values = fields.iter().map(|field| configured_value(field, element));
+    Value::List(values.collect())
+}
+
+/// How many of the elements have each value of a field.
+fn count_values(field: &Field, elements: &[Value]) -> BTreeMap<Value, usize> {
+    let mut counts = BTreeMap::new();
+    for element in elements {
+        *counts.entry(configured_value(field, element)).or_default() += 1;
+    }
+    counts
 }
 
 struct Pairing<'v> {

@@ -8,7 +8,9 @@ use pravo_model::schema::Nesting;
 use pravo_model::{Path, PathStep, Value};
 
 use super::pairing;
-use crate::nested::{any_field, counterparts, rewrite_fields, with_defaults, without_fields};
+use crate::nested::{
+    any_field, counterparts, rewrite_fields, with_defaults, without_fields, without_nulls,
+};
 use crate::object::{Change, Field};
 
 /// Adds the paths that force a replacement; `objects` are those at `path`.
@@ -25,8 +27,8 @@ pub(crate) fn collect(fields: &[Field], objects: Change<'_>, path: &Path, found:
         let is_yet_to_compute =
             change.prior.is_null() && change.config.is_null() && change.planned.is_unknown();
         if change.planned == change.prior
-            || is_yet_to_compute && !path.steps().is_empty()
-            || is_in_element && is_only_recomputed(field, objects)
+            || (is_yet_to_compute && !path.steps().is_empty())
+            || (is_in_element && is_only_recomputed(field, objects))
         {
             continue;
         }
@@ -64,7 +66,7 @@ fn is_only_recomputed(field: &Field, objects: Change<'_>) -> bool {
         objects.planned,
         objects.prior,
         &recorded,
-    )) == field.value_in(&without_fields(alone, objects.prior, |_| false))
+    )) == field.value_in(&without_nulls(alone, objects.prior))
 }
 
 fn map_change<'a>(change: Change<'a>, inner: impl Fn(&'a Value) -> &'a Value) -> Change<'a> {
@@ -95,46 +97,48 @@ fn collect_nested(
                 found.push(path);
             }
         }
-        Nesting::List => {
-            let length = change.planned.as_list().map_or(0, <[Value]>::len);
-            for index in 0..length {
-                let change = map_change(change, |list| {
-                    list.as_list()
-                        .and_then(|list| list.get(index))
-                        .unwrap_or(&Value::Null)
-                });
-                collect(
-                    fields,
-                    change,
-                    &path.then(PathStep::Index(index as u64)),
-                    found,
-                );
-            }
-            let mut removed = elements(nesting, change.prior).into_iter().skip(length);
-            if removed.any(|prior| forces_replacement(fields, removal(prior))) {
-                found.push(path);
-            }
-        }
-        Nesting::Map => {
-            for key in [change.prior, change.planned]
-                .into_iter()
-                .filter_map(Value::as_map)
-                .flat_map(|map| map.keys())
-                .collect::<BTreeSet<_>>()
-            {
-                collect(
-                    fields,
-                    map_change(change, |map| map.attribute(key)),
-                    &path.then(PathStep::Key(key.clone())),
-                    found,
-                );
-            }
-        }
+        Nesting::List => collect_in_list(fields, change, path, found),
+        Nesting::Map => collect_in_map(fields, change, &path, found),
         Nesting::Set => {
             if !is_updatable_set(fields, change) {
                 found.push(path);
             }
         }
+    }
+}
+
+/// Compares the elements of a list by index. If the removal of an element forces a replacement, the
+/// path of the whole list is added.
+fn collect_in_list(fields: &[Field], change: Change<'_>, path: Path, found: &mut Vec<Path>) {
+    let length = change.planned.as_list().map_or(0, <[Value]>::len);
+    for index in 0..length {
+        let element = map_change(change, |list| {
+            list.as_list()
+                .and_then(|list| list.get(index))
+                .unwrap_or(&Value::Null)
+        });
+        let element_path = path.then(PathStep::Index(index as u64));
+        collect(fields, element, &element_path, found);
+    }
+
+    let mut removed = elements(Nesting::List, change.prior)
+        .into_iter()
+        .skip(length);
+    if removed.any(|prior| forces_replacement(fields, removal(prior))) {
+        found.push(path);
+    }
+}
+
+/// Compares the entries of a map by key, including those that are added or removed.
+fn collect_in_map(fields: &[Field], change: Change<'_>, path: &Path, found: &mut Vec<Path>) {
+    let keys: BTreeSet<_> = [change.prior, change.planned]
+        .into_iter()
+        .filter_map(Value::as_map)
+        .flat_map(|map| map.keys())
+        .collect();
+    for key in keys {
+        let entry = map_change(change, |map| map.attribute(key));
+        collect(fields, entry, &path.then(PathStep::Key(key.clone())), found);
     }
 }
 
@@ -157,8 +161,9 @@ fn forces_replacement(fields: &[Field], element: Change<'_>) -> bool {
 /// Whether the recorded elements of a set can be paired with the planned ones so that no pair, and
 /// no element that is left over, forces a replacement.
 fn is_updatable_set(fields: &[Field], set: Change<'_>) -> bool {
-    let [old, config, new] =
-        [set.prior, set.config, set.planned].map(|set| set.as_list().unwrap_or_default());
+    let old = set.prior.as_list().unwrap_or_default();
+    let config = set.config.as_list().unwrap_or_default();
+    let new = set.planned.as_list().unwrap_or_default();
     let configs = configurations(fields, config, new);
     let can_become = |prior: &Value, to: usize| {
         let change = Change {
@@ -179,7 +184,10 @@ fn is_updatable_set(fields: &[Field], set: Change<'_>) -> bool {
 
 /// The configuration of each planned element of a set.
 fn configurations(fields: &[Field], config: &[Value], planned: &[Value]) -> Vec<Value> {
-    let desired = Vec::from_iter(config.iter().map(|element| with_defaults(fields, element)));
+    let desired: Vec<_> = config
+        .iter()
+        .map(|element| with_defaults(fields, element))
+        .collect();
     let plans = counterparts(fields, &desired, planned);
     planned
         .iter()

@@ -18,13 +18,7 @@ fn collect(fields: &[Field], prefix: &str, docs: &mut BlockDocs) {
     for field in fields {
         let path = format!("{prefix}{}", field.name);
         collect(&field.nested, &format!("{path}."), docs);
-        let default = field
-            .default
-            .as_ref()
-            .filter(|_| !field.attribute.sensitive);
-        let default = default.and_then(|value| {
-            String::from_utf8(json::encode_bytes(value, &field.attribute.value_type()).ok()?).ok()
-        });
+        let default = documented_default(field);
         if default.is_some() || field.always_replaces {
             docs.insert(
                 path,
@@ -35,4 +29,14 @@ fn collect(fields: &[Field], prefix: &str, docs: &mut BlockDocs) {
             );
         }
     }
+}
+
+/// A field's default as JSON. The default of a sensitive attribute is not shown.
+fn documented_default(field: &Field) -> Option<String> {
+    if field.attribute.sensitive {
+        return None;
+    }
+    let default = field.default.as_ref()?;
+    let encoded = json::encode_bytes(default, &field.attribute.value_type()).ok()?;
+    String::from_utf8(encoded).ok()
 }

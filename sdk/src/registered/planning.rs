@@ -66,10 +66,14 @@ impl<R: Resource> Registered<R> {
             diagnostics: Diagnostics::default(),
         };
         if request.proposed.is_null() {
-            if let Some(context) = draft.context.as_ref().filter(|_| !request.prior.is_null()) {
+            if let Some(context) = &draft.context
+                && !request.prior.is_null()
+            {
                 match self.decode(&request.prior) {
                     Ok(recorded) if R::is_kept(&recorded) => draft.object = request.prior.clone(),
-                    Ok(recorded) => _ = draft.diagnostics.report(plan_delete(&recorded, context)),
+                    Ok(recorded) => {
+                        draft.diagnostics.report(plan_delete(&recorded, context));
+                    }
                     Err(mismatch) => draft.diagnostics = mismatch.into(),
                 }
             }
@@ -84,10 +88,13 @@ impl<R: Resource> Registered<R> {
                 // A check needs the real values, so it is deferred until the apply if the struct
                 // cannot represent them.
                 let whole = self.has_blanks.then(|| self.decode(&request.config));
-                if let (Some(context), Ok(config)) = (
-                    &draft.context,
-                    whole.as_ref().map_or(Ok(&plan.config), Result::as_ref),
-                ) {
+                let config = match &whole {
+                    Some(decoded) => decoded.as_ref().ok(),
+                    None => Some(&plan.config),
+                };
+                if let Some(context) = &draft.context
+                    && let Some(config) = config
+                {
                     plan.diagnostics.report(R::validate_with(config, context));
                 }
                 if !plan.diagnostics.has_errors() {

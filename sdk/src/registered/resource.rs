@@ -75,27 +75,25 @@ impl<R: Resource> AnyResource for Registered<R> {
             .iter()
             .map(|object| Context::with_private(configuration, &object.private))
             .collect();
+
+        // Only the objects that can be decoded are passed on. The others keep their place in
+        // `decoded`, so that each reply is at the position of its object.
         let mut asked = Vec::with_capacity(objects.len());
-        let decoded: Vec<_> = objects
-            .iter()
-            .zip(&contexts)
-            .map(|(object, context)| {
-                self.decode(&object.value)
-                    .map(|typed| asked.push((typed, context)))
-            })
-            .collect();
+        let mut decoded = Vec::with_capacity(objects.len());
+        for (object, context) in objects.iter().zip(&contexts) {
+            match self.decode(&object.value) {
+                Ok(typed) => {
+                    asked.push((typed, context));
+                    decoded.push(Ok(()));
+                }
+                Err(mismatch) => decoded.push(Err(mismatch)),
+            }
+        }
+
         let mut answers = R::read_all(asked).into_iter();
-        let too_few = || {
-            Err(Diagnostic::error(
-                "Missing result",
-                "read_all returned fewer results than objects. This is a bug in the provider.",
-            )
-            .into())
-        };
-        let results = decoded.into_iter().map(|decoded| {
-            decoded
-                .map_err(Diagnostics::from)
-                .and_then(|()| answers.next().unwrap_or_else(too_few))
+        let results = decoded.into_iter().map(|decoded| match decoded {
+            Ok(()) => answers.next().unwrap_or_else(|| Err(missing_result())),
+            Err(mismatch) => Err(Diagnostics::from(mismatch)),
         });
         results
             .zip(contexts)
@@ -114,34 +112,11 @@ impl<R: Resource> AnyResource for Registered<R> {
             configuration,
             &request.private,
             &request.planned,
-            |context| {
-                let implemented = |method: &str| {
-                    if location == ObjectLocation::Service && context.ran_default.get() {
-                        Err(not_implemented(R::NAME, method))
-                    } else {
-                        Ok(())
-                    }
-                };
-                if request.planned.is_null() {
-                    let recorded = self.decode(&request.prior)?;
-                    return if R::is_kept(&recorded) {
-                        Ok(None)
-                    } else {
-                        R::delete(recorded, context)?;
-                        implemented("delete").map(|()| None)
-                    };
-                }
-                let planned = self.decode_planned(request)?;
-                if request.prior.is_null() {
-                    R::create(planned, context)
-                } else {
-                    let updated = R::update(self.decode(&request.prior)?, planned, context)?;
-                    implemented("update").map(|()| updated)
-                }
-                .map(Some)
-            },
+            |context| self.apply_change(request, context, location),
         );
-        if let Some(object) = reply.value.as_ref().filter(|_| !reply.has_errors()) {
+        if !reply.has_errors()
+            && let Some(object) = &reply.value
+        {
             reply
                 .diagnostics
                 .extend(left_unknown(R::NAME, &object.value));
@@ -161,6 +136,41 @@ impl<R: Resource> AnyResource for Registered<R> {
 }
 
 impl<R: Resource> Registered<R> {
+    /// Calls the type's `delete`, `create` or `update`. Returns `None` after a deletion.
+    fn apply_change(
+        &self,
+        request: &ApplyRequest,
+        context: &Context<'_, R::Configuration>,
+        location: ObjectLocation,
+    ) -> Result<Option<R>> {
+        // The default methods change only the record, which would leave a service's object as it is.
+        let check_implemented = |method: &str| {
+            if location == ObjectLocation::Service && context.ran_default.get() {
+                Err(not_implemented(R::NAME, method))
+            } else {
+                Ok(())
+            }
+        };
+
+        if request.planned.is_null() {
+            let recorded = self.decode(&request.prior)?;
+            if !R::is_kept(&recorded) {
+                R::delete(recorded, context)?;
+                check_implemented("delete")?;
+            }
+            return Ok(None);
+        }
+
+        let planned = self.decode_planned(request)?;
+        if request.prior.is_null() {
+            return R::create(planned, context).map(Some);
+        }
+
+        let updated = R::update(self.decode(&request.prior)?, planned, context)?;
+        check_implemented("update")?;
+        Ok(Some(updated))
+    }
+
     fn run_with_context(
         &self,
         configuration: &dyn Any,
@@ -244,6 +254,14 @@ impl<R: Resource> Registered<R> {
     }
 }
 
+fn missing_result() -> Diagnostics {
+    Diagnostic::error(
+        "Missing result",
+        "read_all returned fewer results than objects. This is a bug in the provider.",
+    )
+    .into()
+}
+
 fn not_implemented(type_name: &str, method: &str) -> Diagnostics {
     let detail = format!(
         "The object in the service was left as it is. The provider has to implement `{method}`, \
@@ -296,10 +314,11 @@ fn drop_removed(stored: &mut serde_json::Value, kind: &Type) {
     match (stored, kind) {
         (Object(attributes), Type::Object(kinds)) => {
             attributes.retain(|name, value| {
-                kinds
-                    .get(name.as_str())
-                    .inspect(|kind| drop_removed(value, kind))
-                    .is_some()
+                let Some(kind) = kinds.get(name.as_str()) else {
+                    return false;
+                };
+                drop_removed(value, kind);
+                true
             });
         }
         (Object(entries), Type::Map(kind)) => entries

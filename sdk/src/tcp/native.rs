@@ -118,27 +118,17 @@ impl Stream {
     }
 
     pub(super) fn read(&mut self, max_bytes: usize, timeout: Option<Duration>) -> Result<Vec<u8>> {
-        let (peer, mut bytes) = (
-            self.peer.as_mut().ok_or_else(|| closed(&self.label))?,
-            vec![0; max_bytes],
-        );
+        let peer = self.peer.as_mut().ok_or_else(|| closed(&self.label))?;
+        let mut bytes = vec![0; max_bytes];
         let length = peer
             .set_read_timeout(timeout)
             .and_then(|()| peer.read(&mut bytes))
             .map_err(|error| {
-                let is_late = matches!(
-                    error.kind(),
-                    io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock
-                );
-                failure(
-                    &self.label,
-                    if is_late {
-                        ErrorCode::Timeout
-                    } else {
-                        ErrorCode::Lost
-                    },
-                    error,
-                )
+                let code = match error.kind() {
+                    io::ErrorKind::TimedOut | io::ErrorKind::WouldBlock => ErrorCode::Timeout,
+                    _ => ErrorCode::Lost,
+                };
+                failure(&self.label, code, error)
             })?;
         bytes.truncate(length);
         Ok(bytes)

@@ -82,11 +82,13 @@ impl TestHost {
         if let Some(exceeded) = call.exceeded() {
             return Err(limit_error(exceeded));
         }
-        let failed = reply.has_errors();
-        reply
-            .value
-            .filter(|_| !failed)
-            .ok_or(Diagnostics(reply.diagnostics))
+
+        if !reply.has_errors()
+            && let Some(value) = reply.value
+        {
+            return Ok(value);
+        }
+        Err(Diagnostics(reply.diagnostics))
     }
 
     /// A value as the provider receives it.

@@ -39,7 +39,8 @@ fn invalid_grants(error: impl ToString) -> Diagnostic {
 
 /// The grants once the operator has approved the hosts that the configuration names.
 fn approved(needs: &Grants, config: &Value) -> Result<Grants> {
-    let (mut grants, variables) = (needs.clone(), |name: &str| std::env::var(name).ok());
+    let mut grants = needs.clone();
+    let variables = |name: &str| std::env::var(name).ok();
     grants
         .net
         .extend(needs.pins_for(config, &variables).map_err(invalid_grants)?);
@@ -139,7 +140,8 @@ impl Lab {
     /// Changes the grants the way an approved `$allow` such as `{"net": ["api.example.com"]}` does.
     /// Afterwards, anything not granted is denied.
     pub fn allow(&mut self, allow: &str) -> Result<()> {
-        let (allow, needs) = (Allow::parse(allow).map_err(invalid_grants)?, &self.needs);
+        let allow = Allow::parse(allow).map_err(invalid_grants)?;
+        let needs = &self.needs;
         allow
             .asked()
             .check_wildcards(needs)
@@ -199,7 +201,8 @@ impl Lab {
         })?;
         let kind = listing::value_type(&schema.block, self.block(Kind::Managed, type_name)?);
         let request = listing::request(Shape::from(&schema.block).complete(filter), limit);
-        let (name, request) = (listing::name(type_name), self.host.sent(&request, &kind)?);
+        let name = listing::name(type_name);
+        let request = self.host.sent(&request, &kind)?;
         let answer = self
             .host
             .ask(|| self.server.read_data(&self.configured, &name, &request))?;

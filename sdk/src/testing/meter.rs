@@ -61,7 +61,9 @@ pub(super) fn measure<T>(operation: impl FnOnce() -> T) -> (T, Usage) {
     PEAK.set(0);
     // One allocation shows whether the allocator counts.
     drop(std::hint::black_box(Box::new(0_u8)));
-    let (start, cpu_start) = (Instant::now(), thread_time());
+
+    let start = Instant::now();
+    let cpu_start = thread_time();
     let result = operation();
     let memory = (PEAK.get() > 0).then(|| PEAK.get().unsigned_abs());
     let cpu_time = thread_time()

@@ -22,10 +22,8 @@ impl Lab {
         let (sent, kind) = self.validated(Kind::Managed, type_name, config)?;
         let shape = Shape::from(self.block(Kind::Managed, type_name)?);
         let private = self.private(type_name, prior);
-        let (prior, config) = (
-            self.host.received(prior, &kind)?,
-            self.host.received(&sent, &kind)?,
-        );
+        let prior = self.host.received(prior, &kind)?;
+        let config = self.host.received(&sent, &kind)?;
         let proposed = self
             .host
             .sent(&proposed_new(shape, &prior, &config), &kind)?;
@@ -61,11 +59,10 @@ impl Lab {
             return self.create(type_name, config);
         }
         let block = self.block(Kind::Managed, type_name)?;
-        let (shape, kind) = (Shape::from(block), block.value_type());
-        let (sent, received) = (
-            |value: &Value| self.host.sent(value, &kind),
-            |value: &Value| self.host.received(value, &kind),
-        );
+        let shape = Shape::from(block);
+        let kind = block.value_type();
+        let sent = |value: &Value| self.host.sent(value, &kind);
+        let received = |value: &Value| self.host.received(value, &kind);
         let request = ApplyRequest {
             prior: sent(prior)?,
             planned: sent(&plan.planned)?,

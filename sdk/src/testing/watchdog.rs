@@ -17,7 +17,8 @@ pub(super) struct Watchdog {
 
 impl Watchdog {
     pub(super) fn for_call(limits: &Limits) -> Self {
-        let (test, limit) = (std::thread::current(), limits.time(Limit::WallClock));
+        let test = std::thread::current();
+        let limit = limits.time(Limit::WallClock);
         Self::start(limit + GRACE, move || {
             // The test runner would capture `eprintln!` and lose it.
             let _ = writeln!(
@@ -32,7 +33,9 @@ impl Watchdog {
     fn start(time: Duration, expired: impl FnOnce() + Send + 'static) -> Self {
         let (_alive, dropped) = channel();
         std::thread::spawn(move || {
-            (dropped.recv_timeout(time) == Err(RecvTimeoutError::Timeout)).then(expired)
+            if dropped.recv_timeout(time) == Err(RecvTimeoutError::Timeout) {
+                expired();
+            }
         });
         Self { _alive }
     }
