@@ -89,7 +89,10 @@ impl<'de, T: Deserialize<'de>> Deserialize<'de> for Attr<T> {
 #[derive(Clone, Copy)]
 pub struct Form {
     is_object: bool,
+    /// Whether a nested struct has an option that needs its fields to be reachable, such as a
+    /// default.
     has_rules: bool,
+    /// How many collections are wrapped around the innermost type.
     collections: usize,
 }
 
@@ -162,6 +165,7 @@ pub trait AttributeValue: Sized {
     fn to_value(&self) -> Value;
 }
 
+/// The error for a value that cannot be converted. `wanted` describes the type, such as "a list".
 fn mismatch_error<T>(value: &Value, wanted: &str) -> Result<T, Mismatch> {
     let unknown = value.is_unknown();
     let problem = match value {
@@ -210,12 +214,13 @@ scalar!(bool, Type::Bool, "a boolean", value => value.as_bool(), this => Value::
 scalar!(String, Type::String, "a string", value => value.as_str().map(str::to_owned), this => Value::string(this.as_str()));
 scalar!(Number, Type::Number, "a number", value => number(value).cloned(), this => Value::Number(this.clone()));
 scalar!(i64, Type::Number, "a 64-bit integer", value => number(value).and_then(Number::as_i64), this => Value::integer(*this));
-// The shortest decimal keeps a configured 0.1 as it is. No value stands for NaN or infinity: as an
-// unknown, it fails the operation that returns it.
+// The shortest decimal keeps a configured 0.1 as it is. No `Value` stands for NaN or infinity, so
+// those become unknown, which fails the operation that returns them.
 scalar!(f64, Type::Number, "a number", value => number(value).and_then(float), this => this.to_string().parse().map_or(Value::Unknown, Value::Number));
 scalar!(Value, Type::Dynamic, "a value", value => Some(value.clone()), this => this.clone());
 
-/// A fraction is rounded, but a 64-bit integer is not, because it may be an ID.
+/// Converts a number to `f64`. A fraction is rounded, but a 64-bit integer that would have to be
+/// rounded gives `None`, because it may be an ID.
 fn float(number: &Number) -> Option<f64> {
     let float = number.to_f64();
     let is_kept = |integer: i64| float.to_string() == integer.to_string();

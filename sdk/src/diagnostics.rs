@@ -98,7 +98,8 @@ impl From<crate::files::Error> for Diagnostics {
     }
 }
 
-/// One implementation for all errors would conflict with those that providers have for their own.
+/// Lets `?` convert common errors to diagnostics. A blanket implementation for all errors would
+/// conflict with the implementations that providers have for their own error types.
 macro_rules! from_errors {
     ($($error:ty),+) => {$(
         impl From<$error> for Diagnostics {

@@ -73,7 +73,8 @@ fn encode(value: &Value, kind: &Type) -> Coded<Vec<u8>> {
     })
 }
 
-/// An object that cannot be encoded is reported when the operation returns it.
+/// Sends a partly created object to the host, without its write-only values. An object that cannot
+/// be encoded is skipped here, and is reported when the operation returns it.
 pub(crate) fn save_checkpoint<O: crate::Object>(object: &O, private: &[u8]) {
     let value = crate::nested::without_fields(&O::fields(), &object.to_value(), |field| {
         field.attribute.write_only
@@ -116,7 +117,8 @@ fn path(path: Path) -> types::Path {
     path.0.into_iter().map(step).collect()
 }
 
-/// A reply with its value encoded; an undecodable request or unencodable value is a diagnostic too.
+/// Encodes the value of a reply, and converts its diagnostics. If the request could not be decoded
+/// or the value cannot be encoded, there is no value and the diagnostics say why.
 fn coded<T, V>(
     reply: Coded<Reply<T>>,
     encode: impl FnOnce(T) -> Coded<V>,
@@ -294,8 +296,8 @@ fn plan_outcome(reply: Coded<Reply<PlannedObject>>, kind: &Type) -> types::PlanO
     }
 }
 
-/// Serves all requests that could be decoded in one call, and keeps the errors for the others in
-/// their positions.
+/// Passes all requests that could be decoded to `serve` at once. The results are in the order of
+/// the requests, with the decoding error in the place of each request that had one.
 fn together<Q, A>(
     requests: impl Iterator<Item = Coded<Q>>,
     serve: impl FnOnce(&[Q]) -> Vec<A>,

@@ -44,12 +44,15 @@ pub struct Cluster {
 
 /// Sends requests concurrently. The results are in the same order, and share one size limit.
 pub fn send_all(requests: Vec<Request>) -> Vec<Result<Response>> {
+    // A request whose body could not be encoded is not sent. Its error takes its place in the
+    // results.
     let labels: Vec<_> = requests.iter().map(Request::checked_label).collect();
     let valid = requests
         .into_iter()
         .zip(&labels)
         .filter(|(_, label)| label.is_ok())
         .map(|(request, _)| request);
+
     let mut results = backend::send_all(valid.collect()).into_iter();
     let mut next = |label: String| match results.next() {
         Some(result) => result.map(|response| response.with_request_label(label)),

@@ -8,8 +8,8 @@ use pravo_model::{Name, Value};
 
 use crate::object::Field;
 
-/// Returns a field's new value, given the object and its counterpart. `None` keeps the value and
-/// descends into it.
+/// Returns a field's new value, given the field, the object that it belongs to, and the counterpart
+/// of that object. `None` keeps the value, and applies the rule to the objects nested in it.
 pub(crate) type FieldRule<'a> = &'a dyn Fn(&Field, &Value, &Value) -> Option<Value>;
 
 /// Applies a rule to every field at every depth. Null attributes are left out, as in what the host
@@ -96,6 +96,7 @@ pub(crate) fn counterparts<'v>(
     if others.is_empty() {
         return found;
     }
+
     let key = |element: &Value| {
         without_fields(fields, element, |field| {
             field.is_computed_by_provider() || field.attribute.write_only
@@ -105,6 +106,7 @@ pub(crate) fn counterparts<'v>(
     for other in others {
         unused.entry(key(other)).or_default().push(other);
     }
+
     // Elements that set more of the optional computed attributes choose first.
     let mut waiting: Vec<_> = elements.iter().zip(&mut found).collect();
     waiting.sort_by_key(|(element, _)| {
@@ -163,7 +165,8 @@ pub(crate) fn with_defaults(fields: &[Field], config: &Value) -> Value {
     })
 }
 
-/// The object with the spelling of `earlier` wherever both have equivalent values.
+/// Returns `object` with the values of `earlier` wherever a field's `equivalent` function says that
+/// the two mean the same.
 pub(crate) fn keep_equivalent_spelling(fields: &[Field], object: Value, earlier: &Value) -> Value {
     if !any_field(fields, |field| field.equivalence.is_some()) {
         return object;
@@ -175,7 +178,7 @@ pub(crate) fn keep_equivalent_spelling(fields: &[Field], object: Value, earlier:
     })
 }
 
-/// Whether any field at any depth is selected.
+/// Whether `selected` holds for any field at any depth.
 pub(crate) fn any_field(fields: &[Field], selected: fn(&Field) -> bool) -> bool {
     fields
         .iter()

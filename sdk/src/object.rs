@@ -33,8 +33,8 @@ pub trait Object: Sized {
     const PLANS_DELETE: bool = false;
     /// `#[pravo(timeout = "1h")]`: how long a create, update or delete may take.
     const TIMEOUT_SECONDS: Option<u64> = None;
-    /// `#[pravo(former_name = "…")]`: the names that earlier releases had for the type, whose records
-    /// can move to it.
+    /// `#[pravo(former_name = "…")]`: the names that earlier releases had for the type, whose
+    /// records can move to it.
     const FORMER_NAMES: &'static [&'static str] = &[];
     /// Whether any field at any depth has a default, a check or a similar option.
     #[doc(hidden)]

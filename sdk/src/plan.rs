@@ -2,8 +2,8 @@
 //!
 //! At every depth, defaults are applied to unconfigured attributes and write-only values are
 //! dropped. If anything differs from the record, every unconfigured computed attribute becomes
-//! unknown, unless it is marked `keep_prior` or that alone would replace the object. The resource's own
-//! hooks run next, and finally the changes that force a replacement are determined.
+//! unknown, unless it is marked `keep_prior` or that alone would replace the object. The resource's
+//! own hooks run next, and finally the changes that force a replacement are determined.
 
 mod lists;
 mod pairing;
@@ -24,11 +24,14 @@ pub(crate) fn plan_from_schema(fields: &[Field], request: &PlanRequest) -> Value
         &request.prior,
     );
     let prior = lists::align_with_desired(fields, &request.prior, &desired);
+
     // The host proposes null for a computed object that was configured and no longer is.
     let is_withdrawn = |field: &Field| {
         needs_computed_value(field, &desired)
             && field.value_in(&request.proposed) != field.value_in(&request.prior)
     };
+
+    // If nothing differs from the record, the computed attributes keep their values.
     if !request.prior.is_null() && !fields.iter().any(is_withdrawn) {
         let unchanged = with_recorded_values(fields, &desired, &prior);
         if unchanged == without_nulls(fields, &request.prior) {
@@ -64,6 +67,8 @@ fn with_recorded_values(fields: &[Field], desired: &Value, prior: &Value) -> Val
     rewrite_fields(fields, desired, prior, &unconfigured_value)
 }
 
+/// The plan for a create or a change, in which computed attributes are unknown unless they are
+/// kept.
 fn with_unknowns(fields: &[Field], desired: &Value, prior: &Value) -> Value {
     rewrite_fields(fields, desired, prior, &|field, desired, prior| {
         if is_needlessly_replacing(field, desired, prior) {
@@ -101,8 +106,9 @@ fn is_needlessly_replacing(field: &Field, desired: &Value, prior: &Value) -> boo
             == field.value_in(&without_nulls(alone, prior))
 }
 
-/// Applies a hook's changes, from `seen` to `changed`, to `original`, which may contain unknowns
-/// that the struct cannot represent.
+/// Applies the changes of a planning hook to `original`, which may contain unknown values that the
+/// struct cannot represent. The hook was given `seen` and has turned it into `changed`. Whatever
+/// the hook has left alone keeps its value from `original`.
 pub(crate) fn apply_hook_changes(
     fields: &[Field],
     original: &Value,
@@ -115,6 +121,7 @@ pub(crate) fn apply_hook_changes(
     let Value::Map(mut entries) = changed else {
         return changed;
     };
+
     for field in fields
         .iter()
         .filter(|field| field.value_in(original) != field.value_in(seen))

@@ -1,4 +1,5 @@
-//! Types of a provider behind object-safe traits: values in, values out.
+//! Puts a provider's types behind object-safe traits, whose methods take and return [`Value`]s in
+//! place of the provider's structs.
 
 mod docs;
 mod list;
@@ -71,6 +72,7 @@ impl<T: Object> Registered<T> {
             apply_seconds: T::TIMEOUT_SECONDS,
             ..ResourceSchema::default()
         };
+
         let has_write_only = any_field(&fields, |field| field.attribute.write_only);
         let needs_substitutes =
             any_field(&fields, |field| lacks_null(field) || lacks_unknown(field));
@@ -132,6 +134,8 @@ impl<T: Object> Registered<T> {
         diagnostics
     }
 
+    /// Runs the checks of the fields, and then `validate_struct`. The latter is skipped if the
+    /// configuration has an unknown value that the struct cannot represent.
     fn check(&self, config: &Value, validate_struct: fn(&T, &mut Diagnostics)) -> Diagnostics {
         let mut diagnostics = self.check_fields(config);
         match self.decode(config) {
@@ -143,10 +147,12 @@ impl<T: Object> Registered<T> {
     }
 }
 
+/// Whether a field can be null although its Rust type cannot represent that.
 fn lacks_null(field: &Field) -> bool {
     field.empty.is_some() && (!field.attribute.required || field.attribute.write_only)
 }
 
+/// Whether a field can be unknown in a plan although its Rust type cannot represent that.
 fn lacks_unknown(field: &Field) -> bool {
     field.is_computed_by_provider() && !field.holds_unknown
 }
@@ -167,7 +173,8 @@ fn configured_state<C: 'static>(configuration: &dyn Any) -> Result<&C> {
         .ok_or_else(|| Diagnostic::error("Wrong configuration type", detail).into())
 }
 
-/// Runs an operation with its context, and gathers its warnings and partial result.
+/// Runs an operation with its context, and gathers its warnings. `value` converts the result of the
+/// operation, and `partial` converts what it has saved if it fails.
 fn run_with_context<C: 'static, T, V>(
     configuration: &dyn Any,
     operation: impl FnOnce(&Context<'_, C>) -> Result<T>,

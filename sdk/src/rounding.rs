@@ -1,4 +1,4 @@
-//! Undoes what an `f64` does to a number such as `1/3`, which has more digits than that can hold.
+//! Restores numbers such as `1/3`, which lose digits when they pass through an `f64` field.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,8 @@ pub(crate) fn restore_exact_numbers(mut result: Value, expected: &Value) -> Valu
     result
 }
 
-/// Maps the rounded form of each number to the number. One that needs no rounding stands for itself.
+/// Maps the rounded form of each number in `value` to that number. If several numbers have the same
+/// rounded form, one that needs no rounding takes precedence.
 fn collect_exact_numbers<'v>(value: &'v Value, exact: &mut BTreeMap<Value, &'v Value>) {
     match value {
         Value::List(elements) => elements

@@ -82,6 +82,7 @@ impl Wait {
                     format!("The last state was: {state}"),
                 )
             };
+
             let left = self.timeout.saturating_sub(start.elapsed().max(slept));
             if left.is_zero() {
                 return Err(ended(&format!(
@@ -90,6 +91,7 @@ impl Wait {
                 ))
                 .into());
             }
+
             if reported.as_ref() != Some(&state) {
                 host::progress(&format!("waiting for {what}: {state}"));
             }

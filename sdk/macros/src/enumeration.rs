@@ -11,6 +11,7 @@ pub fn derive(input: &DeriveInput) -> Result<TokenStream, Error> {
             "this macro can only be derived for an enum",
         ));
     };
+
     let name = &input.ident;
     let variants: Vec<_> = data.variants.iter().map(|variant| &variant.ident).collect();
     let labels: Vec<_> = data.variants.iter().map(label).collect::<Result<_, _>>()?;
@@ -46,6 +47,7 @@ fn label(variant: &Variant) -> Result<String, Error> {
         }
         label.extend(letter.to_lowercase());
     }
+
     for attribute in variant
         .attrs
         .iter()

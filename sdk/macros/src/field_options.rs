@@ -16,7 +16,7 @@ pub enum Role {
     Nested,
 }
 
-/// Options that are mutually exclusive, with the reason.
+/// Each row has an option, the options that it cannot be combined with, and the reason.
 const CONFLICTS: [(&str, &[&str], &str); 5] = [
     (
         "identity",
@@ -46,7 +46,8 @@ const CONFLICTS: [(&str, &[&str], &str); 5] = [
     ),
 ];
 
-/// The options of one field, in order.
+/// The options of one field, in order. Each is a name, and the expression after its `=` if it has
+/// one.
 pub struct FieldOptions(Vec<(Ident, Option<Expr>)>);
 
 impl FieldOptions {
@@ -67,6 +68,7 @@ impl FieldOptions {
                 Ok(())
             })?;
         }
+
         options.check(role)?;
 
         let can_be_set = options
@@ -106,6 +108,7 @@ impl FieldOptions {
         self.find(&[word]).is_some()
     }
 
+    /// Fails if the options contradict each other, or are not allowed in a struct with this role.
     fn check(&self, role: Role) -> Result<(), Error> {
         if let Some(word) = self.find(&["flatten"])
             && self.0.len() > 1
@@ -171,7 +174,8 @@ impl FieldOptions {
         self.0.iter().map(call).collect()
     }
 
-    /// An option that has no effect here, and where it would have one.
+    /// Finds an option that has no effect on this field. Also returns where it would have one, for
+    /// the warning.
     fn without_effect(&self, role: Role) -> Option<(&Ident, &'static str)> {
         let resource_only = [
             "replace",
@@ -203,6 +207,8 @@ impl FieldOptions {
     pub fn assertions(&self, field: &Field, role: Role) -> TokenStream {
         let field_type = &field.ty;
         let is_block = self.has("block");
+
+        // A macro cannot emit a warning on stable Rust, so it uses a deprecated constant instead.
         let warning = self.without_effect(role).map(|(word, condition)| {
             let note = format!("`{word}` has an effect only {condition}");
             quote_spanned!(word.span()=> #[deprecated(note = #note)] const NO_EFFECT: () = (); NO_EFFECT)

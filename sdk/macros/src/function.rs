@@ -6,6 +6,8 @@ use syn::{Error, FnArg, ItemFn, Pat, ReturnType};
 
 use crate::object::documentation;
 
+/// Emits the function unchanged, and a module of the same name whose `definition()` describes and
+/// calls it.
 pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
     let name = &item.sig.ident;
     let visibility = &item.vis;
@@ -39,6 +41,7 @@ pub fn expand(item: &ItemFn) -> Result<TokenStream, Error> {
         arguments
             .push(quote!(::pravo_sdk::function::argument::<#parameter_type>(arguments, #index)?));
     }
+
     Ok(quote! {
         #item
         #[doc = concat!("The provider function `", #label, "`.")]

@@ -18,6 +18,7 @@ const RULE_OPTIONS: [&str; 7] = [
     "sensitive",
 ];
 
+/// Implements `Object` for a struct, and also `AttributeValue` if the struct is nested.
 pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
     let Data::Struct(data) = &input.data else {
         return Err(Error::new_spanned(
@@ -31,6 +32,7 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
             "the struct must have named fields",
         ));
     };
+
     let name = &input.ident;
     let struct_options = StructOptions::parse(input, fields, role)?;
     let constants = &struct_options.constants;
@@ -51,6 +53,8 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
         let unread = struct_options
             .is_unread_by_plan(field)
             .then(|| quote!(.unread_by_plan()));
+
+        // A flattened struct contributes its own fields, and reads them from the same object.
         if options.has("flatten") {
             rules.push(quote!(<#field_type as ::pravo_sdk::Object>::HAS_RULES));
             definitions.push(quote!(for field in <#field_type as ::pravo_sdk::Object>::fields() { fields.push(field #unread); }));
@@ -59,12 +63,14 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
             flattened.push(quote!(::pravo_sdk::Object::to_value(&self.#ident)));
             continue;
         }
+
         if readers.iter().any(|(other, _)| *other == label) {
             return Err(Error::new_spanned(
                 ident,
                 format!("another attribute is already called {label}"),
             ));
         }
+
         let builder_calls = options.builder_calls(field)?;
         let description = documentation(&field.attrs);
         definitions.push(quote!(fields.push(::pravo_sdk::Field::new::<#field_type>(#label).description(#description) #builder_calls #unread);));
@@ -80,12 +86,14 @@ pub fn derive(input: &DeriveInput, role: Role) -> Result<TokenStream, Error> {
         ));
         writers.push(quote!((#label, ::pravo_sdk::AttributeValue::to_value(&self.#ident))));
     }
+
     // Read the attributes in name order, so that no lookups are needed.
     readers.sort_by(|(a, _), (b, _)| a.cmp(b));
     let readers = readers
         .into_iter()
         .map(|(_, reader)| reader)
         .chain(flattened_readers);
+
     let members = (!writers.is_empty()).then(|| quote!(let mut members = value.members();));
     let nested = (role == Role::Nested).then(|| attribute_value(name));
     Ok(quote! {

@@ -11,9 +11,11 @@ const USAGE: &str = "unknown option: a struct accepts name, version and deprecat
                      also accepts bulk, repeatable, expires, plans_delete, plan_reads, timeout and \
                      former_name";
 
+/// The options on a struct, as opposed to those on its fields.
 pub struct StructOptions {
     /// The constants of `Object` that the options set.
     pub constants: TokenStream,
+    /// The fields that `plan_reads(…)` lists, if the struct has that option.
     plan_reads: Option<Vec<Ident>>,
 }
 
@@ -25,6 +27,7 @@ impl StructOptions {
         let mut extra_constants = Vec::new();
         let mut plan_reads = None;
         let mut former_names = Vec::<LitStr>::new();
+
         for attribute in input
             .attrs
             .iter()
@@ -50,6 +53,7 @@ impl StructOptions {
                 Ok(())
             })?;
         }
+
         let constants = quote! {
             const NAME: &'static str = #name;
             const VERSION: u64 = #version;
@@ -72,7 +76,7 @@ impl StructOptions {
     }
 }
 
-/// Parses `(a, b)`.
+/// Parses a list such as `(a, b)`, and checks that the struct has a field of each name.
 fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident>, Error> {
     let list;
     syn::parenthesized!(list in input);
@@ -82,6 +86,7 @@ fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident
             .iter()
             .any(|field| field.ident.as_ref() == Some(name))
     };
+
     let mut names = Vec::new();
     for name in list.parse_terminated(Ident::parse, syn::Token![,])? {
         if !exists(&name) {
@@ -92,6 +97,7 @@ fn field_names(input: ParseStream<'_>, fields: &FieldsNamed) -> Result<Vec<Ident
     Ok(names)
 }
 
+/// Parses a duration such as `"1h"`.
 fn timeout_seconds(text: &LitStr) -> Result<u64, Error> {
     let seconds = humantime::parse_duration(&text.value())
         .ok()

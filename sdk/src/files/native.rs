@@ -57,6 +57,7 @@ fn path_error(code: ErrorCode, path: &str, reason: impl Display) -> Error {
     }
 }
 
+/// Counts usage towards a limit of the running call, and fails if any limit is now exceeded.
 fn spend(path: &str, limit: Limit, amount: usize) -> Result<()> {
     with_current_call(|call| {
         call.spend(limit, amount);
@@ -71,6 +72,7 @@ fn check_transfer(path: &str, contents: &[u8]) -> Result<()> {
         .map_err(|exceeded| path_error(ErrorCode::TooLarge, path, exceeded))
 }
 
+/// Counts the entries on `path` that do not exist yet towards the limit on created files.
 fn count_created(path: &str) -> Result<()> {
     let target = locate(path, Access::Write)?;
     let missing = target.ancestors().take_while(|entry| !entry.exists());
@@ -100,8 +102,8 @@ fn grants_for(root: &Path, access: Access) -> Vec<(PathBuf, FileGrant)> {
         .collect()
 }
 
-/// Applies the host's rules for changes to the grants that contain `target`, and creates the granted
-/// directory as the host does.
+/// Applies the host's rules for writing to `grants`, which are the grants that contain `target`.
+/// Then creates the granted directory, as the host does.
 fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)>) -> Result<()> {
     let denied = |reason| Err(path_error(ErrorCode::Denied, path, reason));
     grants.retain(|(_, grant)| with_current_call(|call| call.allows(Mutation::File(grant))));
@@ -110,6 +112,7 @@ fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)
             "files may be changed only in an apply, or by a data source whose grant has during_plan",
         );
     }
+
     let names_it = |(directory, _): &&(PathBuf, _)| {
         target
             .strip_prefix(directory)
@@ -137,6 +140,7 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
             message: format!("{path:?} is not a valid path"),
         });
     }
+
     let not_granted = || {
         path_error(
             ErrorCode::Denied,
@@ -151,6 +155,7 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
     if grants.is_empty() {
         return Err(not_granted());
     }
+
     if target.iter().any(is_git_name) {
         return Err(path_error(ErrorCode::Denied, path, "it belongs to Git"));
     }
@@ -204,6 +209,7 @@ pub fn read(path: &str) -> Result<Vec<u8>> {
     Ok(contents)
 }
 
+/// Reads a file without the transfer limit, which does not apply to the file of a request's body.
 pub fn read_unbounded(path: &str) -> Result<Vec<u8>> {
     with_granted_path(path, Access::Read, |target| fs::read(target))
 }
@@ -213,6 +219,7 @@ pub fn write(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<(
     write_unbounded(path, contents, how, mode)
 }
 
+/// Writes a file without the transfer limit, which does not apply to a response that is saved.
 pub fn write_unbounded(path: &str, contents: &[u8], how: WriteMode, mode: u32) -> Result<()> {
     count_created(path)?;
     spend(path, Limit::Written, contents.len())?;

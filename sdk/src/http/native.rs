@@ -36,6 +36,7 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
         with_current_call(|call| call.transfer(body.len()))
             .map_err(|exceeded| error(ErrorCode::TooLarge, &exceeded.to_string()))
     };
+
     let host = host_of(&request).ok_or_else(|| {
         error(
             ErrorCode::Invalid,
@@ -51,6 +52,7 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
                 .map_err(|failure| error(ErrorCode::File, &failure.message))?,
         );
     }
+
     let answer = SERVER.with_borrow_mut(|server| server.as_mut().map(|server| server(&request)));
     let mut response = answer.ok_or_else(|| {
         error(
@@ -58,6 +60,7 @@ pub(crate) fn send(mut request: Request) -> Result<Response> {
             "the test has no server; use testing::Script or testing::with_server",
         )
     })??;
+
     if let Some(path) = request.save_to
         && response.is_success()
     {
@@ -81,6 +84,8 @@ fn host_of(request: &Request) -> Option<Host> {
         .ok()
 }
 
+/// Applies the host's rules to a request: whether its host is granted, whether it may be sent in
+/// this phase, and whether a list of allowed requests admits it.
 fn check(call: &CallState, request: &Request, host: &Host) -> std::result::Result<(), Denial> {
     let in_cluster = current_cluster()
         .and_then(|cluster| request.url.strip_prefix(&cluster.server))
@@ -92,6 +97,7 @@ fn check(call: &CallState, request: &Request, host: &Host) -> std::result::Resul
     {
         grants.grant_for(host)?;
     }
+
     let target = in_cluster.unwrap_or(request.path());
     let (path, query) = target.split_once('?').unwrap_or((target, ""));
     let path = if path.is_empty() { "/" } else { path };
@@ -112,6 +118,7 @@ fn check(call: &CallState, request: &Request, host: &Host) -> std::result::Resul
         headers: &headers,
         body,
     };
+
     request.check_sendable()?;
     request.aws_scope(&call.permissions.grants)?;
     if !call.allows(Mutation::Request) {

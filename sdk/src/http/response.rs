@@ -124,6 +124,8 @@ impl Response {
         }
     }
 
+    /// The start of the body on one line and after a colon, for the end of an error message. Empty
+    /// if the body is blank.
     fn quote(&self) -> String {
         let start = String::from_utf8_lossy(self.body.get(..MAX_QUOTED).unwrap_or(&self.body));
         let line = start.split_whitespace().collect::<Vec<_>>().join(" ");

@@ -44,15 +44,19 @@ pub struct Field {
     pub(crate) attribute: Attribute,
     pub(crate) default: Option<Value>,
     pub(crate) keeps_prior: bool,
+    /// Whether the attribute is marked `identity`.
     pub(crate) identifies: bool,
     pub(crate) is_path: bool,
+    /// Decides whether a change forces a replacement. `None` if no change does.
     pub(crate) replaces: Option<fn(Change<'_>) -> bool>,
     pub(crate) always_replaces: bool,
     /// The fields of the nested struct that this attribute is or contains, if any.
     pub(crate) nested: Vec<Field>,
     /// The substitute for null, if the Rust type cannot represent null.
     pub(crate) empty: Option<Value>,
+    /// Whether the Rust type can represent an unknown value.
     pub(crate) holds_unknown: bool,
+    /// Whether the Rust type can represent null.
     holds_null: bool,
     choices: &'static [&'static str],
     /// The placeholder that the planning hooks get if they do not read this field.
@@ -241,8 +245,8 @@ impl Field {
         self
     }
 
-    /// Sets the function that tells whether two values mean the same to the service. If so, the planned
-    /// or recorded one is kept. The function gets only values that are set and known.
+    /// Sets the function that tells whether two values mean the same to the service. If so, the
+    /// planned or recorded one is kept. The function gets only values that are set and known.
     #[must_use]
     pub fn equivalent<T: AttributeValue + 'static>(
         mut self,
@@ -286,6 +290,7 @@ impl Field {
         for problem in self.checks.iter().filter_map(|check| check(value).err()) {
             diagnostics.push(Diagnostic::error(problem.summary, problem.detail).at(path.clone()));
         }
+
         let mut check =
             |object, step| check_fields(&self.nested, object, &path.then(step), diagnostics);
         match (self.nesting(), value) {
@@ -310,6 +315,7 @@ impl Field {
     }
 }
 
+/// The zero value of a type. An object has the defaults or empty values of its `nested` fields.
 fn empty_value(kind: &Type, nested: &[Field]) -> Value {
     match kind {
         Type::Bool => false.into(),

@@ -1,5 +1,5 @@
-//! Finds the recorded element for each element of a list, so that a kept value such as an ID follows
-//! its element when others are added, removed or moved.
+//! Finds the recorded element for each element of a list, so that a kept value such as an ID
+//! follows its element when others are added, removed or moved.
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -31,6 +31,8 @@ pub(super) fn align_with_desired(fields: &[Field], prior: &Value, desired: &Valu
     })
 }
 
+/// Finds the old element for each new element, in three rounds: by all configured values, by a
+/// single value that is unique, and by the required values together.
 fn counterparts<'v>(
     fields: &[Field],
     old: &'v [Value],
@@ -41,6 +43,7 @@ fn counterparts<'v>(
         new,
         found: vec![None; new.len()],
     };
+
     // A computed attribute tells elements apart only if all of them configure it.
     let configured: Vec<&Field> = fields
         .iter()
@@ -52,8 +55,8 @@ fn counterparts<'v>(
         .collect();
     pairing.pair_by(|element| Some(configured_values(&configured, element)));
 
-    // An edited element is recognised by a value that no other element has, such as its name. A flag
-    // is no such value, and neither is an option next to required attributes.
+    // An edited element is recognised by a value that no other element has, such as its name. A
+    // flag is no such value, and neither is an option next to required attributes.
     let required: Vec<_> = configured
         .iter()
         .copied()
@@ -112,6 +115,7 @@ fn count_values(field: &Field, elements: &[Value]) -> BTreeMap<Value, usize> {
 }
 
 struct Pairing<'v> {
+    /// The old elements, with `None` for those that are already paired.
     unused: Vec<Option<&'v Value>>,
     new: &'v [Value],
     /// The old element for each new one.

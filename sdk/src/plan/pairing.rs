@@ -1,4 +1,5 @@
-//! Decides whether the items on one side can each have their own partner on the other.
+//! Bipartite matching: decides whether the items on one side can each have their own partner on the
+//! other.
 
 use std::collections::VecDeque;
 
@@ -12,7 +13,9 @@ pub(super) fn exists(
     seekers.all(|seeker| assign_partner(seeker, &mut holders, &fits))
 }
 
-/// Finds a partner for one more seeker. If all that fit are taken, their holders move on to others.
+/// Finds a partner for one more seeker, by a breadth-first search for an augmenting path. `holders`
+/// has the seeker that holds each partner. If all partners that fit are taken, their holders move
+/// on to other partners.
 fn assign_partner(
     seeker: usize,
     holders: &mut [Option<usize>],
@@ -25,6 +28,7 @@ fn assign_partner(
     let mut movers = VecDeque::from([(seeker, None)]);
     while let Some(mover @ (seeker, _)) = movers.pop_front() {
         let is_available = |partner: &usize| holders[*partner].is_none() && fits(seeker, *partner);
+        // If a fitting partner is free, every seeker on the path to it moves one place.
         if let Some(partner) = (0..holders.len()).find(is_available) {
             wanted_by[partner] = Some(mover);
             let mut vacant = Some(partner);
@@ -36,6 +40,8 @@ fn assign_partner(
             }
             return true;
         }
+
+        // Otherwise, ask the holders of the fitting partners to look for others.
         for (partner, holder) in holders.iter().enumerate() {
             if let Some(holder) = *holder
                 && wanted_by[partner].is_none()

@@ -13,7 +13,8 @@ use crate::nested::{
 };
 use crate::object::{Change, Field};
 
-/// Adds the paths that force a replacement; `objects` are those at `path`.
+/// Adds the paths of the changes that force a replacement to `found`. `objects` has the recorded,
+/// configured and planned versions of the object at `path`.
 pub(crate) fn collect(fields: &[Field], objects: Change<'_>, path: &Path, found: &mut Vec<Path>) {
     let is_in_element = path
         .steps()
@@ -32,6 +33,7 @@ pub(crate) fn collect(fields: &[Field], objects: Change<'_>, path: &Path, found:
         {
             continue;
         }
+
         let path = path.then(PathStep::Attribute(field.name.into()));
         if field.replaces.is_some_and(|decide| decide(change)) {
             found.push(path.clone());
@@ -46,8 +48,8 @@ fn has_replace_option(field: &Field) -> bool {
     field.replaces.is_some()
 }
 
-/// Whether a field differs only in values that the provider has yet to compute. An edited element of
-/// a list or set may lose its recorded ones, but the user has not changed them.
+/// Whether a field differs only in values that the provider has yet to compute. An edited element
+/// of a list or set may lose its recorded values, although the user has not changed them.
 fn is_only_recomputed(field: &Field, objects: Change<'_>) -> bool {
     let change = map_change(objects, |object| part(object, field.name));
     if field.is_computed_by_provider() && change.planned.is_unknown() {
@@ -56,6 +58,7 @@ fn is_only_recomputed(field: &Field, objects: Change<'_>) -> bool {
     if change.planned.is_wholly_known() || !change.config.is_wholly_known() {
         return false;
     }
+
     let alone = std::slice::from_ref(field);
     let recorded = |field: &Field, planned: &Value, prior: &Value| {
         let is_unknown = field.value_in(planned).is_unknown();
@@ -77,6 +80,7 @@ fn map_change<'a>(change: Change<'a>, inner: impl Fn(&'a Value) -> &'a Value) ->
     }
 }
 
+/// Like [`collect`], for an attribute that contains nested objects with these `fields`.
 fn collect_nested(
     fields: &[Field],
     nesting: Nesting,
@@ -173,6 +177,7 @@ fn is_updatable_set(fields: &[Field], set: Change<'_>) -> bool {
         };
         !forces_replacement(fields, change)
     };
+
     let cannot_go = (0..old.len()).filter(|from| forces_replacement(fields, removal(&old[*from])));
     let cannot_come = (0..new.len()).filter(|to| !can_become(&Value::Null, *to));
     // If each side has a pairing, one pairing serves both (the Mendelsohn-Dulmage theorem).

@@ -50,6 +50,7 @@ impl<R: Resource> Registered<R> {
         drafts.into_iter().map(|draft| self.finish(draft)).collect()
     }
 
+    /// Applies the schema's rules to a request, and runs the hooks that plan one object at a time.
     fn draft<'a>(
         &self,
         request: &'a PlanRequest,
@@ -65,6 +66,8 @@ impl<R: Resource> Registered<R> {
             plan: None,
             diagnostics: Diagnostics::default(),
         };
+
+        // A null proposal asks for a deletion.
         if request.proposed.is_null() {
             if let Some(context) = &draft.context
                 && !request.prior.is_null()
@@ -79,12 +82,14 @@ impl<R: Resource> Registered<R> {
             }
             return draft;
         }
+
         draft.object = plan_from_schema(&self.fields, request);
         match self.typed_plan(request, &draft.object) {
             Ok(mut plan) => {
                 let may_differ =
                     self.needs_substitutes || self.has_blanks || !request.config.is_wholly_known();
                 draft.seen = may_differ.then(|| plan.planned.to_value());
+
                 // A check needs the real values, so it is deferred until the apply if the struct
                 // cannot represent them.
                 let whole = self.has_blanks.then(|| self.decode(&request.config));
@@ -97,6 +102,7 @@ impl<R: Resource> Registered<R> {
                 {
                     plan.diagnostics.report(R::validate_with(config, context));
                 }
+
                 if !plan.diagnostics.has_errors() {
                     R::plan(&mut plan);
                 }
@@ -136,6 +142,7 @@ impl<R: Resource> Registered<R> {
         ))
     }
 
+    /// Merges the hooks' changes into the plan, and determines which changes force a replacement.
     fn finish(&self, draft: Draft<'_, R>) -> Reply<PlannedObject> {
         let Draft {
             request,
@@ -145,6 +152,7 @@ impl<R: Resource> Registered<R> {
             plan,
             diagnostics: Diagnostics(mut diagnostics),
         } = draft;
+
         let mut requires_replace = Vec::new();
         if let Some(plan) = plan {
             planned = match seen {
@@ -160,6 +168,7 @@ impl<R: Resource> Registered<R> {
             requires_replace = plan.replace;
             diagnostics.extend(plan.diagnostics.0);
         }
+
         if !request.prior.is_null() && !request.proposed.is_null() && !planned.is_null() {
             let change = Change {
                 prior: &request.prior,
@@ -170,6 +179,7 @@ impl<R: Resource> Registered<R> {
         }
         requires_replace.sort();
         requires_replace.dedup();
+
         let private = context
             .as_ref()
             .map_or_else(|| request.private.clone(), Context::private);
@@ -205,9 +215,10 @@ fn plan_delete<R: Resource>(
     .into())
 }
 
-/// Reports that the hooks are deferred until the apply. For a bare scalar that is evident from the
-/// type; inside a collection it is easy to miss, so the author's tests get a warning. Users do not:
-/// they cannot act on it, and the type may not have any hooks.
+/// Reports that the hooks are deferred until the apply, because the value at `path` is unknown. For
+/// a top-level attribute that is evident from its type. Inside a collection it is easy to miss, so
+/// the author's native tests get a warning. Users do not: they cannot act on it, and the type may
+/// not have any hooks.
 fn report_deferred_hooks(type_name: &str, path: Path, diagnostics: &mut Diagnostics) {
     let detail = format!(
         "{path} is not known yet, so {type_name} runs its own checks and planning during the \

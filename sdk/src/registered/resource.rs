@@ -13,7 +13,7 @@ use crate::nested::{keep_equivalent_spelling, rewrite_fields, with_defaults, wit
 use crate::resource::Resource;
 use crate::rounding::restore_exact_numbers;
 
-/// Where the objects of a type are.
+/// Where the objects of a type exist: in a remote service, or only in the record or a local file.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum ObjectLocation {
     Service,
@@ -143,7 +143,8 @@ impl<R: Resource> Registered<R> {
         context: &Context<'_, R::Configuration>,
         location: ObjectLocation,
     ) -> Result<Option<R>> {
-        // The default methods change only the record, which would leave a service's object as it is.
+        // The default methods change only the record, which would leave a service's object as it
+        // is.
         let check_implemented = |method: &str| {
             if location == ObjectLocation::Service && context.ran_default.get() {
                 Err(not_implemented(R::NAME, method))
@@ -185,7 +186,8 @@ impl<R: Resource> Registered<R> {
         })
     }
 
-    /// `expected` is the plan or the record that the operation has started from.
+    /// Converts the result of an operation into its reply. `expected` is the plan or the record
+    /// that the operation has started from, whose exact numbers and spellings are kept.
     fn reply(
         &self,
         context: Context<'_, R::Configuration>,
@@ -297,6 +299,7 @@ fn upgrade<R: Resource>(kind: &Type, version: u64, stored: &[u8]) -> Result<Valu
     if !stored.is_object() {
         return Err(broken("The record is not a JSON object.".to_owned()).into());
     }
+
     if version != R::VERSION {
         stored = R::upgrade(version, stored)?;
     }

@@ -13,6 +13,7 @@ use super::meter::measure;
 use super::sandbox::{CALL, CallState, Permissions, with_thread_local};
 use crate::diagnostics::{Diagnostic, DiagnosticExt, Diagnostics, Result};
 
+/// Stands in for pravo's side of the sandbox, and collects the warnings and progress of the calls.
 #[derive(Default)]
 pub(super) struct TestHost {
     pub(super) limits: Limits,
@@ -22,7 +23,7 @@ pub(super) struct TestHost {
 }
 
 impl TestHost {
-    /// A call before the apply.
+    /// Makes a call in which the provider may change nothing.
     pub(super) fn ask<T>(&self, operation: impl FnOnce() -> Reply<T>) -> Result<T> {
         self.ask_in(Phase::Plan, operation)
     }
@@ -61,6 +62,7 @@ impl TestHost {
         let ((reply, usage), mut call) = with_thread_local(&CALL, Some(call), || {
             (measure(operation), CALL.take().unwrap_or_default())
         });
+
         self.progress.borrow_mut().append(&mut call.progress);
         self.warnings.borrow_mut().extend(
             reply
@@ -69,6 +71,7 @@ impl TestHost {
                 .filter(|diagnostic| !diagnostic.error)
                 .cloned(),
         );
+
         if usage.memory.is_none() && self.limits.memory != Limits::default().memory {
             return Err(Diagnostic::error(
                 "Memory is not counted",

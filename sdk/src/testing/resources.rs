@@ -36,6 +36,7 @@ impl Lab {
                 private,
             },
         )?;
+
         let planned = self.host.received(&plan.planned, &kind)?;
         fail_on_problems(
             INVALID_PLAN,
@@ -58,6 +59,7 @@ impl Lab {
             self.delete(type_name, prior)?;
             return self.create(type_name, config);
         }
+
         let block = self.block(Kind::Managed, type_name)?;
         let shape = Shape::from(block);
         let kind = block.value_type();
@@ -78,6 +80,7 @@ impl Lab {
                 &received(&result)?,
             ),
         )?;
+
         let identity = &self.server.schema().resources[type_name].identity;
         let is_empty = |part: &Value| part.is_null() || part.as_str() == Some("");
         if identity
@@ -203,6 +206,7 @@ impl Lab {
         })
     }
 
+    /// Checks the object that a step has returned, and remembers its private data for later steps.
     fn record(&self, type_name: &str, object: CurrentObject) -> Result<Value> {
         let value = self.host.result(
             object.value,

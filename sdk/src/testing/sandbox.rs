@@ -69,7 +69,9 @@ impl CallState {
 
 thread_local! {
     pub(crate) static CALL: RefCell<Option<CallState>> = const { RefCell::new(None) };
+    /// The total length of the pauses that this thread has skipped.
     static SKIPPED_TIME: Cell<Duration> = const { Cell::new(Duration::ZERO) };
+    /// The value of `SKIPPED_TIME` from which the run counts as interrupted.
     static INTERRUPT_AT: RefCell<Option<Duration>> = const { RefCell::new(None) };
 }
 
@@ -105,7 +107,8 @@ pub(crate) fn stopping() -> bool {
         || with_current_call(|call| call.exceeded().is_some())
 }
 
-/// Whether the pause ran to its end.
+/// Counts a pause without waiting. Returns `false` if the run is interrupted or a limit is
+/// exceeded.
 pub(crate) fn sleep(duration: Duration) -> bool {
     SKIPPED_TIME.set(SKIPPED_TIME.get().saturating_add(duration));
     with_current_call(|call| call.spend(Limit::WallClock, duration.as_nanos().div_ceil(1_000_000)));
