@@ -218,23 +218,6 @@ fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
             abbreviate(&manifest.name)
         )));
     }
-
-    /// Whether `name` has the form `namespace/name`, in the characters that are allowed.
-    fn is_provider_name(name: &str) -> bool {
-        let is_valid_part = |part: &str| {
-            !part.is_empty()
-                && part.bytes().all(|byte| {
-                    byte.is_ascii_lowercase()
-                        || byte.is_ascii_digit()
-                        || byte == b'-'
-                        || byte == b'_'
-                })
-        };
-        let Some((namespace, short_name)) = name.split_once('/') else {
-            return false;
-        };
-        is_valid_part(namespace) && is_valid_part(short_name) && name.len() <= 200
-    }
     if semver::Version::parse(&manifest.version).is_err() {
         return Err(LoadError::Manifest(format!(
             "has the version {:?}, which is not a semantic version",
@@ -243,6 +226,20 @@ fn decode_manifest(section: &[u8]) -> Result<Manifest, LoadError> {
     }
     check_needs(&manifest.needs)?;
     Ok(manifest)
+}
+
+/// Whether `name` has the form `namespace/name`, in the characters that are allowed.
+fn is_provider_name(name: &str) -> bool {
+    let is_valid_part = |part: &str| {
+        !part.is_empty()
+            && part.bytes().all(|byte| {
+                byte.is_ascii_lowercase() || byte.is_ascii_digit() || byte == b'-' || byte == b'_'
+            })
+    };
+    let Some((namespace, short_name)) = name.split_once('/') else {
+        return false;
+    };
+    is_valid_part(namespace) && is_valid_part(short_name) && name.len() <= 200
 }
 
 /// Rejects needs that only the operator may state. A component may suggest the environment variable
