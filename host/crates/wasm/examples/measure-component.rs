@@ -24,12 +24,15 @@ async fn main() -> Result<(), Failure> {
         .map(|byte| format!("{byte:02x}"))
         .collect();
     println!("{} bytes", bytes.len());
+
     let (inspection, time) = timed(|| inspect(&bytes, &Limits::default()));
     let inspection = inspection?;
     println!(
         "inspect                {time:?}: {} {}, needs {}",
         inspection.manifest.name, inspection.manifest.version, inspection.manifest.needs
     );
+
+    // The first round compiles the component, and the others find it in the cache.
     let cache = tempfile::tempdir()?;
     for what in [
         "compile and keep      ",
@@ -43,6 +46,7 @@ async fn main() -> Result<(), Failure> {
         };
         let (loaded, time) = timed(|| WasmHost::new(options).load(&bytes, &hash));
         println!("{what} {time:?}");
+
         let loaded = loaded?;
         let grants = &loaded.manifest().needs;
         let start = Instant::now();
@@ -53,6 +57,7 @@ async fn main() -> Result<(), Failure> {
             start.elapsed(),
             schema.resources.len()
         );
+
         // The configuration in which nothing is set.
         let config = Value::object(
             schema
@@ -73,6 +78,7 @@ async fn main() -> Result<(), Failure> {
             times.get(100).copied().unwrap_or_default(),
             times.first().copied().unwrap_or_default()
         );
+
         let mut fresh = Vec::new();
         for _ in 0..100 {
             let provider = loaded.provider("measured", grants);
