@@ -25,7 +25,7 @@ const BEGINNING: &str = "{\"transaction\":";
 
 /// The first line of the file.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
-struct Head {
+struct NotesHeader {
     transaction: u64,
     /// Uniquely identifies one boot of a machine.
     boot: String,
@@ -33,20 +33,20 @@ struct Head {
 
 /// The notes of a running transaction.
 #[derive(Debug)]
-pub(crate) struct Calls {
+pub(crate) struct CallRecorder {
     path: PathBuf,
     /// `None` if the next run could not trust the notes, in which case none are written.
     file: Mutex<Option<File>>,
 }
 
-impl Calls {
+impl CallRecorder {
     /// Starts the notes of a transaction, replacing those of the previous run. The caller must hold
     /// the lock.
     pub(crate) fn begin(state: &Path, transaction: u64) -> io::Result<Self> {
         let path = path(state);
         sidecar::check_own(&path, BEGINNING)?;
-        let file = match boot() {
-            Some(boot) => Some(create(&path, &Head { transaction, boot })?),
+        let file = match boot_id() {
+            Some(boot) => Some(create(&path, &NotesHeader { transaction, boot })?),
             None => None,
         };
         Ok(Self {
@@ -69,7 +69,7 @@ impl Calls {
         let Some(open) = &mut *file else {
             return Ok(());
         };
-        let noted = line(address).and_then(|line| open.write_all(&line));
+        let noted = json_line(address).and_then(|line| open.write_all(&line));
         if noted.is_err() {
             *file = None;
             fs::remove_file(&self.path)?;
@@ -94,24 +94,24 @@ fn path(state: &Path) -> PathBuf {
     sidecar::path(state, ".calls")
 }
 
-fn create(path: &Path, head: &Head) -> io::Result<File> {
+fn create(path: &Path, head: &NotesHeader) -> io::Result<File> {
     let mut file = sidecar::private().truncate(true).open(path)?;
     // The lock signals that the notes may still grow. On a file system without locks,
     // `of_ended_run` cannot get one either.
     let _ = file.try_lock();
-    file.write_all(&line(head)?)?;
+    file.write_all(&json_line(head)?)?;
     Ok(file)
 }
 
 /// Encodes a value as a single line of JSON.
-fn line(value: &impl Serialize) -> io::Result<Vec<u8>> {
+fn json_line(value: &impl Serialize) -> io::Result<Vec<u8>> {
     let mut line = serde_json::to_vec(value)?;
     line.push(b'\n');
     Ok(line)
 }
 
 /// The ID of the current boot, if the system provides one.
-fn boot() -> Option<String> {
+fn boot_id() -> Option<String> {
     let id = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
     Some(id.trim().to_owned()).filter(|id| !id.is_empty())
 }
@@ -126,20 +126,20 @@ impl CallNotes {
     /// Reads the notes next to a state. Returns `None` if there are none that can be trusted.
     pub(crate) fn read(state: &Path) -> Option<Self> {
         let text = fs::read_to_string(path(state)).ok()?;
-        let (head, calls) = text
+        let (header, calls) = text
             .strip_suffix('\n')?
             .split_once('\n')
             .unwrap_or((text.trim_end(), ""));
-        let head: Head = serde_json::from_str(head)
+        let header: NotesHeader = serde_json::from_str(header)
             .ok()
-            .filter(|head: &Head| Some(&head.boot) == boot().as_ref())?;
+            .filter(|header: &NotesHeader| Some(&header.boot) == boot_id().as_ref())?;
         let called = calls
             .lines()
             .map(serde_json::from_str)
             .collect::<Result<_, _>>()
             .ok()?;
         Some(Self {
-            transaction: head.transaction,
+            transaction: header.transaction,
             called,
         })
     }

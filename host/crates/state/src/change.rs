@@ -10,7 +10,7 @@ use pravo_model::{Address, Dependencies, JunctionId};
 use redb::ReadableTable;
 
 use crate::encode::{self, DecodeContext};
-use crate::error::Failure;
+use crate::error::StorageFailure;
 use crate::tables::{Tables, dependents};
 
 impl Tables<'_> {
@@ -19,15 +19,15 @@ impl Tables<'_> {
         &mut self,
         changes: Vec<Change>,
         transaction: TransactionId,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         let mut moved = Vec::new();
         for change in changes {
             if !matches!(change, Change::Move { .. }) {
-                self.follow(&std::mem::take(&mut moved))?;
+                self.update_dependents(&std::mem::take(&mut moved))?;
             }
             moved.extend(self.apply_one(change, transaction)?);
         }
-        self.follow(&moved)
+        self.update_dependents(&moved)
     }
 
     /// Applies one change. For a move, returns the addresses so that the caller can update the
@@ -36,7 +36,7 @@ impl Tables<'_> {
         &mut self,
         change: Change,
         transaction: TransactionId,
-    ) -> Result<Option<(Address, Address)>, Failure> {
+    ) -> Result<Option<(Address, Address)>, StorageFailure> {
         match change {
             Change::Put(record) => self.put(*record, transaction)?,
             Change::Remove(address) => self.remove(&address, transaction)?,
@@ -45,7 +45,7 @@ impl Tables<'_> {
                     .relocate(&from, &to, transaction)?
                     .then_some((from, to)));
             }
-            Change::Head(address, head) => self.head(&address, *head)?,
+            Change::Head(address, head) => self.replace_head(&address, *head)?,
             Change::Open(intent) => self.open_intent(*intent, transaction)?,
             Change::Close(address, deposed) => {
                 _ = self
@@ -53,7 +53,7 @@ impl Tables<'_> {
                     .remove((address.as_str(), deposed.as_deref().unwrap_or_default()))?
             }
             Change::PutInstance(address, instance) => {
-                self.keep(&instance.dependencies)?;
+                self.store_junctions(&instance.dependencies)?;
                 self.instances.insert(
                     address.as_str(),
                     encode::instance_bytes(&instance).as_slice(),
@@ -64,38 +64,40 @@ impl Tables<'_> {
         Ok(None)
     }
 
-    fn stored_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
+    fn stored_head(&self, address: &Address) -> Result<Option<Head>, StorageFailure> {
         let Some(bytes) = self.heads.get(address.as_str())? else {
             return Ok(None);
         };
-        encode::head(
+        encode::decode_head(
             address.as_str(),
             bytes.value(),
             &DecodeContext::new(&|id| self.resolve_junction(id)),
         )
         .map(Some)
-        .map_err(Failure::broken("the head", address.as_str()))
+        .map_err(StorageFailure::broken("the head", address.as_str()))
     }
 
     /// The addresses of all records.
-    pub(crate) fn addresses(&self) -> Result<Vec<Address>, Failure> {
-        let address = |text: &str| encode::address(text).map_err(Failure::broken("the head", text));
+    pub(crate) fn addresses(&self) -> Result<Vec<Address>, StorageFailure> {
+        let address = |text: &str| {
+            encode::decode_address(text).map_err(StorageFailure::broken("the head", text))
+        };
         self.heads
             .iter()?
             .map(|row| address(row?.0.value()))
             .collect()
     }
 
-    pub(crate) fn record(&self, address: &Address) -> Result<Option<Record>, Failure> {
+    pub(crate) fn record(&self, address: &Address) -> Result<Option<Record>, StorageFailure> {
         let Some((head, body)) = self
             .stored_head(address)?
             .zip(self.records.get(address.as_str())?)
         else {
             return Ok(None);
         };
-        encode::body(address.clone(), head, body.value())
+        encode::decode_body(address.clone(), head, body.value())
             .map(Some)
-            .map_err(Failure::broken("the record", address.as_str()))
+            .map_err(StorageFailure::broken("the record", address.as_str()))
     }
 
     fn write_head(
@@ -103,7 +105,7 @@ impl Tables<'_> {
         address: &Address,
         old: Option<&Head>,
         new: &Head,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         self.link(
             address,
             old.map_or(&Dependencies::default(), |head| &head.dependencies),
@@ -118,37 +120,40 @@ impl Tables<'_> {
 
     /// The newest history entry of an address shares its body with the current record. This copies
     /// the body into the entry before the record changes.
-    fn settle_history(
+    fn copy_body_into_history(
         &mut self,
         address: &Address,
         transaction: TransactionId,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         let last = self
             .history
             .range((address.as_str(), 0)..=(address.as_str(), u64::MAX))?
             .next_back()
             .transpose()?;
-        let Some((at, whole)) = last.and_then(|(key, entry)| {
-            let at = key.value().1;
+        let Some((written_in, whole)) = last.and_then(|(key, entry)| {
+            let written_in = key.value().1;
             let body = self.records.get(address.as_str()).ok()??;
-            Some((at, encode::whole_entry(entry.value(), body.value())?))
+            Some((
+                written_in,
+                encode::whole_entry(entry.value(), body.value())?,
+            ))
         }) else {
             return Ok(());
         };
         // Only the last write within a transaction is kept.
-        if at != transaction.0 {
+        if written_in != transaction.0 {
             self.history
-                .insert((address.as_str(), at), whole.as_slice())?;
+                .insert((address.as_str(), written_in), whole.as_slice())?;
         }
         Ok(())
     }
 
-    fn note(
+    fn add_history_entry(
         &mut self,
         address: &Address,
         transaction: TransactionId,
         record: Option<&Record>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         self.history.insert(
             (address.as_str(), transaction.0),
             encode::entry_bytes(record).as_slice(),
@@ -157,36 +162,44 @@ impl Tables<'_> {
         Ok(())
     }
 
-    fn put(&mut self, mut record: Record, transaction: TransactionId) -> Result<(), Failure> {
+    fn put(
+        &mut self,
+        mut record: Record,
+        transaction: TransactionId,
+    ) -> Result<(), StorageFailure> {
         record.transaction = transaction;
         record.head.has_deposed = !record.deposed.is_empty();
         let old = self.stored_head(&record.address)?;
-        self.settle_history(&record.address, transaction)?;
+        self.copy_body_into_history(&record.address, transaction)?;
         self.write_head(&record.address, old.as_ref(), &record.head)?;
         self.records.insert(
             record.address.as_str(),
             encode::body_bytes(&record).as_slice(),
         )?;
-        self.note(&record.address, transaction, Some(&record))
+        self.add_history_entry(&record.address, transaction, Some(&record))
     }
 
-    fn remove(&mut self, address: &Address, transaction: TransactionId) -> Result<(), Failure> {
+    fn remove(
+        &mut self,
+        address: &Address,
+        transaction: TransactionId,
+    ) -> Result<(), StorageFailure> {
         let Some(head) = self.stored_head(address)? else {
             return Ok(());
         };
-        self.settle_history(address, transaction)?;
-        self.forget(address, &head)?;
-        self.note(address, transaction, None)
+        self.copy_body_into_history(address, transaction)?;
+        self.remove_current(address, &head)?;
+        self.add_history_entry(address, transaction, None)
     }
 
-    fn forget(&mut self, address: &Address, head: &Head) -> Result<(), Failure> {
+    fn remove_current(&mut self, address: &Address, head: &Head) -> Result<(), StorageFailure> {
         self.link(address, &head.dependencies, &Dependencies::default())?;
         self.heads.remove(address.as_str())?;
         self.records.remove(address.as_str())?;
         Ok(())
     }
 
-    fn head(&mut self, address: &Address, mut head: Head) -> Result<(), Failure> {
+    fn replace_head(&mut self, address: &Address, mut head: Head) -> Result<(), StorageFailure> {
         let Some(old) = self.stored_head(address)? else {
             return Ok(());
         };
@@ -198,9 +211,9 @@ impl Tables<'_> {
         &mut self,
         mut intent: Intent,
         transaction: TransactionId,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         intent.transaction = transaction;
-        self.keep(
+        self.store_junctions(
             &intent
                 .record
                 .as_ref()
@@ -221,7 +234,7 @@ impl Tables<'_> {
         from: &Address,
         to: &Address,
         transaction: TransactionId,
-    ) -> Result<bool, Failure> {
+    ) -> Result<bool, StorageFailure> {
         let Some(head) = self.stored_head(from)?.filter(|_| from != to) else {
             return Ok(false);
         };
@@ -231,11 +244,11 @@ impl Tables<'_> {
             .map(|bytes| bytes.value().to_vec())
             .unwrap_or_default();
         let entries = self.history_of(from)?;
-        self.forget(from, &head)?;
+        self.remove_current(from, &head)?;
         if let Some(replaced) = self.stored_head(to)? {
             // No transaction has the ID 0, so the body is always copied.
-            self.settle_history(to, TransactionId(0))?;
-            self.forget(to, &replaced)?;
+            self.copy_body_into_history(to, TransactionId(0))?;
+            self.remove_current(to, &replaced)?;
         }
         self.write_head(to, None, &head)?;
         self.records.insert(to.as_str(), body.as_slice())?;
@@ -247,31 +260,31 @@ impl Tables<'_> {
 
     /// Updates everything that depends on the moved records. Records often move together and share
     /// dependents, so each dependent is written only once.
-    fn follow(&mut self, moves: &[(Address, Address)]) -> Result<(), Failure> {
+    fn update_dependents(&mut self, moves: &[(Address, Address)]) -> Result<(), StorageFailure> {
         if moves.is_empty() {
             return Ok(());
         }
-        let mut renamed = Renamed::new(moves);
+        let mut renamer = DependencyRenamer::new(moves);
         let moved: Vec<&str> = moves.iter().map(|(from, _)| from.as_str()).collect();
         for dependent in dependents(&self.dependents, &moved)? {
-            let dependent = encode::address(&dependent)
-                .map_err(Failure::broken("an edge", dependent.as_str()))?;
+            let dependent = encode::decode_address(&dependent)
+                .map_err(StorageFailure::broken("an edge", dependent.as_str()))?;
             let Some(old) = self.stored_head(&dependent)? else {
                 continue;
             };
             let head = Head {
-                dependencies: renamed.all(&old.dependencies),
+                dependencies: renamer.rename_set(&old.dependencies),
                 ..old.clone()
             };
             self.write_head(&dependent, Some(&old), &head)?;
         }
-        self.relocate_instances(&mut renamed)
+        self.relocate_instances(&mut renamer)
     }
 
     pub(crate) fn history_of(
         &self,
         address: &Address,
-    ) -> Result<Vec<(u64, Option<Record>)>, Failure> {
+    ) -> Result<Vec<(u64, Option<Record>)>, StorageFailure> {
         let mut entries = Vec::new();
         for entry in self
             .history
@@ -279,7 +292,7 @@ impl Tables<'_> {
         {
             let (key, bytes) = entry?;
             let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-            let entry = encode::entry(
+            let entry = encode::decode_entry(
                 address.clone(),
                 bytes.value(),
                 &DecodeContext::new(&|id| self.resolve_junction(id)),
@@ -287,7 +300,7 @@ impl Tables<'_> {
             let record = entry.and_then(|entry| entry.record(address.clone(), body));
             entries.push((
                 key.value().1,
-                record.map_err(Failure::broken("the history", address.as_str()))?,
+                record.map_err(StorageFailure::broken("the history", address.as_str()))?,
             ));
         }
         Ok(entries)
@@ -298,7 +311,7 @@ impl Tables<'_> {
         from: &Address,
         to: &Address,
         entries: Vec<(u64, Option<Record>)>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         for (transaction, record) in entries {
             self.history.remove((from.as_str(), transaction))?;
             self.written.remove((transaction, from.as_str()))?;
@@ -308,7 +321,7 @@ impl Tables<'_> {
             });
             self.history.insert(
                 (to.as_str(), transaction),
-                encode::moved_entry_bytes(moved.as_ref()).as_slice(),
+                encode::self_contained_entry_bytes(moved.as_ref()).as_slice(),
             )?;
             self.written.insert((transaction, to.as_str()), ())?;
         }
@@ -322,7 +335,7 @@ impl Tables<'_> {
         from: &Address,
         to: &Address,
         transaction: TransactionId,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         let mut moves = vec![(transaction.0, from.to_string())];
         for entry in self
             .moves
@@ -340,26 +353,29 @@ impl Tables<'_> {
     }
 
     /// All open intents, each with the key of its deposed object.
-    pub(crate) fn open_intents(&self) -> Result<Vec<(String, Intent)>, Failure> {
+    pub(crate) fn open_intents(&self) -> Result<Vec<(String, Intent)>, StorageFailure> {
         let mut intents = Vec::new();
         for entry in self.intents.iter()? {
             let (key, bytes) = entry?;
             let (address, deposed) = key.value();
-            let address =
-                encode::address(address).map_err(Failure::broken("an intent", address))?;
-            let intent = encode::intent(
+            let address = encode::decode_address(address)
+                .map_err(StorageFailure::broken("an intent", address))?;
+            let intent = encode::decode_intent(
                 address.clone(),
                 bytes.value(),
                 &DecodeContext::new(&|id| self.resolve_junction(id)),
             )
-            .map_err(Failure::broken("the intent", address.as_str()))?;
+            .map_err(StorageFailure::broken("the intent", address.as_str()))?;
             intents.push((deposed.to_owned(), intent));
         }
         Ok(intents)
     }
 
     /// Removes the open intents for which `keep` returns `false`.
-    pub(crate) fn retain_intents(&mut self, keep: impl Fn(&Intent) -> bool) -> Result<(), Failure> {
+    pub(crate) fn retain_intents(
+        &mut self,
+        keep: impl Fn(&Intent) -> bool,
+    ) -> Result<(), StorageFailure> {
         for (deposed, intent) in self
             .open_intents()?
             .into_iter()
@@ -371,7 +387,7 @@ impl Tables<'_> {
         Ok(())
     }
 
-    fn relocate_intents(&mut self, from: &Address, to: &Address) -> Result<(), Failure> {
+    fn relocate_intents(&mut self, from: &Address, to: &Address) -> Result<(), StorageFailure> {
         let mut intents = self.open_intents()?;
         // The moved intents come last, because they replace any that were open at the new address.
         intents.sort_by_key(|(_, intent)| intent.address == *from);
@@ -387,7 +403,7 @@ impl Tables<'_> {
                 }
             }
             if new != old {
-                self.keep(
+                self.store_junctions(
                     &new.record
                         .as_ref()
                         .map(|record| record.head.dependencies.clone())
@@ -404,17 +420,20 @@ impl Tables<'_> {
         Ok(())
     }
 
-    fn relocate_instances(&mut self, renamed: &mut Renamed<'_>) -> Result<(), Failure> {
+    fn relocate_instances(
+        &mut self,
+        renamer: &mut DependencyRenamer<'_>,
+    ) -> Result<(), StorageFailure> {
         let mut changed: Vec<(String, InstanceRecord)> = Vec::new();
         for entry in self.instances.iter()? {
             let (key, bytes) = entry?;
-            let instance = encode::instance(
+            let instance = encode::decode_instance(
                 bytes.value(),
                 &DecodeContext::new(&|id| self.resolve_junction(id)),
             );
             let instance =
-                instance.map_err(Failure::broken("the provider instance", key.value()))?;
-            let dependencies = renamed.all(&instance.dependencies);
+                instance.map_err(StorageFailure::broken("the provider instance", key.value()))?;
+            let dependencies = renamer.rename_set(&instance.dependencies);
             if dependencies != instance.dependencies {
                 changed.push((
                     key.value().to_owned(),
@@ -426,7 +445,7 @@ impl Tables<'_> {
             }
         }
         for (address, instance) in changed {
-            self.keep(&instance.dependencies)?;
+            self.store_junctions(&instance.dependencies)?;
             self.instances.insert(
                 address.as_str(),
                 encode::instance_bytes(&instance).as_slice(),
@@ -437,7 +456,7 @@ impl Tables<'_> {
 }
 
 /// Applies a list of moves to sets of addresses.
-struct Renamed<'m> {
+struct DependencyRenamer<'m> {
     moves: &'m [(Address, Address)],
     /// The moves from each address, in order.
     from: HashMap<&'m Address, Vec<usize>>,
@@ -447,7 +466,7 @@ struct Renamed<'m> {
     base: (Dependencies, Dependencies),
 }
 
-impl<'m> Renamed<'m> {
+impl<'m> DependencyRenamer<'m> {
     fn new(moves: &'m [(Address, Address)]) -> Self {
         let mut from: HashMap<&Address, Vec<usize>> = HashMap::new();
         moves
@@ -462,15 +481,15 @@ impl<'m> Renamed<'m> {
         }
     }
 
-    fn all(&mut self, dependencies: &Dependencies) -> Dependencies {
+    fn rename_set(&mut self, dependencies: &Dependencies) -> Dependencies {
         let Parts::Junction(junction) = dependencies.parts() else {
-            return self.each(dependencies.iter());
+            return self.rename_each(dependencies.iter());
         };
         if let Some(known) = self.known.get(&junction.id()) {
             return known.clone();
         }
-        let new = self.derived(dependencies).unwrap_or_else(|| {
-            self.base = (dependencies.clone(), self.each(dependencies.iter()));
+        let new = self.rename_from_base(dependencies).unwrap_or_else(|| {
+            self.base = (dependencies.clone(), self.rename_each(dependencies.iter()));
             self.base.1.clone()
         });
         self.known.insert(junction.id(), new.clone());
@@ -478,7 +497,7 @@ impl<'m> Renamed<'m> {
     }
 
     /// Renames only the addresses in which a set differs from the base, if those are few.
-    fn derived(&self, dependencies: &Dependencies) -> Option<Dependencies> {
+    fn rename_from_base(&self, dependencies: &Dependencies) -> Option<Dependencies> {
         let (before, after) = &self.base;
         // If two addresses of the base have become one, leaving out either must not remove it.
         if before.len() != after.len() || before.len().abs_diff(dependencies.len()) > FEW {
@@ -491,20 +510,22 @@ impl<'m> Renamed<'m> {
         (removed.len() <= FEW).then(|| {
             removed
                 .iter()
-                .fold(after.clone(), |all, old| all.without(self.one(old)))
-                .union(&self.each(&added))
+                .fold(after.clone(), |all, old| {
+                    all.without(self.final_address(old))
+                })
+                .union(&self.rename_each(&added))
         })
     }
 
-    fn each<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> Dependencies {
+    fn rename_each<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> Dependencies {
         addresses
             .into_iter()
-            .map(|address| self.one(address).clone())
+            .map(|address| self.final_address(address).clone())
             .collect()
     }
 
     /// The address of a record after all moves.
-    fn one<'a>(&'a self, address: &'a Address) -> &'a Address {
+    fn final_address<'a>(&'a self, address: &'a Address) -> &'a Address {
         let (mut at, mut after) = (address, 0);
         while let Some(index) = self
             .from
@@ -536,7 +557,7 @@ mod tests {
             .map(|(from, to)| (address("a", from), address("a", to)))
             .to_vec();
         for moves in [to_new, onto_another, swap] {
-            let mut renamed = Renamed::new(&moves);
+            let mut renamed = DependencyRenamer::new(&moves);
             for before in [
                 set(0..40),
                 set(1..40),
@@ -548,7 +569,7 @@ mod tests {
                 let expected = moves
                     .iter()
                     .fold(before.clone(), |all, (from, to)| all.renamed(from, to));
-                assert_eq!(renamed.all(&before), expected);
+                assert_eq!(renamed.rename_set(&before), expected);
             }
         }
     }

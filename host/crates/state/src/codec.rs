@@ -6,7 +6,7 @@
 /// The reason why bytes could not be decoded.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{0}")]
-pub(crate) struct Broken(pub(crate) &'static str);
+pub(crate) struct DecodeError(pub(crate) &'static str);
 
 /// Writes values.
 #[derive(Default)]
@@ -80,32 +80,32 @@ impl<'a> Decoder<'a> {
     }
 
     /// Fails unless all bytes have been read.
-    pub(crate) fn finish(self) -> Result<(), Broken> {
+    pub(crate) fn finish(self) -> Result<(), DecodeError> {
         if self.0.is_empty() {
             Ok(())
         } else {
-            Err(Broken("there are extra bytes after the value"))
+            Err(DecodeError("there are extra bytes after the value"))
         }
     }
 
-    pub(crate) fn byte(&mut self) -> Result<u8, Broken> {
+    pub(crate) fn byte(&mut self) -> Result<u8, DecodeError> {
         let (byte, rest) = self
             .0
             .split_first()
-            .ok_or(Broken("the value is truncated"))?;
+            .ok_or(DecodeError("the value is truncated"))?;
         self.0 = rest;
         Ok(*byte)
     }
 
-    pub(crate) fn flag(&mut self) -> Result<bool, Broken> {
+    pub(crate) fn flag(&mut self) -> Result<bool, DecodeError> {
         match self.byte()? {
             0 => Ok(false),
             1 => Ok(true),
-            _ => Err(Broken("a flag is neither 0 nor 1")),
+            _ => Err(DecodeError("a flag is neither 0 nor 1")),
         }
     }
 
-    pub(crate) fn number(&mut self) -> Result<u64, Broken> {
+    pub(crate) fn number(&mut self) -> Result<u64, DecodeError> {
         let mut number = 0u64;
         for shift in (0..64).step_by(7) {
             let byte = self.byte()?;
@@ -118,37 +118,37 @@ impl<'a> Decoder<'a> {
                 return Ok(number);
             }
         }
-        Err(Broken("a number is too large"))
+        Err(DecodeError("a number is too large"))
     }
 
-    pub(crate) fn raw(&mut self, length: usize) -> Result<&'a [u8], Broken> {
+    pub(crate) fn raw(&mut self, length: usize) -> Result<&'a [u8], DecodeError> {
         let (bytes, rest) = self
             .0
             .split_at_checked(length)
-            .ok_or(Broken("the value is truncated"))?;
+            .ok_or(DecodeError("the value is truncated"))?;
         self.0 = rest;
         Ok(bytes)
     }
 
-    pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], Broken> {
+    pub(crate) fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
         self.raw(N)?
             .try_into()
-            .map_err(|_| Broken("the value is truncated"))
+            .map_err(|_| DecodeError("the value is truncated"))
     }
 
-    pub(crate) fn bytes(&mut self) -> Result<&'a [u8], Broken> {
+    pub(crate) fn bytes(&mut self) -> Result<&'a [u8], DecodeError> {
         let length = self.number()?;
-        self.raw(usize::try_from(length).map_err(|_| Broken("the value is truncated"))?)
+        self.raw(usize::try_from(length).map_err(|_| DecodeError("the value is truncated"))?)
     }
 
-    pub(crate) fn text(&mut self) -> Result<&'a str, Broken> {
-        std::str::from_utf8(self.bytes()?).map_err(|_| Broken("a string is not valid UTF-8"))
+    pub(crate) fn text(&mut self) -> Result<&'a str, DecodeError> {
+        std::str::from_utf8(self.bytes()?).map_err(|_| DecodeError("a string is not valid UTF-8"))
     }
 
     pub(crate) fn option<T>(
         &mut self,
-        read: impl FnOnce(&mut Self) -> Result<T, Broken>,
-    ) -> Result<Option<T>, Broken> {
+        read: impl FnOnce(&mut Self) -> Result<T, DecodeError>,
+    ) -> Result<Option<T>, DecodeError> {
         if self.flag()? {
             read(self).map(Some)
         } else {
@@ -160,11 +160,11 @@ impl<'a> Decoder<'a> {
     /// bytes left.
     pub(crate) fn list<T>(
         &mut self,
-        mut read: impl FnMut(&mut Self) -> Result<T, Broken>,
-    ) -> Result<Vec<T>, Broken> {
+        mut read: impl FnMut(&mut Self) -> Result<T, DecodeError>,
+    ) -> Result<Vec<T>, DecodeError> {
         let count = self.number()?;
         if count > self.0.len() as u64 {
-            return Err(Broken("a list is truncated"));
+            return Err(DecodeError("a list is truncated"));
         }
         (0..count).map(|_| read(self)).collect()
     }

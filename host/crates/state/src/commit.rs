@@ -5,16 +5,16 @@ use pravo_model::state::{Annotation, Change, Origin, TransactionId, TransactionR
 use redb::WriteTransaction;
 
 use crate::encode;
-use crate::error::Failure;
-use crate::image::Image;
-use crate::junctions::Junctions;
+use crate::error::StorageFailure;
+use crate::image::TableImage;
+use crate::junctions::JunctionCache;
 use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub(crate) struct Commit {
     /// Replaces all tables before the changes are applied. It is either a new state with its
     /// fingerprint key, or a state that moved here.
-    pub(crate) image: Option<Image>,
+    pub(crate) image: Option<TableImage>,
     /// 0 outside of a transaction.
     pub(crate) transaction: u64,
     pub(crate) changes: Vec<Change>,
@@ -26,29 +26,31 @@ pub(crate) struct Commit {
 impl Commit {
     pub(crate) fn apply(
         self,
-        to: &WriteTransaction,
-        junctions: &mut Junctions,
-    ) -> Result<(), Failure> {
+        tables: &WriteTransaction,
+        junctions: &mut JunctionCache,
+    ) -> Result<(), StorageFailure> {
         if let Some(image) = &self.image {
-            image.restore(to)?;
-            *junctions = Junctions::default();
+            image.restore(tables)?;
+            *junctions = JunctionCache::default();
         }
         if !self.changes.is_empty() {
-            Tables::open(to, junctions)?.apply(self.changes, TransactionId(self.transaction))?;
+            Tables::open(tables, junctions)?
+                .apply(self.changes, TransactionId(self.transaction))?;
         }
         for (name, value) in &self.annotations {
-            let mut table = to.open_table(ANNOTATIONS)?;
+            let mut table = tables.open_table(ANNOTATIONS)?;
             match value {
                 Some(value) => table.insert(name.as_str(), value.as_slice())?,
                 None => table.remove(name.as_str())?,
             };
         }
         if let Some((record, origin)) = &self.record {
-            to.open_table(TRANSACTIONS)?.insert(
+            tables.open_table(TRANSACTIONS)?.insert(
                 self.transaction,
                 encode::transaction_bytes(record).as_slice(),
             )?;
-            to.open_table(ORIGINS)?
+            tables
+                .open_table(ORIGINS)?
                 .insert(self.transaction, encode::origin_bytes(origin).as_slice())?;
         }
         Ok(())

@@ -18,11 +18,13 @@ use pravo_model::state::{
 };
 use pravo_model::{Address, Dependencies, JunctionId, Path, PathStep};
 
-use crate::codec::{Broken, Decoder, Encoder};
+use crate::codec::{DecodeError, Decoder, Encoder};
 use crate::pack::{packed, unpacked};
 
-pub(crate) use commit::{origin, origin_bytes, read_commit, write_commit};
-pub(crate) use entry::{entry, entry_bytes, is_removal, moved_entry_bytes, whole_entry};
+pub(crate) use commit::{decode_origin, origin_bytes, read_commit, write_commit};
+pub(crate) use entry::{
+    decode_entry, entry_bytes, is_removal, self_contained_entry_bytes, whole_entry,
+};
 
 /// Resolves the references within encoded bytes.
 pub(crate) struct DecodeContext<'a> {
@@ -46,13 +48,13 @@ pub(crate) fn json_bytes(value: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }
 
-pub(crate) fn address(text: &str) -> Result<Address, Broken> {
+pub(crate) fn decode_address(text: &str) -> Result<Address, DecodeError> {
     text.parse()
-        .map_err(|_| Broken("an address cannot be read"))
+        .map_err(|_| DecodeError("an address cannot be read"))
 }
 
-fn read_address(decoder: &mut Decoder<'_>) -> Result<Address, Broken> {
-    address(decoder.text()?)
+fn read_address(decoder: &mut Decoder<'_>) -> Result<Address, DecodeError> {
+    decode_address(decoder.text()?)
 }
 
 fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
@@ -64,24 +66,24 @@ fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
 fn read_junction(
     decoder: &mut Decoder<'_>,
     context: &DecodeContext<'_>,
-) -> Result<Dependencies, Broken> {
+) -> Result<Dependencies, DecodeError> {
     let id = decoder
         .raw(16)?
         .try_into()
-        .map_err(|_| Broken("a shared dependency list is truncated"))?;
+        .map_err(|_| DecodeError("a shared dependency list is truncated"))?;
     (context.resolve_junction)(JunctionId(id))
-        .ok_or(Broken("a shared dependency list cannot be read"))
+        .ok_or(DecodeError("a shared dependency list cannot be read"))
 }
 
 /// The addresses that are listed directly. A junction has none.
-pub(crate) fn few(dependencies: &Dependencies) -> &[Address] {
+pub(crate) fn listed_addresses(dependencies: &Dependencies) -> &[Address] {
     match dependencies.parts() {
         Parts::Addresses(addresses) => addresses,
         Parts::Junction(_) => &[],
     }
 }
 
-fn shared_length(one: &str, other: &str) -> usize {
+fn common_prefix_length(one: &str, other: &str) -> usize {
     let shared = one
         .bytes()
         .zip(other.bytes())
@@ -100,7 +102,7 @@ const HAS_JUNCTION: u8 = 64;
 fn write_addresses(encoder: &mut Encoder, owner: &str, addresses: &[Address]) {
     encoder.list(addresses, |encoder, address| {
         let text = address.as_str();
-        let shared = shared_length(owner, text);
+        let shared = common_prefix_length(owner, text);
         encoder.number(shared as u64);
         encoder.text(text.get(shared..).unwrap_or_default());
     });
@@ -110,7 +112,7 @@ fn read_addresses(
     decoder: &mut Decoder<'_>,
     owner: &str,
     context: &DecodeContext<'_>,
-) -> Result<Dependencies, Broken> {
+) -> Result<Dependencies, DecodeError> {
     let mut text = String::new();
     let addresses = decoder.list(|decoder| {
         let shared = usize::try_from(decoder.number()?).unwrap_or(usize::MAX);
@@ -118,12 +120,12 @@ fn read_addresses(
         text.push_str(
             owner
                 .get(..shared)
-                .ok_or(Broken("a dependency cannot be read"))?,
+                .ok_or(DecodeError("a dependency cannot be read"))?,
         );
         text.push_str(decoder.text()?);
         match context.addresses.get(text.as_str()) {
             Some(dependency) => Ok(dependency.clone()),
-            None => address(&text),
+            None => decode_address(&text),
         }
     })?;
     Ok(addresses.into_iter().collect())
@@ -138,7 +140,7 @@ pub(crate) fn halves_bytes(halves: &[Dependencies; 2]) -> Vec<u8> {
         if is_junction {
             write_junction(&mut encoder, half);
         } else {
-            let addresses = few(half);
+            let addresses = listed_addresses(half);
             let first = addresses.first().map_or("", Address::as_str);
             encoder.text(first);
             write_addresses(&mut encoder, first, addresses);
@@ -148,10 +150,10 @@ pub(crate) fn halves_bytes(halves: &[Dependencies; 2]) -> Vec<u8> {
 }
 
 /// Decodes the halves of a junction.
-pub(crate) fn halves(
+pub(crate) fn decode_halves(
     bytes: &[u8],
     context: &DecodeContext<'_>,
-) -> Result<[Dependencies; 2], Broken> {
+) -> Result<[Dependencies; 2], DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let mut half = || {
         if decoder.flag()? {
@@ -191,7 +193,7 @@ fn write_head(encoder: &mut Encoder, owner: &str, head: &Head) {
     }
     encoder.number(head.read_at.0);
     match junction {
-        0 => write_addresses(encoder, owner, few(&head.dependencies)),
+        0 => write_addresses(encoder, owner, listed_addresses(&head.dependencies)),
         _ => write_junction(encoder, &head.dependencies),
     }
 }
@@ -200,19 +202,19 @@ fn read_head(
     decoder: &mut Decoder<'_>,
     owner: &str,
     context: &DecodeContext<'_>,
-) -> Result<Head, Broken> {
+) -> Result<Head, DecodeError> {
     let flags = decoder.byte()?;
     let status = match flags >> 2 & 3 {
         0 => Status::Ready,
         1 => Status::Tainted,
         2 => Status::Uncertain,
-        _ => return Err(Broken("a status is unknown")),
+        _ => return Err(DecodeError("a status is unknown")),
     };
     let kind = match (flags & !HAS_JUNCTION) >> 4 {
         0 => Kind::Resource,
         1 => Kind::Data,
         2 => Kind::Ephemeral,
-        _ => return Err(Broken("a kind is unknown")),
+        _ => return Err(DecodeError("a kind is unknown")),
     };
     let fingerprint = match flags & HAS_FINGERPRINT {
         0 => None,
@@ -220,7 +222,7 @@ fn read_head(
             decoder
                 .raw(16)?
                 .try_into()
-                .map_err(|_| Broken("a fingerprint is truncated"))?,
+                .map_err(|_| DecodeError("a fingerprint is truncated"))?,
         )),
     };
     let read_at = Timestamp(decoder.number()?);
@@ -244,7 +246,11 @@ pub(crate) fn head_bytes(owner: &Address, head: &Head) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn head(owner: &str, bytes: &[u8], context: &DecodeContext<'_>) -> Result<Head, Broken> {
+pub(crate) fn decode_head(
+    owner: &str,
+    bytes: &[u8],
+    context: &DecodeContext<'_>,
+) -> Result<Head, DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let head = read_head(&mut decoder, owner, context)?;
     decoder.finish().map(|()| head)
@@ -271,14 +277,14 @@ fn write_path(encoder: &mut Encoder, path: &Path) {
     });
 }
 
-fn read_path(decoder: &mut Decoder<'_>) -> Result<Path, Broken> {
+fn read_path(decoder: &mut Decoder<'_>) -> Result<Path, DecodeError> {
     let steps = decoder.list(|decoder| {
         Ok(match decoder.byte()? {
             0 => PathStep::Attribute(decoder.text()?.into()),
             1 => PathStep::Key(decoder.text()?.into()),
             2 => PathStep::Index(decoder.number()?),
             3 => PathStep::Element(decoder.text()?.to_owned()),
-            _ => return Err(Broken("a path step is unknown")),
+            _ => return Err(DecodeError("a path step is unknown")),
         })
     })?;
     Ok(Path(steps))
@@ -291,7 +297,7 @@ fn write_object(encoder: &mut Encoder, object: &Object) {
     encoder.list(&object.sensitive, write_path);
 }
 
-fn read_object(decoder: &mut Decoder<'_>) -> Result<Object, Broken> {
+fn read_object(decoder: &mut Decoder<'_>) -> Result<Object, DecodeError> {
     Ok(Object {
         attributes: decoder.bytes()?.to_vec(),
         schema_version: decoder.number()?,
@@ -305,7 +311,7 @@ fn write_binding(encoder: &mut Encoder, binding: &ProviderBinding) {
     encoder.text(&binding.allow);
 }
 
-fn read_binding(decoder: &mut Decoder<'_>) -> Result<ProviderBinding, Broken> {
+fn read_binding(decoder: &mut Decoder<'_>) -> Result<ProviderBinding, DecodeError> {
     Ok(ProviderBinding {
         package: decoder.text()?.to_owned(),
         allow: decoder.text()?.to_owned(),
@@ -325,7 +331,11 @@ fn write_body(encoder: &mut Encoder, record: &Record) {
     encoder.number(record.transaction.0);
 }
 
-fn read_body(decoder: &mut Decoder<'_>, address: Address, head: Head) -> Result<Record, Broken> {
+fn read_body(
+    decoder: &mut Decoder<'_>,
+    address: Address,
+    head: Head,
+) -> Result<Record, DecodeError> {
     Ok(Record {
         address,
         head,
@@ -351,7 +361,11 @@ pub(crate) fn body_bytes(record: &Record) -> Vec<u8> {
     packed(encoder.finish())
 }
 
-pub(crate) fn body(address: Address, head: Head, bytes: &[u8]) -> Result<Record, Broken> {
+pub(crate) fn decode_body(
+    address: Address,
+    head: Head,
+    bytes: &[u8],
+) -> Result<Record, DecodeError> {
     let bytes = unpacked(bytes)?;
     let mut decoder = Decoder::new(&bytes);
     let record = read_body(&mut decoder, address, head)?;
@@ -367,7 +381,7 @@ fn read_record(
     decoder: &mut Decoder<'_>,
     address: Address,
     context: &DecodeContext<'_>,
-) -> Result<Record, Broken> {
+) -> Result<Record, DecodeError> {
     let head = read_head(decoder, address.as_str(), context)?;
     read_body(decoder, address, head)
 }
@@ -389,18 +403,18 @@ pub(crate) fn intent_bytes(intent: &Intent) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn intent(
+pub(crate) fn decode_intent(
     address: Address,
     bytes: &[u8],
     context: &DecodeContext<'_>,
-) -> Result<Intent, Broken> {
+) -> Result<Intent, DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let action = match decoder.byte()? {
         0 => IntentAction::Create,
         1 => IntentAction::Update,
         2 => IntentAction::Delete,
         3 => IntentAction::DeleteDeposed,
-        _ => return Err(Broken("an intent is unknown")),
+        _ => return Err(DecodeError("an intent is unknown")),
     };
     let deposed = decoder.option(|decoder| decoder.text().map(str::to_owned))?;
     let record = decoder.option(|decoder| {
@@ -422,17 +436,18 @@ pub(crate) fn instance_bytes(instance: &InstanceRecord) -> Vec<u8> {
     write_binding(&mut encoder, &instance.binding);
     encoder.text(&instance.config);
     encoder.list(&instance.sensitive, write_path);
-    encoder.list(few(&instance.dependencies), |encoder, dependency| {
-        encoder.text(dependency.as_str())
-    });
+    encoder.list(
+        listed_addresses(&instance.dependencies),
+        |encoder, dependency| encoder.text(dependency.as_str()),
+    );
     write_junction(&mut encoder, &instance.dependencies);
     encoder.finish()
 }
 
-pub(crate) fn instance(
+pub(crate) fn decode_instance(
     bytes: &[u8],
     context: &DecodeContext<'_>,
-) -> Result<InstanceRecord, Broken> {
+) -> Result<InstanceRecord, DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let mut instance = InstanceRecord {
         binding: read_binding(&mut decoder)?,
@@ -463,7 +478,7 @@ pub(crate) fn transaction_bytes(record: &TransactionRecord) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn transaction(id: u64, bytes: &[u8]) -> Result<TransactionRecord, Broken> {
+pub(crate) fn decode_transaction(id: u64, bytes: &[u8]) -> Result<TransactionRecord, DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let record = TransactionRecord {
         id,
@@ -501,16 +516,16 @@ mod tests {
         let bytes = head_bytes(&owner, &head);
         assert!(bytes.len() <= 28, "{} bytes", bytes.len());
         assert_eq!(
-            super::head(owner.as_str(), &bytes, &DecodeContext::new(&|_| None)),
+            super::decode_head(owner.as_str(), &bytes, &DecodeContext::new(&|_| None)),
             Ok(head)
         );
     }
 
     #[test]
     fn a_shared_prefix_ends_at_a_character_boundary() {
-        assert_eq!(shared_length("aé", "aè"), 1);
-        assert_eq!(shared_length("aé", "aéx"), 3);
-        assert_eq!(shared_length("", "a"), 0);
+        assert_eq!(common_prefix_length("aé", "aè"), 1);
+        assert_eq!(common_prefix_length("aé", "aéx"), 3);
+        assert_eq!(common_prefix_length("", "a"), 0);
     }
 
     proptest! {
@@ -518,12 +533,12 @@ mod tests {
         fn arbitrary_bytes_never_panic(bytes in prop::collection::vec(any::<u8>(), 0..300)) {
             let at: Address = "a".parse().unwrap();
             let context = DecodeContext::new(&|_| Some(Dependencies::default()));
-            let _ = head("a.é", &bytes, &context);
-            let _ = halves(&bytes, &context);
-            let _ = entry(at.clone(), &bytes, &context);
-            let _ = intent(at, &bytes, &context);
-            let _ = instance(&bytes, &context);
-            let _ = transaction(1, &bytes);
+            let _ = decode_head("a.é", &bytes, &context);
+            let _ = decode_halves(&bytes, &context);
+            let _ = decode_entry(at.clone(), &bytes, &context);
+            let _ = decode_intent(at, &bytes, &context);
+            let _ = decode_instance(&bytes, &context);
+            let _ = decode_transaction(1, &bytes);
         }
     }
 }

@@ -5,18 +5,18 @@ use std::path::Path;
 
 use pravo_model::state::{StateError, StateErrorKind};
 
-use crate::codec::Broken;
+use crate::codec::DecodeError;
 
 /// An internal error that does not know yet which state it is about.
 #[derive(Debug, thiserror::Error)]
-pub(crate) enum Failure {
+pub(crate) enum StorageFailure {
     #[error(transparent)]
     Redb(#[from] redb::Error),
     #[error("{table} of {key}: {broken}")]
     Broken {
         table: &'static str,
         key: String,
-        broken: Broken,
+        broken: DecodeError,
     },
     #[error("{0}")]
     Foreign(&'static str),
@@ -40,9 +40,9 @@ pub(crate) enum Failure {
 }
 
 macro_rules! from_redb {
-    ($($error:ident),*) => { $(impl From<redb::$error> for Failure {
+    ($($error:ident),*) => { $(impl From<redb::$error> for StorageFailure {
         fn from(error: redb::$error) -> Self {
-            Failure::Redb(error.into())
+            StorageFailure::Redb(error.into())
         }
     })* };
 }
@@ -55,12 +55,12 @@ from_redb!(
     CommitError
 );
 
-impl Failure {
+impl StorageFailure {
     pub(crate) fn broken(
         table: &'static str,
         key: impl Into<String>,
-    ) -> impl FnOnce(Broken) -> Self {
-        move |broken| Failure::Broken {
+    ) -> impl FnOnce(DecodeError) -> Self {
+        move |broken| StorageFailure::Broken {
             table,
             key: key.into().chars().take(200).collect(),
             broken,
@@ -71,16 +71,18 @@ impl Failure {
     pub(crate) fn about(self, path: &Path) -> StateError {
         let shown = path.display();
         match self {
-            Failure::Redb(redb::Error::Io(error)) if error.kind() == io::ErrorKind::InvalidData => {
+            StorageFailure::Redb(redb::Error::Io(error))
+                if error.kind() == io::ErrorKind::InvalidData =>
+            {
                 damaged(path, &error.to_string())
             }
-            Failure::Redb(redb::Error::Io(error))
+            StorageFailure::Redb(redb::Error::Io(error))
                 if error.kind() == io::ErrorKind::UnexpectedEof =>
             {
                 damaged(path, "it is truncated")
             }
-            Failure::Redb(redb::Error::Io(error)) => system("use", path, &error),
-            Failure::Redb(redb::Error::PreviousIo) => StateError {
+            StorageFailure::Redb(redb::Error::Io(error)) => system_error("use", path, &error),
+            StorageFailure::Redb(redb::Error::PreviousIo) => StateError {
                 kind: StateErrorKind::System,
                 message: format!(
                     "the state {shown} can no longer be written because of an earlier file system \
@@ -88,34 +90,34 @@ impl Failure {
                 ),
                 help: String::new(),
             },
-            Failure::Redb(redb::Error::DatabaseAlreadyOpen | redb::Error::LockProtocolMismatch) => {
-                StateError {
-                    kind: StateErrorKind::Locked,
-                    message: format!("the state {shown} is in use by another program"),
-                    help: "Close that program. It is not pravo, which would have identified \
+            StorageFailure::Redb(
+                redb::Error::DatabaseAlreadyOpen | redb::Error::LockProtocolMismatch,
+            ) => StateError {
+                kind: StateErrorKind::Locked,
+                message: format!("the state {shown} is in use by another program"),
+                help: "Close that program. It is not pravo, which would have identified \
                            itself in the lock file next to the state."
-                        .to_owned(),
-                }
-            }
-            Failure::Redb(redb::Error::Unsupported) => no_locks(path),
-            Failure::Encrypted => no_keys(&format!("the state {shown}")),
-            Failure::BeforeHistory(_) | Failure::LostVersion(_) => state_error(
+                    .to_owned(),
+            },
+            StorageFailure::Redb(redb::Error::Unsupported) => no_locks(path),
+            StorageFailure::Encrypted => no_keys(&format!("the state {shown}")),
+            StorageFailure::BeforeHistory(_) | StorageFailure::LostVersion(_) => state_error(
                 StateErrorKind::System,
                 format!("the state {shown} does not go back that far: {self}"),
                 "Earlier history was pruned, or the backend has lost it. Choose a later \
                  transaction, or use a backup.",
             ),
-            Failure::Newer { .. } => StateError {
+            StorageFailure::Newer { .. } => StateError {
                 kind: StateErrorKind::Newer,
                 message: format!("the state {shown} was written by a newer pravo: {self}"),
                 help: "Use that pravo, or a newer one.".to_owned(),
             },
-            Failure::Backup => state_error(
+            StorageFailure::Backup => state_error(
                 StateErrorKind::Damaged,
                 format!("{shown} is not a pravo state: {self}"),
                 "Give the file another name, and run pravo state restore with that name.",
             ),
-            Failure::Foreign(reason) => StateError {
+            StorageFailure::Foreign(reason) => StateError {
                 kind: StateErrorKind::Damaged,
                 message: format!("{shown} is not a pravo state: {reason}"),
                 help: "Check the path in $settings.state, or move the file away.".to_owned(),
@@ -197,7 +199,7 @@ fn damaged(path: &Path, reason: &str) -> StateError {
 }
 
 /// Describes an error from the operating system.
-pub(crate) fn system(doing: &str, path: &Path, error: &io::Error) -> StateError {
+pub(crate) fn system_error(doing: &str, path: &Path, error: &io::Error) -> StateError {
     if error.raw_os_error() == Some(rustix::io::Errno::NOLCK.raw_os_error()) {
         return no_locks(path);
     }

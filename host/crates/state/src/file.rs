@@ -6,28 +6,28 @@ use std::sync::Arc;
 use pravo_model::state::{StateError, StateLock, StateView as _, StateWriter};
 use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 
-use crate::calls::{CallNotes, Calls};
+use crate::calls::{CallNotes, CallRecorder};
 use crate::commit::Commit;
-use crate::error::system;
-use crate::junctions::Junctions;
-use crate::lock::Lock;
-use crate::log::Context;
+use crate::error::system_error;
+use crate::junctions::JunctionCache;
+use crate::lock::FileLock;
+use crate::log::StateContext;
 use crate::log::unrecorded::Journal;
 use crate::open::{self, transact};
 use crate::panics::catch_panics;
 use crate::tables::{TRANSACTIONS, Tables};
 use crate::watched::WatchedFile;
-use crate::writer::{Sink, Start, Writer};
+use crate::writer::{CommitSink, TransactionStart, Writer};
 
 /// A lock that is held before writing starts.
-pub(crate) struct Held {
-    pub(crate) lock: Lock,
+pub(crate) struct HeldFileLock {
+    pub(crate) lock: FileLock,
     pub(crate) path: PathBuf,
     pub(crate) new_key: [u8; 32],
-    pub(crate) context: Option<Context>,
+    pub(crate) context: Option<StateContext>,
 }
 
-impl StateLock for Held {
+impl StateLock for HeldFileLock {
     fn rename(&mut self, command: &str) {
         command.clone_into(&mut self.lock.holder.command);
     }
@@ -49,15 +49,15 @@ impl StateLock for Held {
 /// Begins a transaction on an open database.
 fn begin(
     database: Database,
-    mut lock: Lock,
+    mut lock: FileLock,
     path: PathBuf,
     journal: Option<Journal>,
 ) -> Result<Writer, StateError> {
-    let last = catch_panics(|| {
-        if let Some(noted) = CallNotes::read(&path) {
-            transact(&database, |to| {
-                Tables::open(to, &Junctions::default())?
-                    .retain_intents(|intent| noted.may_be_called(intent))
+    let last_transaction = catch_panics(|| {
+        if let Some(notes) = CallNotes::read(&path) {
+            transact(&database, |tables| {
+                Tables::open(tables, &JunctionCache::default())?
+                    .retain_intents(|intent| notes.may_be_called(intent))
             })?;
         }
         Ok(database
@@ -66,13 +66,14 @@ fn begin(
             .last()?
             .map_or(0, |(id, _)| id.value()))
     });
-    let transaction = last
+    let transaction = last_transaction
         .map_err(|failure| failure.about(&path))?
         .saturating_add(1);
     lock.begin(transaction)
-        .map_err(|error| system("lock", &path, &error))?;
-    let calls = Calls::begin(&path, transaction).map_err(|error| system("write", &path, &error))?;
-    let start = Start {
+        .map_err(|error| system_error("lock", &path, &error))?;
+    let calls = CallRecorder::begin(&path, transaction)
+        .map_err(|error| system_error("write", &path, &error))?;
+    let start = TransactionStart {
         transaction,
         holder: lock.holder.clone(),
         calls,
@@ -80,9 +81,9 @@ fn begin(
         name: path.clone(),
     };
     Writer::start(
-        Box::new(File {
+        Box::new(FileSink {
             file: WatchedFile::new(database, &path),
-            junctions: Junctions::default(),
+            junctions: JunctionCache::default(),
             journal: journal.map(Arc::new),
             _lock: lock,
         }),
@@ -90,14 +91,14 @@ fn begin(
     )
 }
 
-struct File {
+struct FileSink {
     file: WatchedFile,
-    junctions: Junctions,
+    junctions: JunctionCache,
     journal: Option<Arc<Journal>>,
-    _lock: Lock,
+    _lock: FileLock,
 }
 
-impl Sink for File {
+impl CommitSink for FileSink {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
         self.file
             .transact(|to| commit.apply(to, &mut self.junctions))
@@ -178,7 +179,7 @@ mod tests {
         let path = directory.path().join("the.state");
         let writer = begin(
             database,
-            Lock::take(&path, "test", &Default::default()).unwrap(),
+            FileLock::take(&path, "test", &Default::default()).unwrap(),
             path.clone(),
             None,
         )
@@ -221,7 +222,7 @@ mod tests {
             .create_with_backend(Small(InMemoryBackend::new(), u64::MAX));
         let exhausted = redb::Error::Io(rustix::io::Errno::NOLCK.into());
         for error in [opened.unwrap_err().into(), exhausted] {
-            let error = crate::error::Failure::Redb(error).about("the.state".as_ref());
+            let error = crate::error::StorageFailure::Redb(error).about("the.state".as_ref());
             assert_eq!(
                 (error.kind, &*error.message),
                 (
@@ -251,7 +252,10 @@ mod tests {
             changes: vec![Change::Head("a".parse().unwrap(), Box::new(head))],
             ..Commit::default()
         };
-        transact(&database, |to| commit.apply(to, &mut Junctions::default())).unwrap();
+        transact(&database, |to| {
+            commit.apply(to, &mut JunctionCache::default())
+        })
+        .unwrap();
         let transaction = database.begin_read().unwrap();
         assert!(
             transaction

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use pravo_model::state::StateError;
 
-use crate::error::{Failure, system};
+use crate::error::{StorageFailure, system_error};
 
 /// The first bytes of every redb file.
 const MAGIC: [u8; 9] = *b"redb\x1a\x0a\xa9\x0d\x0a";
@@ -27,47 +27,49 @@ const TRIES: u32 = 4;
 
 /// Returns whether the file exists. Fails if it is not a database, or is shorter than its header
 /// says.
-pub(crate) fn is_there(path: &Path) -> Result<bool, StateError> {
-    let system = |error: io::Error| system("read", path, &error);
+pub(crate) fn check_exists(path: &Path) -> Result<bool, StateError> {
+    let system_error = |error: io::Error| system_error("read", path, &error);
     // Check the type first, because opening a pipe blocks until it has a writer.
     match std::fs::metadata(path) {
         Ok(metadata) if metadata.is_file() => {}
-        Ok(_) => return Err(Failure::Foreign("it is not a regular file").about(path)),
+        Ok(_) => return Err(StorageFailure::Foreign("it is not a regular file").about(path)),
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
-        Err(error) => return Err(system(error)),
+        Err(error) => return Err(system_error(error)),
     }
-    let mut file = File::open(path).map_err(system)?;
-    let mut missing = None;
+    let mut file = File::open(path).map_err(system_error)?;
+    let mut truncation = None;
     for _ in 0..TRIES {
-        let before = file.metadata().map_err(system)?.len();
-        let header = match read(&mut file) {
+        let before = file.metadata().map_err(system_error)?.len();
+        let header = match read_header(&mut file) {
             Ok(header) => header,
             Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => {
                 return Err(
-                    Failure::Foreign("it is empty, or truncated within its header").about(path),
+                    StorageFailure::Foreign("it is empty, or truncated within its header")
+                        .about(path),
                 );
             }
-            Err(error) => return Err(system(error)),
+            Err(error) => return Err(system_error(error)),
         };
         if header.starts_with(BACKUP_MAGIC) {
-            return Err(Failure::Backup.about(path));
+            return Err(StorageFailure::Backup.about(path));
         }
         if !header.starts_with(&MAGIC) {
             return Err(
-                Failure::Foreign("it does not have the header of a redb database").about(path),
+                StorageFailure::Foreign("it does not have the header of a redb database")
+                    .about(path),
             );
         }
-        let length = file.metadata().map_err(system)?.len().max(before);
-        match expected(&header).filter(|expected| length < *expected) {
-            Some(expected) => missing = Some(Failure::Cut { length, expected }),
+        let length = file.metadata().map_err(system_error)?.len().max(before);
+        match expected_length(&header).filter(|expected| length < *expected) {
+            Some(expected) => truncation = Some(StorageFailure::Cut { length, expected }),
             None => return Ok(true),
         }
         std::thread::sleep(Duration::from_millis(10));
     }
-    missing.map_or(Ok(true), |failure| Err(failure.about(path)))
+    truncation.map_or(Ok(true), |failure| Err(failure.about(path)))
 }
 
-fn read(file: &mut File) -> io::Result<[u8; LENGTH]> {
+fn read_header(file: &mut File) -> io::Result<[u8; LENGTH]> {
     let mut header = [0; LENGTH];
     file.seek(SeekFrom::Start(0))?;
     file.read_exact(&mut header)?;
@@ -76,7 +78,7 @@ fn read(file: &mut File) -> io::Result<[u8; LENGTH]> {
 
 /// The expected length of a cleanly closed file. Returns `None` if the file is open, or if the
 /// numbers are invalid, which redb reports itself.
-fn expected(header: &[u8; LENGTH]) -> Option<u64> {
+fn expected_length(header: &[u8; LENGTH]) -> Option<u64> {
     let number = |at: usize| {
         Some(u64::from(u32::from_le_bytes(
             header.get(at..at + 4)?.try_into().ok()?,

@@ -20,30 +20,30 @@ pub(crate) use self::purge::{Purged, purge};
 pub(crate) use self::rewind::rewind;
 pub(crate) use self::salvage::{is_lost, salvage};
 pub use self::secret::Secret;
-use crate::codec::Broken;
+use crate::codec::DecodeError;
 use crate::encode;
-use crate::error::Failure;
-use crate::junctions::Junctions;
+use crate::error::StorageFailure;
+use crate::junctions::JunctionCache;
 use crate::tables::{ANNOTATIONS, META, ORIGINS, TRANSACTIONS, Tables, meta};
 use crate::upgrade::{Header, PRUNED_FORMAT, write_header};
 
 /// Returns the transaction after which the history is available, or 0 if it is complete.
 pub(crate) fn start(
     table: &impl ReadableTable<&'static str, &'static [u8]>,
-) -> Result<u64, Failure> {
+) -> Result<u64, StorageFailure> {
     let Some(bytes) = table.get(meta::HISTORY_START)? else {
         return Ok(0);
     };
     let bytes = bytes
         .value()
         .try_into()
-        .map_err(|_| Broken("it is not a number"));
+        .map_err(|_| DecodeError("it is not a number"));
     bytes
         .map(u64::from_le_bytes)
-        .map_err(Failure::broken("the start", "the history"))
+        .map_err(StorageFailure::broken("the start", "the history"))
 }
 
-fn set_start(tables: &WriteTransaction, start: u64) -> Result<(), Failure> {
+fn set_start(tables: &WriteTransaction, start: u64) -> Result<(), StorageFailure> {
     let key = Header::read(&tables.open_table(META)?, PRUNED_FORMAT)?.key;
     write_header(
         tables,
@@ -62,17 +62,17 @@ fn set_start(tables: &WriteTransaction, start: u64) -> Result<(), Failure> {
 /// replaced. Returns the new start.
 ///
 /// Their annotations are dropped with them.
-pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failure> {
-    let start = start(&to.open_table(META)?)?.max(until);
-    set_start(to, start)?;
-    let junctions = Junctions::default();
-    let mut tables = Tables::open(to, &junctions)?;
+pub(crate) fn drop_until(write: &WriteTransaction, until: u64) -> Result<u64, StorageFailure> {
+    let start = start(&write.open_table(META)?)?.max(until);
+    set_start(write, start)?;
+    let junctions = JunctionCache::default();
+    let mut tables = Tables::open(write, &junctions)?;
     let (mut needed, mut next_address) = (BTreeSet::new(), String::new());
     for row in tables.history.iter()?.rev() {
         let (key, entry) = row?;
         let (address, transaction) = key.value();
-        if transaction <= start && address != next_address {
-            address.clone_into(&mut next_address);
+        if transaction <= start && address != last_address {
+            address.clone_into(&mut last_address);
             if !encode::is_removal(entry.value()) {
                 needed.insert((address.to_owned(), transaction));
             }
@@ -93,13 +93,14 @@ pub(crate) fn drop_until(to: &WriteTransaction, until: u64) -> Result<u64, Failu
         .into_iter()
         .map(|(_, intent)| intent.transaction)
         .collect();
-    to.open_table(ORIGINS)?.retain(|transaction, _| {
+    write.open_table(ORIGINS)?.retain(|transaction, _| {
         transaction > until || open.contains(&TransactionId(transaction))
     })?;
-    to.open_table(TRANSACTIONS)?
+    write
+        .open_table(TRANSACTIONS)?
         .retain(|transaction, _| transaction > until)?;
 
-    to.open_table(ANNOTATIONS)?.retain(|name, _| {
+    write.open_table(ANNOTATIONS)?.retain(|name, _| {
         AnnotationKey::in_history(name).is_none_or(|(_, transaction)| transaction.0 > until)
     })?;
     Ok(start)

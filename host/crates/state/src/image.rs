@@ -6,13 +6,13 @@ use redb::{
     TableHandle as _, Value, WriteTransaction,
 };
 
-use crate::codec::{Broken, Decoder, Encoder};
-use crate::error::Failure;
+use crate::codec::{DecodeError, Decoder, Encoder};
+use crate::error::StorageFailure;
 use crate::open;
 use crate::panics::catch_panics;
 use crate::tables::{self, optional};
 
-const CURRENT: [&dyn Rows; 10] = [
+const CURRENT_TABLES: [&dyn ImageTable; 10] = [
     &tables::META,
     &tables::HEADS,
     &tables::RECORDS,
@@ -24,49 +24,60 @@ const CURRENT: [&dyn Rows; 10] = [
     &tables::ORIGINS,
     &tables::ANNOTATIONS,
 ];
-const PAST: [&dyn Rows; 3] = [&tables::HISTORY, &tables::WRITTEN, &tables::MOVES];
+const HISTORY_TABLES: [&dyn ImageTable; 3] = [&tables::HISTORY, &tables::WRITTEN, &tables::MOVES];
 
 /// Which tables an image includes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Extent {
+pub(crate) enum ImageExtent {
     Current,
     WithHistory,
 }
 
 #[derive(Clone, Debug, PartialEq)]
-pub(crate) struct Image(pub(crate) Vec<u8>);
+pub(crate) struct TableImage(pub(crate) Vec<u8>);
 
-impl Image {
-    pub(crate) fn of(transaction: &ReadTransaction, extent: Extent) -> Result<Self, Failure> {
+impl TableImage {
+    pub(crate) fn of(
+        transaction: &ReadTransaction,
+        extent: ImageExtent,
+    ) -> Result<Self, StorageFailure> {
         let mut encoder = Encoder::default();
-        for table in CURRENT
-            .iter()
-            .chain(PAST.iter().filter(|_| extent == Extent::WithHistory))
-        {
+        for table in CURRENT_TABLES.iter().chain(
+            HISTORY_TABLES
+                .iter()
+                .filter(|_| extent == ImageExtent::WithHistory),
+        ) {
             encoder.bytes(&table.dump(transaction)?);
         }
         Ok(Self(encoder.finish()))
     }
 
     /// Replaces the contents of all tables.
-    pub(crate) fn restore(&self, transaction: &WriteTransaction) -> Result<(), Failure> {
+    pub(crate) fn restore(&self, transaction: &WriteTransaction) -> Result<(), StorageFailure> {
         self.restore_from(0, transaction)
     }
 
     /// Replaces the history, and leaves the other tables unchanged.
-    pub(crate) fn restore_history(&self, transaction: &WriteTransaction) -> Result<(), Failure> {
-        self.restore_from(CURRENT.len(), transaction)
+    pub(crate) fn restore_history(
+        &self,
+        transaction: &WriteTransaction,
+    ) -> Result<(), StorageFailure> {
+        self.restore_from(CURRENT_TABLES.len(), transaction)
     }
 
-    fn restore_from(&self, first: usize, transaction: &WriteTransaction) -> Result<(), Failure> {
+    fn restore_from(
+        &self,
+        first: usize,
+        transaction: &WriteTransaction,
+    ) -> Result<(), StorageFailure> {
         let mut decoder = Decoder::new(&self.0);
-        for (index, table) in CURRENT.iter().chain(&PAST).enumerate() {
+        for (index, table) in CURRENT_TABLES.iter().chain(&HISTORY_TABLES).enumerate() {
             let rows = if decoder.is_at_end() {
                 &[]
             } else {
                 decoder
                     .bytes()
-                    .map_err(Failure::broken("a table", "a snapshot"))?
+                    .map_err(StorageFailure::broken("a table", "a snapshot"))?
             };
             if index >= first {
                 table.restore(transaction, rows)?;
@@ -78,8 +89,8 @@ impl Image {
     /// Edits the tables, and returns the new image and the result of `edit`.
     pub(crate) fn edited<T>(
         self,
-        edit: impl FnOnce(&WriteTransaction) -> Result<T, Failure>,
-    ) -> Result<(Self, T), Failure> {
+        edit: impl FnOnce(&WriteTransaction) -> Result<T, StorageFailure>,
+    ) -> Result<(Self, T), StorageFailure> {
         catch_panics(|| {
             let database = open::in_memory([0; 32])?;
             let transaction = database.begin_write()?;
@@ -87,7 +98,7 @@ impl Image {
             let result = edit(&transaction)?;
             transaction.commit()?;
             Ok((
-                Self::of(&database.begin_read()?, Extent::WithHistory)?,
+                Self::of(&database.begin_read()?, ImageExtent::WithHistory)?,
                 result,
             ))
         })
@@ -95,13 +106,13 @@ impl Image {
 }
 
 /// A table with any key and value types.
-trait Rows {
-    fn dump(&self, transaction: &ReadTransaction) -> Result<Vec<u8>, Failure>;
-    fn restore(&self, transaction: &WriteTransaction, rows: &[u8]) -> Result<(), Failure>;
+trait ImageTable {
+    fn dump(&self, transaction: &ReadTransaction) -> Result<Vec<u8>, StorageFailure>;
+    fn restore(&self, transaction: &WriteTransaction, rows: &[u8]) -> Result<(), StorageFailure>;
 }
 
-impl<K: Key + Column, V: Column> Rows for TableDefinition<'_, K, V> {
-    fn dump(&self, transaction: &ReadTransaction) -> Result<Vec<u8>, Failure> {
+impl<K: Key + Column, V: Column> ImageTable for TableDefinition<'_, K, V> {
+    fn dump(&self, transaction: &ReadTransaction) -> Result<Vec<u8>, StorageFailure> {
         let mut encoder = Encoder::default();
         if let Some(table) = optional(transaction.open_table(*self))? {
             for row in table.iter()? {
@@ -113,12 +124,12 @@ impl<K: Key + Column, V: Column> Rows for TableDefinition<'_, K, V> {
         Ok(encoder.finish())
     }
 
-    fn restore(&self, transaction: &WriteTransaction, rows: &[u8]) -> Result<(), Failure> {
+    fn restore(&self, transaction: &WriteTransaction, rows: &[u8]) -> Result<(), StorageFailure> {
         transaction.delete_table(*self)?;
         let (mut table, mut decoder) = (transaction.open_table(*self)?, Decoder::new(rows));
         while !decoder.is_at_end() {
-            let (key, value) =
-                <(K, V)>::read(&mut decoder).map_err(Failure::broken("a row", self.name()))?;
+            let (key, value) = <(K, V)>::read(&mut decoder)
+                .map_err(StorageFailure::broken("a row", self.name()))?;
             table.insert(key, value)?;
         }
         Ok(())
@@ -128,7 +139,7 @@ impl<K: Key + Column, V: Column> Rows for TableDefinition<'_, K, V> {
 /// A key or value type.
 trait Column: Value + 'static {
     fn write(encoder: &mut Encoder, value: Self::SelfType<'_>);
-    fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, Broken>;
+    fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, DecodeError>;
 }
 
 macro_rules! column {
@@ -138,7 +149,7 @@ macro_rules! column {
                 $write(encoder, value);
             }
 
-            fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, Broken> {
+            fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, DecodeError> {
                 $read(decoder)
             }
         }
@@ -157,7 +168,7 @@ impl<A: Column, B: Column> Column for (A, B) {
         B::write(encoder, second);
     }
 
-    fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, Broken> {
+    fn read<'a>(decoder: &mut Decoder<'a>) -> Result<Self::SelfType<'a>, DecodeError> {
         Ok((A::read(decoder)?, B::read(decoder)?))
     }
 }

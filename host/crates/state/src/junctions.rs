@@ -12,18 +12,18 @@ use pravo_model::{Address, Dependencies, JunctionId};
 use redb::ReadableTable;
 
 use crate::encode::{self, DecodeContext};
-use crate::error::Failure;
-use crate::tables::{Tables, is_first};
+use crate::error::StorageFailure;
+use crate::tables::{Tables, has_dependents};
 
 /// A limit on nesting that no valid junction reaches.
-const DEPTH: u32 = 100;
+const MAX_DEPTH: u32 = 100;
 
 /// A cache of the junctions that have been read or written.
 #[derive(Default)]
-pub(crate) struct Junctions(Mutex<HashMap<JunctionId, Dependencies>>);
+pub(crate) struct JunctionCache(Mutex<HashMap<JunctionId, Dependencies>>);
 
-impl Junctions {
-    fn known(&self, id: JunctionId) -> Option<Dependencies> {
+impl JunctionCache {
+    fn cached(&self, id: JunctionId) -> Option<Dependencies> {
         self.0
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -31,7 +31,7 @@ impl Junctions {
             .cloned()
     }
 
-    fn note(&self, id: JunctionId, dependencies: &Dependencies) {
+    fn insert(&self, id: JunctionId, dependencies: &Dependencies) {
         self.0
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -53,15 +53,15 @@ impl Junctions {
         id: JunctionId,
         depth: u32,
     ) -> Option<Dependencies> {
-        if let Some(known) = self.known(id) {
+        if let Some(known) = self.cached(id) {
             return Some(known);
         }
-        if depth > DEPTH {
+        if depth > MAX_DEPTH {
             return None;
         }
         let bytes = table.get(id.0).ok()??;
         let found = Dependencies::joined(
-            encode::halves(
+            encode::decode_halves(
                 bytes.value(),
                 &DecodeContext::new(&|id| self.find_at(table, id, depth + 1)),
             )
@@ -70,7 +70,7 @@ impl Junctions {
         if !matches!(found.parts(), Parts::Junction(junction) if junction.id() == id) {
             return None;
         }
-        self.note(id, &found);
+        self.insert(id, &found);
         Some(found)
     }
 }
@@ -83,28 +83,31 @@ pub(crate) fn is_junction(text: &str) -> bool {
 impl Tables<'_> {
     /// Returns the dependencies in a junction.
     pub(crate) fn resolve_junction(&self, id: JunctionId) -> Option<Dependencies> {
-        self.known.find(&self.junctions, id)
+        self.junction_cache.find(&self.junctions, id)
     }
 
     /// Stores the junctions that these dependencies refer to.
-    pub(crate) fn keep(&mut self, dependencies: &Dependencies) -> Result<(), Failure> {
+    pub(crate) fn store_junctions(
+        &mut self,
+        dependencies: &Dependencies,
+    ) -> Result<(), StorageFailure> {
         let Parts::Junction(junction) = dependencies.parts() else {
             return Ok(());
         };
-        if self.known.known(junction.id()).is_some() {
+        if self.junction_cache.cached(junction.id()).is_some() {
             return Ok(());
         }
         if self.junctions.get(junction.id().0)?.is_none() {
             junction
                 .halves()
                 .iter()
-                .try_for_each(|half| self.keep(half))?;
+                .try_for_each(|half| self.store_junctions(half))?;
             self.junctions.insert(
                 junction.id().0,
                 encode::halves_bytes(junction.halves()).as_slice(),
             )?;
         }
-        self.known.note(junction.id(), dependencies);
+        self.junction_cache.insert(junction.id(), dependencies);
         Ok(())
     }
 
@@ -114,12 +117,12 @@ impl Tables<'_> {
         dependent: &Address,
         before: &Dependencies,
         now: &Dependencies,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         if before == now {
             return Ok(());
         }
-        self.keep(now)?;
-        self.add(now, dependent.as_str())?;
+        self.store_junctions(now)?;
+        self.add_edges(now, dependent.as_str())?;
         match (before.parts(), now.parts()) {
             (Parts::Addresses(before), Parts::Addresses(now)) => {
                 for gone in before.iter().filter(|dependency| !now.contains(dependency)) {
@@ -132,7 +135,11 @@ impl Tables<'_> {
         }
     }
 
-    fn add(&mut self, dependencies: &Dependencies, dependent: &str) -> Result<(), Failure> {
+    fn add_edges(
+        &mut self,
+        dependencies: &Dependencies,
+        dependent: &str,
+    ) -> Result<(), StorageFailure> {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
                 for address in addresses {
@@ -141,13 +148,13 @@ impl Tables<'_> {
             }
             Parts::Junction(junction) => {
                 let text = junction.id().to_string();
-                let is_used = is_first(&self.dependents, &text)?;
+                let is_used = has_dependents(&self.dependents, &text)?;
                 self.dependents.insert((text.as_str(), dependent), ())?;
                 if !is_used {
                     junction
                         .halves()
                         .iter()
-                        .try_for_each(|half| self.add(half, &text))?;
+                        .try_for_each(|half| self.add_edges(half, &text))?;
                 }
             }
         }
@@ -158,7 +165,7 @@ impl Tables<'_> {
         &mut self,
         dependencies: &Dependencies,
         dependent: &str,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
                 for address in addresses {
@@ -168,7 +175,7 @@ impl Tables<'_> {
             Parts::Junction(junction) => {
                 let text = junction.id().to_string();
                 self.dependents.remove((text.as_str(), dependent))?;
-                if !is_first(&self.dependents, &text)? {
+                if !has_dependents(&self.dependents, &text)? {
                     junction
                         .halves()
                         .iter()

@@ -148,7 +148,7 @@ impl RedbStore {
     pub fn new_in(path: impl Into<PathBuf>, environment: &Environment) -> Result<Self, StateError> {
         let path = path.into();
         let target = pravo_files::follow_links(&path)
-            .map_err(|error| error::system("find", &path, &error))?;
+            .map_err(|error| error::system_error("find", &path, &error))?;
         Ok(Self {
             path,
             target,
@@ -160,11 +160,11 @@ impl RedbStore {
     /// With a context, results that cannot be written are saved in its root directory.
     fn lock_in(
         &self,
-        context: Option<log::Context>,
+        context: Option<log::StateContext>,
         command: &str,
     ) -> Result<Box<dyn StateLock>, StateError> {
-        Ok(Box::new(file::Held {
-            lock: lock::Lock::take(&self.target, command, &self.environment)?,
+        Ok(Box::new(file::HeldFileLock {
+            lock: lock::FileLock::take(&self.target, command, &self.environment)?,
             path: self.target.clone(),
             new_key: self.new_key.get(),
             context,

@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use pravo_files::Environment;
 use pravo_model::state::{StateError, StateErrorKind};
 
-use crate::error::{no_locks, system};
+use crate::error::{no_locks, system_error};
 use crate::holder::Holder;
 use crate::sidecar;
 
@@ -25,7 +25,7 @@ const MAX_BYTES: u64 = 4096;
 
 /// A lock that this process holds.
 #[derive(Debug)]
-pub(crate) struct Lock {
+pub(crate) struct FileLock {
     file: File,
     path: PathBuf,
     pub(crate) holder: Holder,
@@ -36,7 +36,7 @@ pub(crate) fn path(state: &Path) -> PathBuf {
     sidecar::path(state, ".lock")
 }
 
-impl Lock {
+impl FileLock {
     /// Takes the lock of a state, and repairs the file if its last writer was killed.
     pub(crate) fn take(
         state: &Path,
@@ -62,14 +62,14 @@ impl Lock {
                 .read(true)
                 .truncate(false)
                 .open(&path)
-                .map_err(|error| system("lock", state, &error))?;
+                .map_err(|error| system_error("lock", state, &error))?;
             match file.try_lock() {
                 // The previous holder removed the file in the meantime, so try again with a new
                 // file.
-                Ok(()) if !is_at(&file, &path) => {}
+                Ok(()) if !is_still_at(&file, &path) => {}
                 Ok(()) => {
                     sidecar::check_own(&path, "{\"")
-                        .map_err(|error| system("lock", state, &error))?;
+                        .map_err(|error| system_error("lock", state, &error))?;
                     // Construct the lock first, so that the file is removed if writing the holder
                     // fails.
                     let mut held = Self {
@@ -78,12 +78,12 @@ impl Lock {
                         holder: Holder::new(command, environment)?,
                     };
                     write_holder(&mut held.file, &held.holder)
-                        .map_err(|error| system("lock", state, &error))?;
+                        .map_err(|error| system_error("lock", state, &error))?;
                     return crate::open::repair(state).map(|()| held);
                 }
                 Err(TryLockError::WouldBlock)
                     if begun.elapsed() < WAIT_FOR_WRITER
-                        || begun.elapsed() < WAIT_FOR_READERS && is_read(&path) =>
+                        || begun.elapsed() < WAIT_FOR_READERS && is_held_by_readers(&path) =>
                 {
                     pause();
                 }
@@ -93,7 +93,7 @@ impl Lock {
                 {
                     return Err(no_locks(state));
                 }
-                Err(TryLockError::Error(error)) => return Err(system("lock", state, &error)),
+                Err(TryLockError::Error(error)) => return Err(system_error("lock", state, &error)),
             }
         }
     }
@@ -105,7 +105,7 @@ impl Lock {
     }
 }
 
-impl Drop for Lock {
+impl Drop for FileLock {
     fn drop(&mut self) {
         // Remove the file while it is still locked, so that no process removes a file that another
         // one holds. A leftover file is harmless.
@@ -115,7 +115,7 @@ impl Drop for Lock {
 }
 
 /// Whether the lock is held only by readers.
-fn is_read(path: &Path) -> bool {
+fn is_held_by_readers(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| file.try_lock_shared().is_ok())
 }
 
@@ -134,7 +134,7 @@ pub(crate) fn pause_writers(state: &Path) -> Option<Option<File>> {
 }
 
 #[cfg(unix)]
-fn is_at(file: &File, path: &Path) -> bool {
+fn is_still_at(file: &File, path: &Path) -> bool {
     use std::os::unix::fs::MetadataExt as _;
     match (file.metadata(), std::fs::metadata(path)) {
         (Ok(one), Ok(other)) => one.dev() == other.dev() && one.ino() == other.ino(),
@@ -211,7 +211,7 @@ mod tests {
                 _ => reader.unlock().unwrap(),
             }
         };
-        Lock::take_with(&state, "pravo apply", &Environment::default(), pause).unwrap();
+        FileLock::take_with(&state, "pravo apply", &Environment::default(), pause).unwrap();
         assert_eq!(pauses, 2);
     }
 }

@@ -48,32 +48,32 @@ use pravo_files::Environment;
 use pravo_model::state::{Intent, StateError, StateErrorKind, StateView as _};
 
 pub(crate) use self::cache::remove_cache;
-pub(crate) use self::entry::Tip;
-use self::lease::Leases;
+pub(crate) use self::entry::LogTip;
+use self::lease::LeaseStore;
 use self::manifest::Manifest;
 use self::replica::Replica;
 pub use self::rescue::Gap;
-pub(crate) use self::session::{HeldLock, Session};
+pub(crate) use self::session::{HeldLock, LogSession};
 pub(crate) use self::traces::has_cache;
 use crate::calls::CallNotes;
 use crate::crypto::{Keys, NewKey, Seal};
-use crate::error::Failure;
+use crate::error::StorageFailure;
 use crate::operator::Operator;
-use crate::remote::{Client, FileObjects};
+use crate::remote::{FileObjects, StoreClient};
 use crate::state::Arrival;
 use crate::system::locked;
-use crate::view::{Source, View};
+use crate::view::{View, ViewSource};
 
 /// How writers exclude each other.
 #[derive(Clone)]
 pub(crate) enum Locking {
-    Lease(Arc<Leases>),
+    Lease(Arc<LeaseStore>),
     File(Arc<FileObjects>),
 }
 
 /// What the parts of one state share.
 #[derive(Clone)]
-pub(crate) struct Context {
+pub(crate) struct StateContext {
     /// The root directory.
     pub(crate) root: PathBuf,
     pub(crate) environment: Environment,
@@ -82,9 +82,9 @@ pub(crate) struct Context {
 }
 
 pub(crate) struct Log {
-    client: Client,
+    client: StoreClient,
     pub(crate) locking: Locking,
-    context: Context,
+    context: StateContext,
     /// Whether an unencrypted log may be opened although keys are configured. This is allowed only
     /// in order to encrypt it.
     accepts_plain: bool,
@@ -96,13 +96,13 @@ pub(crate) struct Log {
     unusable: Mutex<BTreeSet<String>>,
     /// The fingerprint key that the state gets if this process creates it.
     new_key: NewKey,
-    known: Mutex<Cached>,
+    known: Mutex<CachedLog>,
     /// The codes of the warnings that have been reported.
     warned: Mutex<BTreeSet<&'static str>>,
 }
 
 #[derive(Default)]
-struct Cached {
+struct CachedLog {
     /// The log up to the last entry that was read or written.
     replica: Option<Replica>,
     /// The run of this process that has claimed the log. While there is one, the replica is up to
@@ -112,18 +112,18 @@ struct Cached {
 
 impl Log {
     pub(crate) fn remote(
-        client: Client,
+        client: StoreClient,
         term: Duration,
-        context: Context,
+        context: StateContext,
     ) -> Result<Arc<Self>, StateError> {
-        let locking = Locking::Lease(Arc::new(Leases::new(client.impatient(), term)));
+        let locking = Locking::Lease(Arc::new(LeaseStore::new(client.impatient(), term)));
         Self::new(client, locking, context, false).map(Arc::new)
     }
 
-    pub(crate) fn in_file(path: &Path, context: Context) -> Result<Arc<Self>, StateError> {
+    pub(crate) fn in_file(path: &Path, context: StateContext) -> Result<Arc<Self>, StateError> {
         let file = Arc::new(FileObjects::new(path));
         Self::new(
-            Client::new(file.clone(), &path.to_string_lossy(), Duration::MAX),
+            StoreClient::new(file.clone(), &path.to_string_lossy(), Duration::MAX),
             Locking::File(file),
             context,
             false,
@@ -132,9 +132,9 @@ impl Log {
     }
 
     fn new(
-        client: Client,
+        client: StoreClient,
         locking: Locking,
-        context: Context,
+        context: StateContext,
         accepts_plain: bool,
     ) -> Result<Self, StateError> {
         Ok(Self {
@@ -158,7 +158,7 @@ impl Log {
         let is_encrypted = matches!(replica.seals.current, Seal::Encryption(_));
         replica.view(
             self,
-            Source::Log {
+            ViewSource::Log {
                 log: self.clone(),
                 tip: replica.tip,
                 is_encrypted,
@@ -207,7 +207,7 @@ impl Log {
         Manifest::read(self).is_ok_and(|manifest| manifest.seals(self).is_err())
     }
 
-    fn current<'k>(&self, known: &'k mut Cached) -> Result<&'k mut Replica, StateError> {
+    fn current<'k>(&self, known: &'k mut CachedLog) -> Result<&'k mut Replica, StateError> {
         let replica = match known.replica.take() {
             Some(replica) if known.claimed_by.is_some() => replica,
             earlier => self.load(earlier)?,
@@ -242,7 +242,7 @@ impl Log {
         mut intents: Vec<Intent>,
     ) -> Result<Vec<Intent>, StateError> {
         let claimed_by = locked(&self.known).claimed_by.clone();
-        let alive = match (claimed_by, &self.locking) {
+        let running = match (claimed_by, &self.locking) {
             (Some(run), _) => Some(run),
             (None, Locking::Lease(leases)) => leases
                 .status()?
@@ -260,10 +260,10 @@ impl Log {
             let Some(origin) = view.origin(transaction)? else {
                 continue;
             };
-            if alive.as_ref() == Some(&origin.run) {
+            if running.as_ref() == Some(&origin.run) {
                 intents.retain(|intent| intent.transaction != transaction);
-            } else if let Some(noted) = CallNotes::of_ended_run(&self.notes(&origin.run)) {
-                intents.retain(|intent| noted.may_be_called(intent));
+            } else if let Some(notes) = CallNotes::of_ended_run(&self.notes(&origin.run)) {
+                intents.retain(|intent| notes.may_be_called(intent));
             }
         }
         if !intents.is_empty() {
@@ -291,7 +291,10 @@ impl Log {
         Path::new(&*self.client.state)
     }
 
-    fn catch_panics<T>(&self, run: impl FnOnce() -> Result<T, Failure>) -> Result<T, StateError> {
+    fn catch_panics<T>(
+        &self,
+        run: impl FnOnce() -> Result<T, StorageFailure>,
+    ) -> Result<T, StateError> {
         crate::panics::catch_panics(run).map_err(|failure| failure.about(self.name()))
     }
 

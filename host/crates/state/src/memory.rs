@@ -7,14 +7,14 @@ use pravo_files::Environment;
 use pravo_model::state::{StateError, StateLock, StateView as _, StateWriter};
 use redb::Database;
 
-use crate::calls::Calls;
+use crate::calls::CallRecorder;
 use crate::commit::Commit;
 use crate::holder::Holder;
-use crate::junctions::Junctions;
-use crate::open::{self, Readable, transact};
+use crate::junctions::JunctionCache;
+use crate::open::{self, ReadHandle, transact};
 use crate::panics::catch_panics;
-use crate::view::{Source, View};
-use crate::writer::{Sink, Start, Writer};
+use crate::view::{View, ViewSource};
+use crate::writer::{CommitSink, TransactionStart, Writer};
 
 /// Stands for the state in messages.
 pub(crate) const NAME: &str = "(in memory)";
@@ -38,9 +38,9 @@ impl MemoryStore {
 
     pub(crate) fn view(&self) -> Result<View, StateError> {
         View::new(
-            Readable::Memory(self.0.clone()),
+            ReadHandle::Memory(self.0.clone()),
             Path::new(NAME),
-            Source::Memory,
+            ViewSource::Memory,
         )
     }
 
@@ -49,19 +49,19 @@ impl MemoryStore {
         command: &str,
         environment: &Environment,
     ) -> Result<Box<dyn StateLock>, StateError> {
-        Ok(Box::new(Held {
+        Ok(Box::new(MemoryLock {
             store: self.clone(),
             holder: Holder::new(command, environment)?,
         }))
     }
 }
 
-struct Held {
+struct MemoryLock {
     store: MemoryStore,
     holder: Holder,
 }
 
-impl StateLock for Held {
+impl StateLock for MemoryLock {
     fn write(self: Box<Self>) -> Result<Box<dyn StateWriter>, StateError> {
         let transaction = self
             .store
@@ -69,31 +69,35 @@ impl StateLock for Held {
             .last_transaction()?
             .map_or(0, |last| last.id)
             .saturating_add(1);
-        let start = Start {
+        let start = TransactionStart {
             transaction,
             holder: self.holder,
-            calls: Calls::none(),
+            calls: CallRecorder::none(),
             lease: None,
             name: NAME.into(),
         };
         Ok(Box::new(Writer::start(
-            Box::new(Tables {
+            Box::new(MemorySink {
                 database: self.store.0,
-                junctions: Junctions::default(),
+                junctions: JunctionCache::default(),
             }),
             start,
         )?))
     }
 }
 
-struct Tables {
+struct MemorySink {
     database: Arc<Database>,
-    junctions: Junctions,
+    junctions: JunctionCache,
 }
 
-impl Sink for Tables {
+impl CommitSink for MemorySink {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
-        catch_panics(|| transact(&self.database, |to| commit.apply(to, &mut self.junctions)))
-            .map_err(|failure| failure.about(Path::new(NAME)))
+        catch_panics(|| {
+            transact(&self.database, |tables| {
+                commit.apply(tables, &mut self.junctions)
+            })
+        })
+        .map_err(|failure| failure.about(Path::new(NAME)))
     }
 }

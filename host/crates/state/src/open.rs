@@ -16,15 +16,15 @@ use redb::{
     StorageBackend, TableError, WriteTransaction,
 };
 
-use crate::error::{Failure, state_error, system};
-use crate::header::is_there;
-use crate::junctions::Junctions;
+use crate::error::{StorageFailure, state_error, system_error};
+use crate::header::check_exists;
+use crate::junctions::JunctionCache;
 use crate::lock;
 use crate::panics::catch_panics;
 use crate::sidecar;
 use crate::tables::{META, OBJECTS, TRANSACTIONS, Tables, optional};
 use crate::upgrade::{FORMAT, Header, PRUNED_FORMAT, STEPS, upgrade, write_header};
-use crate::watched::Stamp;
+use crate::watched::FileStamp;
 
 /// The size of a writer's page cache.
 const WRITER_CACHE_BYTES: usize = 64 << 20;
@@ -35,18 +35,18 @@ const READER_CACHE_BYTES: usize = 8 << 20;
 const WAIT_FOR_WRITER: Duration = Duration::from_secs(5);
 
 /// A file that is open for reading.
-pub(crate) enum Readable {
+pub(crate) enum ReadHandle {
     /// The file, shared with a writer.
     File(ReadOnlyDatabase),
     /// A repaired or upgraded copy, or the tables built from a log.
     Memory(Arc<Database>),
 }
 
-impl Readable {
-    pub(crate) fn begin(&self) -> Result<redb::ReadTransaction, Failure> {
+impl ReadHandle {
+    pub(crate) fn begin(&self) -> Result<redb::ReadTransaction, StorageFailure> {
         Ok(match self {
-            Readable::File(database) => database.begin_read()?,
-            Readable::Memory(database) => database.begin_read()?,
+            ReadHandle::File(database) => database.begin_read()?,
+            ReadHandle::Memory(database) => database.begin_read()?,
         })
     }
 }
@@ -60,7 +60,7 @@ fn builder(cache_bytes: usize) -> Builder {
 }
 
 /// Opens a state for reading. Returns `None` if the file does not exist.
-pub(crate) fn read(path: &Path) -> Result<Option<Readable>, StateError> {
+pub(crate) fn read(path: &Path) -> Result<Option<ReadHandle>, StateError> {
     read_any(path)?
         .map(|opened| {
             catch_panics(|| check_readable(opened, path)).map_err(|failure| failure.about(path))
@@ -78,29 +78,36 @@ pub(crate) fn is_plain(path: &Path) -> Result<bool, StateError> {
 }
 
 /// Opens a redb file for reading, whatever its tables are.
-pub(crate) fn read_any(path: &Path) -> Result<Option<Readable>, StateError> {
-    if !is_there(path)? {
+pub(crate) fn read_any(path: &Path) -> Result<Option<ReadHandle>, StateError> {
+    if !check_exists(path)? {
         return Ok(None);
     }
     let until = Instant::now() + WAIT_FOR_WRITER;
     let opened = loop {
         match catch_panics(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
-            Ok(database) => break Readable::File(database),
+            Ok(database) => break ReadHandle::File(database),
             // Its writer was killed, or an upgrade or repair is in progress.
-            Err(Failure::Redb(redb::Error::RepairAborted)) => match lock::pause_writers(path) {
-                Some(_paused) => {
-                    break catch_panics(|| copy(path)).map_err(|failure| failure.about(path))?;
+            Err(StorageFailure::Redb(redb::Error::RepairAborted)) => {
+                match lock::pause_writers(path) {
+                    Some(_paused) => {
+                        break catch_panics(|| copy_to_memory(path))
+                            .map_err(|failure| failure.about(path))?;
+                    }
+                    None if Instant::now() < until => std::thread::sleep(Duration::from_millis(20)),
+                    None => {
+                        return Err(
+                            StorageFailure::Redb(redb::Error::DatabaseAlreadyOpen).about(path)
+                        );
+                    }
                 }
-                None if Instant::now() < until => std::thread::sleep(Duration::from_millis(20)),
-                None => return Err(Failure::Redb(redb::Error::DatabaseAlreadyOpen).about(path)),
-            },
+            }
             Err(failure) => return Err(failure.about(path)),
         }
     };
     Ok(Some(opened))
 }
 
-fn check_readable(opened: Readable, path: &Path) -> Result<Readable, Failure> {
+fn check_readable(opened: ReadHandle, path: &Path) -> Result<ReadHandle, StorageFailure> {
     let header = {
         let transaction = opened.begin()?;
         let table = transaction.open_table(META).map_err(foreign)?;
@@ -109,34 +116,34 @@ fn check_readable(opened: Readable, path: &Path) -> Result<Readable, Failure> {
     if header.format >= FORMAT {
         return Ok(opened);
     }
-    let copy = copy(path)?;
-    if let Readable::Memory(database) = &copy {
+    let copy = copy_to_memory(path)?;
+    if let ReadHandle::Memory(database) = &copy {
         prepare(database)?;
     }
     Ok(copy)
 }
 
 /// If a table is missing or has a different type, the file belongs to another program.
-fn foreign(error: TableError) -> Failure {
+fn foreign(error: TableError) -> StorageFailure {
     match error {
         TableError::Storage(error) => error.into(),
-        _ => Failure::Foreign("it is another program's redb database"),
+        _ => StorageFailure::Foreign("it is another program's redb database"),
     }
 }
 
 /// Copies the file into memory, and repairs the copy if necessary.
-fn copy(path: &Path) -> Result<Readable, Failure> {
+fn copy_to_memory(path: &Path) -> Result<ReadHandle, StorageFailure> {
     load(&contents(path)?, builder(WRITER_CACHE_BYTES))
 }
 
 /// Verifies the checksums of all pages, which redb does not do when it reads them.
 pub(crate) fn verify(path: &Path) -> Result<(), StateError> {
     let until = Instant::now() + WAIT_FOR_WRITER;
-    while is_there(path)? {
-        let before = Stamp::of(path)?;
+    while check_exists(path)? {
+        let before = FileStamp::of(path)?;
         let bytes = contents(path).map_err(|failure| failure.about(path))?;
         // A commit during the read can make an intact file look damaged.
-        let is_consistent = Stamp::of(path)? == before;
+        let is_consistent = FileStamp::of(path)? == before;
         let mut builder = builder(WRITER_CACHE_BYTES);
         builder.set_check_integrity_on_open(true);
         match catch_panics(|| load(&bytes, builder).map(drop)) {
@@ -159,11 +166,11 @@ pub(crate) fn verify(path: &Path) -> Result<(), StateError> {
     Ok(())
 }
 
-fn contents(path: &Path) -> Result<Vec<u8>, Failure> {
+fn contents(path: &Path) -> Result<Vec<u8>, StorageFailure> {
     Ok(fs::read(path).map_err(redb::Error::Io)?)
 }
 
-fn load(bytes: &[u8], mut builder: Builder) -> Result<Readable, Failure> {
+fn load(bytes: &[u8], mut builder: Builder) -> Result<ReadHandle, StorageFailure> {
     let memory = InMemoryBackend::new();
     let fill = || {
         memory.set_len(bytes.len() as u64)?;
@@ -172,7 +179,7 @@ fn load(bytes: &[u8], mut builder: Builder) -> Result<Readable, Failure> {
     fill().map_err(redb::Error::Io)?;
     builder.set_concurrency_mode(ConcurrencyMode::ExclusiveWriter);
     match builder.create_with_backend(memory) {
-        Ok(database) => Ok(Readable::Memory(Arc::new(database))),
+        Ok(database) => Ok(ReadHandle::Memory(Arc::new(database))),
         Err(DatabaseError::Storage(redb::StorageError::Corrupted(reason))) => {
             Err(redb::Error::Corrupted(reason).into())
         }
@@ -183,12 +190,12 @@ fn load(bytes: &[u8], mut builder: Builder) -> Result<Readable, Failure> {
 /// Repairs a state whose writer was killed. The caller must hold the lock, which readers need in
 /// order to take a copy. An intact file is not modified.
 pub(crate) fn repair(path: &Path) -> Result<(), StateError> {
-    if !is_there(path)? {
+    if !check_exists(path)? {
         return Ok(());
     }
     match catch_panics(|| Ok(builder(READER_CACHE_BYTES).open_read_only(path)?)) {
         Ok(_) => Ok(()),
-        Err(Failure::Redb(redb::Error::RepairAborted)) => {
+        Err(StorageFailure::Redb(redb::Error::RepairAborted)) => {
             catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?.close()?))
                 .map_err(|failure| failure.about(path))
         }
@@ -207,9 +214,9 @@ pub(crate) fn write(path: &Path, new_key: [u8; 32]) -> Result<Database, StateErr
 /// must hold the lock.
 pub(crate) fn write_any(
     path: &Path,
-    fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
+    fill: impl FnOnce(&WriteTransaction) -> Result<(), StorageFailure>,
 ) -> Result<Database, StateError> {
-    if !is_there(path)? {
+    if !check_exists(path)? {
         create(path, fill)?;
     }
     catch_panics(|| Ok(builder(WRITER_CACHE_BYTES).open(path)?))
@@ -217,13 +224,13 @@ pub(crate) fn write_any(
 }
 
 /// Checks that the file is a pravo state, and upgrades it if it has an older format.
-pub(crate) fn prepare(database: &Database) -> Result<(), Failure> {
-    let newest = {
+pub(crate) fn prepare(database: &Database) -> Result<(), StorageFailure> {
+    let is_current_format = {
         let transaction = database.begin_read()?;
         let table = transaction.open_table(META).map_err(foreign)?;
         Header::read(&table, PRUNED_FORMAT)?.format >= FORMAT
     };
-    if !newest {
+    if !is_current_format {
         let transaction = database.begin_write()?;
         upgrade(&transaction, STEPS, FORMAT)?;
         transaction.commit()?;
@@ -233,15 +240,18 @@ pub(crate) fn prepare(database: &Database) -> Result<(), Failure> {
 
 pub(crate) fn transact(
     database: &Database,
-    write: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
-) -> Result<(), Failure> {
+    write: impl FnOnce(&WriteTransaction) -> Result<(), StorageFailure>,
+) -> Result<(), StorageFailure> {
     let transaction = database.begin_write()?;
     write(&transaction)?;
     Ok(transaction.commit()?)
 }
 
 /// Creates the tables of an empty state.
-pub(crate) fn initialise(transaction: &WriteTransaction, key: [u8; 32]) -> Result<(), Failure> {
+pub(crate) fn initialise(
+    transaction: &WriteTransaction,
+    key: [u8; 32],
+) -> Result<(), StorageFailure> {
     write_header(
         transaction,
         &Header {
@@ -249,13 +259,13 @@ pub(crate) fn initialise(transaction: &WriteTransaction, key: [u8; 32]) -> Resul
             key,
         },
     )?;
-    Tables::open(transaction, &Junctions::default())?;
+    Tables::open(transaction, &JunctionCache::default())?;
     transaction.open_table(TRANSACTIONS)?;
     Ok(())
 }
 
 /// An empty state in memory.
-pub(crate) fn in_memory(key: [u8; 32]) -> Result<Database, Failure> {
+pub(crate) fn in_memory(key: [u8; 32]) -> Result<Database, StorageFailure> {
     let database = Database::builder()
         .set_cache_size(READER_CACHE_BYTES)
         .create_with_backend(InMemoryBackend::new())?;
@@ -266,7 +276,7 @@ pub(crate) fn in_memory(key: [u8; 32]) -> Result<Database, Failure> {
 /// Creates a redb file, replacing any existing file at that path.
 pub(crate) fn create(
     path: &Path,
-    fill: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
+    fill: impl FnOnce(&WriteTransaction) -> Result<(), StorageFailure>,
 ) -> Result<(), StateError> {
     replace_with(path, |new| {
         let made = catch_panics(|| {
@@ -281,7 +291,7 @@ pub(crate) fn create(
             Ok(database.close()?)
         });
         made.map_err(|failure| match failure {
-            Failure::Redb(redb::Error::Io(error)) => system("create", path, &error),
+            StorageFailure::Redb(redb::Error::Io(error)) => system_error("create", path, &error),
             other => other.about(path),
         })
     })
@@ -293,7 +303,7 @@ pub(crate) fn replace_with(
     make: impl FnOnce(&Path) -> Result<(), StateError>,
 ) -> Result<(), StateError> {
     let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| {
-        system("create", path, &error)
+        system_error("create", path, &error)
     });
     // An interrupted run may have left one behind. Unlike `.new`, this is not a suffix that a user
     // would choose.

@@ -6,15 +6,15 @@ use std::borrow::Cow;
 
 use lz4_flex::block::{compress, decompress};
 
-use crate::codec::{Broken, Decoder, Encoder};
+use crate::codec::{DecodeError, Decoder, Encoder};
 
 /// Shorter bodies are not compressed.
-const SHORT: usize = 128;
+const MIN_PACKED_LENGTH: usize = 128;
 /// An upper bound for the compression ratio.
-const MOST: u64 = 256;
+const MAX_RATIO: u64 = 256;
 
 pub(crate) fn packed(bytes: Vec<u8>) -> Vec<u8> {
-    if bytes.len() < SHORT && bytes.first() != Some(&0) {
+    if bytes.len() < MIN_PACKED_LENGTH && bytes.first() != Some(&0) {
         return bytes;
     }
     let mut encoder = Encoder::default();
@@ -24,22 +24,22 @@ pub(crate) fn packed(bytes: Vec<u8>) -> Vec<u8> {
     encoder.finish()
 }
 
-pub(crate) fn unpacked(bytes: &[u8]) -> Result<Cow<'_, [u8]>, Broken> {
+pub(crate) fn unpacked(bytes: &[u8]) -> Result<Cow<'_, [u8]>, DecodeError> {
     let Some((0, packed)) = bytes.split_first() else {
         return Ok(Cow::Borrowed(bytes));
     };
     let mut decoder = Decoder::new(packed);
     let length = decoder.number()?;
     let packed = decoder.rest();
-    if length > (MOST * packed.len() as u64).min(u32::MAX.into()) {
-        return Err(Broken("a compressed body has an impossible length"));
+    if length > (MAX_RATIO * packed.len() as u64).min(u32::MAX.into()) {
+        return Err(DecodeError("a compressed body has an impossible length"));
     }
     let body = decompress(packed, usize::try_from(length).unwrap_or(usize::MAX))
-        .map_err(|_| Broken("a compressed body cannot be decompressed"))?;
+        .map_err(|_| DecodeError("a compressed body cannot be decompressed"))?;
     if body.len() as u64 == length {
         Ok(Cow::Owned(body))
     } else {
-        Err(Broken("a compressed body is truncated"))
+        Err(DecodeError("a compressed body is truncated"))
     }
 }
 

@@ -25,7 +25,7 @@ use pravo_net::login::{LoginFailure, causes, names, process, root_cause, variabl
 pub(crate) use aws::s3;
 pub(crate) use azure::azure;
 pub use backend::{TerraformBackend, TerraformLock};
-pub(crate) use client::{Client, Patience, Put};
+pub(crate) use client::{Patience, PutOutcome, StoreClient};
 pub(crate) use file::FileObjects;
 pub(crate) use google::gcs;
 pub use logins::Logins;
@@ -36,15 +36,15 @@ pub use postgres::postgres_files;
 const MAX_OBJECT: usize = 512 << 20;
 
 /// A remote store, set up from settings and an environment. No request has been sent to it yet.
-pub(crate) struct Store {
+pub(crate) struct RemoteStore {
     /// The server or account, without credentials, unless it is the default one. Plans store this
     /// string, so it must stay stable.
     pub(crate) server: Option<String>,
     /// The store, or why it cannot be used.
-    pub(crate) objects: Result<Arc<dyn Objects>, String>,
+    pub(crate) objects: Result<Arc<dyn ObjectStorage>, String>,
 }
 
-impl Store {
+impl RemoteStore {
     fn unusable(reason: String) -> Self {
         Self {
             server: None,
@@ -53,11 +53,11 @@ impl Store {
     }
 }
 
-/// An object store. Each call is a single attempt, which [`Client`] retries. Once `put` succeeds,
+/// An object store. Each call is a single attempt, which [`StoreClient`] retries. Once `put` succeeds,
 /// the write is durable and visible to every later call.
 #[async_trait]
-pub(crate) trait Objects: Send + Sync {
-    async fn get(&self, name: &str) -> Result<Option<Object>, Fault>;
+pub(crate) trait ObjectStorage: Send + Sync {
+    async fn get(&self, name: &str) -> Result<Option<StoredObject>, StoreFault>;
     /// Writes an object if its current version is `expected`, or if it does not exist and
     /// `expected` is `None`. Returns `None` if that condition fails.
     async fn put(
@@ -65,23 +65,23 @@ pub(crate) trait Objects: Send + Sync {
         name: &str,
         bytes: &[u8],
         expected: Option<&Version>,
-    ) -> Result<Option<Version>, Fault>;
+    ) -> Result<Option<Version>, StoreFault>;
     /// Lists the full names in a folder that sort after `after`, in any order.
-    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault>;
-    async fn delete(&self, name: &str) -> Result<(), Fault>;
+    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, StoreFault>;
+    async fn delete(&self, name: &str) -> Result<(), StoreFault>;
     /// Finds the Terraform states that are stored at or near this state's location, as far as the
     /// credentials allow.
     async fn terraform_states(&self) -> Vec<crate::Trace> {
         Vec::new()
     }
     /// Each `NAME` for which there is a state that is called like this one, with `@NAME` added.
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         Ok(Vec::new())
     }
 }
 
 #[derive(Clone, Debug)]
-pub(crate) struct Object {
+pub(crate) struct StoredObject {
     pub(crate) bytes: Vec<u8>,
     pub(crate) version: Version,
     /// A lower bound for the time since it was written, according to the store's clock.
@@ -90,7 +90,7 @@ pub(crate) struct Object {
 
 /// A failed attempt.
 #[derive(Clone, Debug, thiserror::Error)]
-pub(crate) enum Fault {
+pub(crate) enum StoreFault {
     /// The request can be retried. A write may have succeeded.
     #[error("{0}")]
     Unavailable(String),
@@ -130,7 +130,7 @@ pub(crate) enum Fault {
     Described(#[from] pravo_model::state::StateError),
 }
 
-impl Fault {
+impl StoreFault {
     fn explained(reason: impl Into<String>, help: impl Into<String>) -> Self {
         Self::Explained {
             reason: reason.into(),
@@ -158,7 +158,7 @@ impl Fault {
     }
 }
 
-impl From<LoginFailure> for Fault {
+impl From<LoginFailure> for StoreFault {
     fn from(failure: LoginFailure) -> Self {
         Self::Explained {
             reason: failure.reason,
@@ -170,29 +170,34 @@ impl From<LoginFailure> for Fault {
 
 /// A store that could not be set up. Only commands that access it fail, so `validate` needs no
 /// credentials.
-pub(crate) struct Unusable(pub(crate) Fault);
+pub(crate) struct UnusableStore(pub(crate) StoreFault);
 
 #[async_trait]
-impl Objects for Unusable {
-    async fn get(&self, _: &str) -> Result<Option<Object>, Fault> {
+impl ObjectStorage for UnusableStore {
+    async fn get(&self, _: &str) -> Result<Option<StoredObject>, StoreFault> {
         Err(self.0.clone())
     }
 
-    async fn put(&self, _: &str, _: &[u8], _: Option<&Version>) -> Result<Option<Version>, Fault> {
+    async fn put(
+        &self,
+        _: &str,
+        _: &[u8],
+        _: Option<&Version>,
+    ) -> Result<Option<Version>, StoreFault> {
         Err(self.0.clone())
     }
 
-    async fn list(&self, _: &str, _: &str) -> Result<Vec<String>, Fault> {
+    async fn list(&self, _: &str, _: &str) -> Result<Vec<String>, StoreFault> {
         Err(self.0.clone())
     }
 
-    async fn delete(&self, _: &str) -> Result<(), Fault> {
+    async fn delete(&self, _: &str) -> Result<(), StoreFault> {
         Err(self.0.clone())
     }
 }
 
-fn too_large(name: &str) -> Fault {
-    Fault::Refused(format!("{name} is larger than {} MiB", MAX_OBJECT >> 20))
+fn too_large(name: &str) -> StoreFault {
+    StoreFault::Refused(format!("{name} is larger than {} MiB", MAX_OBJECT >> 20))
 }
 
 /// A version that consists only of an ETag.

@@ -15,7 +15,7 @@ pub(crate) fn path(state: &Path, ending: &str) -> PathBuf {
 /// Refuses to use a file unless pravo wrote it, which means that it is JSON starting with `own`.
 /// For example, a state named `pravo` must not mistake the providers' `pravo.lock` for its lock
 /// file. After a power failure, the file may be truncated or filled with zeros.
-pub(crate) fn check_own(path: &Path, own: &str) -> io::Result<()> {
+pub(crate) fn check_own(path: &Path, expected_start: &str) -> io::Result<()> {
     let foreign = || {
         io::Error::other(format!(
             "it needs the file {}, which contains something else",
@@ -26,11 +26,13 @@ pub(crate) fn check_own(path: &Path, own: &str) -> io::Result<()> {
     match fs::symlink_metadata(path) {
         Ok(metadata) if !metadata.is_file() => return Err(foreign()),
         _ => {
-            _ = File::open(path)
-                .and_then(|file| file.take(own.len() as u64).read_to_end(&mut first))
+            _ = File::open(path).and_then(|file| {
+                file.take(expected_start.len() as u64)
+                    .read_to_end(&mut first)
+            })
         }
     }
-    if own.as_bytes().starts_with(&first) || first.iter().all(|byte| *byte == 0) {
+    if expected_start.as_bytes().starts_with(&first) || first.iter().all(|byte| *byte == 0) {
         Ok(())
     } else {
         Err(foreign())

@@ -34,9 +34,11 @@ use self::upstream::Follower;
 pub use self::upstream::{Pending, Upstream};
 use crate::crypto::Keys;
 use crate::error::state_error;
-use crate::log::lease::Leases;
-use crate::log::{Context, Locking, Log, Session};
-use crate::remote::{self, Client, Fault, Logins, Store, TerraformBackend, Unusable};
+use crate::log::lease::LeaseStore;
+use crate::log::{Locking, Log, LogSession, StateContext};
+use crate::remote::{
+    self, Logins, RemoteStore, StoreClient, StoreFault, TerraformBackend, UnusableStore,
+};
 use crate::view::View;
 use crate::{Holder, LockStatus, MemoryStore, Operator, RedbStore, lock, memory, view};
 
@@ -46,7 +48,7 @@ pub struct State {
     /// The server or account of a remote state, unless it is the default one.
     server: Option<String>,
     backend: Backend,
-    context: Context,
+    context: StateContext,
     follower: Option<Follower>,
 }
 
@@ -60,7 +62,7 @@ enum Backend {
 /// Where a state and its lock are stored.
 enum Storage<'a> {
     File(&'a Path),
-    Remote(&'a Arc<Log>, &'a Leases),
+    Remote(&'a Arc<Log>, &'a LeaseStore),
 }
 
 impl fmt::Display for State {
@@ -110,13 +112,13 @@ impl State {
         environment: &Environment,
     ) -> Result<Self, StateError> {
         let keys = Arc::new(Keys::new(&settings.keys, root, environment));
-        let context = Context {
+        let context = StateContext {
             root: root.to_owned(),
             environment: environment.clone(),
             keys,
             operator,
         };
-        let Store { server, objects } = match (&settings.location, backend) {
+        let RemoteStore { server, objects } = match (&settings.location, backend) {
             (Location::File(path), _) => {
                 return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context);
             }
@@ -137,7 +139,7 @@ impl State {
         };
         let name = Self::name_of(&settings.location);
         let objects = objects.unwrap_or_else(|why| {
-            Arc::new(Unusable(Fault::Described(refused(
+            Arc::new(UnusableStore(StoreFault::Described(refused(
                 format!("cannot open the state {name}: {why}"),
                 "",
             ))))
@@ -145,7 +147,7 @@ impl State {
         Ok(Self {
             server,
             ..Self::remote(
-                Client::new(objects, &name, settings.timeout)
+                StoreClient::new(objects, &name, settings.timeout)
                     .with_operator(context.operator.clone()),
                 settings.lease,
                 context,
@@ -181,7 +183,7 @@ impl State {
         environment: &Environment,
     ) -> Self {
         let root = Path::new(memory::NAME);
-        let context = Context {
+        let context = StateContext {
             root: root.to_owned(),
             environment: environment.clone(),
             keys: Arc::new(Keys::new(&[], root, environment)),
@@ -197,9 +199,9 @@ impl State {
     }
 
     pub(crate) fn remote(
-        client: Client,
+        client: StoreClient,
         lease: Duration,
-        context: Context,
+        context: StateContext,
     ) -> Result<Self, StateError> {
         Ok(Self {
             name: client.state.to_string(),
@@ -210,7 +212,7 @@ impl State {
         })
     }
 
-    fn in_file(file: RedbStore, context: Context) -> Result<Self, StateError> {
+    fn in_file(file: RedbStore, context: StateContext) -> Result<Self, StateError> {
         let name = file.target.display().to_string();
         let backend = if context.keys.is_empty() {
             Backend::Tables(Arc::new(file))
@@ -318,7 +320,7 @@ impl State {
 
     /// Returns a view, unless the state is frozen.
     fn usable_view(&self) -> Result<View, StateError> {
-        let view = self.any_view()?;
+        let view = self.view_even_if_frozen()?;
         if let Some(frozen) = Frozen::of(self, &view)? {
             return Err(frozen.refusal(self));
         }
@@ -330,7 +332,7 @@ impl State {
     }
 
     /// Returns a view even if the state is frozen.
-    fn any_view(&self) -> Result<View, StateError> {
+    fn view_even_if_frozen(&self) -> Result<View, StateError> {
         match &self.backend {
             Backend::Tables(file) => view::open(&file.target, file.new_key.get()),
             Backend::Log(log) => log.view(),
@@ -339,7 +341,7 @@ impl State {
     }
 
     /// Takes the lock even if the state is frozen.
-    fn any_lock(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
+    fn lock_even_if_frozen(&self, command: &str) -> Result<Box<dyn StateLock>, StateError> {
         self.allow_writing()?;
         self.retry_while_locked(|| self.try_lock(command))
     }
@@ -361,7 +363,7 @@ impl State {
         Ok(self.announcing(match &self.backend {
             Backend::Tables(file) => file.lock_in(Some(self.context.clone()), command)?,
             Backend::Memory(store) => store.lock(command, &self.context.environment)?,
-            Backend::Log(log) => Box::new(Session::lock(log, command)?),
+            Backend::Log(log) => Box::new(LogSession::lock(log, command)?),
         }))
     }
 
@@ -394,7 +396,7 @@ impl StateStore for State {
             self.allow_writing()?;
             return upstream.lock(self, command);
         }
-        let (lock, view) = (self.any_lock(command)?, self.usable_view()?);
+        let (lock, view) = (self.lock_even_if_frozen(command)?, self.usable_view()?);
         if let Backend::Tables(file) = &self.backend {
             self.recover_into(file, &view)?;
         }

@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashSet};
 
 use redb::{ReadableTable, Table, TableDefinition, WriteTransaction};
 
-use crate::junctions::{Junctions, is_junction};
+use crate::junctions::{JunctionCache, is_junction};
 
 /// Name → bytes: `magic`, `format`, `key`, `written by`. This is the only table that no future
 /// format may change.
@@ -72,7 +72,7 @@ pub(crate) struct Tables<'t> {
     pub(crate) records: Table<'t, &'static str, &'static [u8]>,
     pub(crate) dependents: Table<'t, (&'static str, &'static str), ()>,
     pub(crate) junctions: Table<'t, [u8; 16], &'static [u8]>,
-    pub(crate) known: &'t Junctions,
+    pub(crate) junction_cache: &'t JunctionCache,
     pub(crate) history: Table<'t, (&'static str, u64), &'static [u8]>,
     pub(crate) written: Table<'t, (u64, &'static str), ()>,
     pub(crate) moves: Table<'t, (&'static str, u64), &'static str>,
@@ -83,14 +83,14 @@ pub(crate) struct Tables<'t> {
 impl<'t> Tables<'t> {
     pub(crate) fn open(
         transaction: &'t WriteTransaction,
-        known: &'t Junctions,
+        junction_cache: &'t JunctionCache,
     ) -> Result<Self, redb::TableError> {
         Ok(Self {
             heads: transaction.open_table(HEADS)?,
             records: transaction.open_table(RECORDS)?,
             dependents: transaction.open_table(DEPENDENTS)?,
             junctions: transaction.open_table(JUNCTIONS)?,
-            known,
+            junction_cache,
             history: transaction.open_table(HISTORY)?,
             written: transaction.open_table(WRITTEN)?,
             moves: transaction.open_table(MOVES)?,
@@ -101,27 +101,27 @@ impl<'t> Tables<'t> {
 }
 
 /// Whether a table of pairs has a key whose first element is `first`.
-pub(crate) fn is_first(
+pub(crate) fn has_dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
-    first: &str,
+    dependency: &str,
 ) -> Result<bool, redb::StorageError> {
-    let next = table.range((first, "")..)?.next().transpose()?;
-    Ok(next.is_some_and(|(key, _)| key.value().0 == first))
+    let next = table.range((dependency, "")..)?.next().transpose()?;
+    Ok(next.is_some_and(|(key, _)| key.value().0 == dependency))
 }
 
 /// The second elements of the keys whose first element is `first`.
-fn seconds(
+fn direct_dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
-    first: &str,
+    dependency: &str,
 ) -> Result<Vec<String>, redb::StorageError> {
     let mut found = Vec::new();
-    for entry in table.range((first, "")..)? {
+    for entry in table.range((dependency, "")..)? {
         let (key, _) = entry?;
-        let (at, second) = key.value();
-        if at != first {
+        let (row_dependency, dependent) = key.value();
+        if row_dependency != dependency {
             break;
         }
-        found.push(second.to_owned());
+        found.push(dependent.to_owned());
     }
     Ok(found)
 }
@@ -131,17 +131,17 @@ pub(crate) fn dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
     addresses: &[&str],
 ) -> Result<BTreeSet<String>, redb::StorageError> {
-    let (mut found, mut gone_through) = (BTreeSet::new(), HashSet::new());
-    let mut open: Vec<String> = addresses
+    let (mut found, mut visited_junctions) = (BTreeSet::new(), HashSet::new());
+    let mut to_visit: Vec<String> = addresses
         .iter()
         .map(|address| (*address).to_owned())
         .collect();
-    while let Some(next) = open.pop() {
-        for dependent in seconds(table, &next)? {
+    while let Some(next) = to_visit.pop() {
+        for dependent in direct_dependents(table, &next)? {
             if !is_junction(&dependent) {
                 found.insert(dependent);
-            } else if gone_through.insert(dependent.clone()) {
-                open.push(dependent);
+            } else if visited_junctions.insert(dependent.clone()) {
+                to_visit.push(dependent);
             }
         }
     }

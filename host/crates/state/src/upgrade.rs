@@ -6,7 +6,7 @@
 
 use redb::WriteTransaction;
 
-use crate::error::Failure;
+use crate::error::StorageFailure;
 use crate::tables::{META, OBJECTS, meta};
 
 /// The format that this pravo writes.
@@ -16,13 +16,13 @@ pub(crate) const FORMAT: u32 = 1;
 pub(crate) const PRUNED_FORMAT: u32 = 3;
 
 /// Upgrades the tables from format `to - 1` to format `to`.
-pub(crate) struct Step {
+pub(crate) struct UpgradeStep {
     pub(crate) to: u32,
-    pub(crate) run: fn(&WriteTransaction) -> Result<(), Failure>,
+    pub(crate) run: fn(&WriteTransaction) -> Result<(), StorageFailure>,
 }
 
 /// The upgrade steps, in ascending order. There are none yet.
-pub(crate) const STEPS: &[Step] = &[];
+pub(crate) const STEPS: &[UpgradeStep] = &[];
 
 /// The contents of `META`.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -37,23 +37,26 @@ impl Header {
     pub(crate) fn read(
         table: &impl redb::ReadableTable<&'static str, &'static [u8]>,
         newest: u32,
-    ) -> Result<Self, Failure> {
-        let get =
-            |name: &str| Ok::<_, Failure>(table.get(name)?.map(|bytes| bytes.value().to_vec()));
+    ) -> Result<Self, StorageFailure> {
+        let get = |name: &str| {
+            Ok::<_, StorageFailure>(table.get(name)?.map(|bytes| bytes.value().to_vec()))
+        };
         if get(meta::MAGIC)?.as_deref() != Some(meta::MAGIC_VALUE) {
-            return Err(Failure::Foreign("it is another program's redb database"));
+            return Err(StorageFailure::Foreign(
+                "it is another program's redb database",
+            ));
         }
         if get(meta::ENCRYPTED)?.is_some() {
-            return Err(Failure::Encrypted);
+            return Err(StorageFailure::Encrypted);
         }
         let format =
             get(meta::FORMAT)?.and_then(|bytes| Some(u32::from_le_bytes(bytes.try_into().ok()?)));
-        let format = format.ok_or(Failure::Foreign("it has no format version"))?;
+        let format = format.ok_or(StorageFailure::Foreign("it has no format version"))?;
         if format > newest {
             let by = get(meta::WRITTEN_BY)?
                 .and_then(|bytes| String::from_utf8(bytes).ok())
                 .unwrap_or_else(|| "of an unknown version".to_owned());
-            return Err(Failure::Newer {
+            return Err(StorageFailure::Newer {
                 format,
                 known: newest,
                 by: by.chars().take(40).collect(),
@@ -61,13 +64,16 @@ impl Header {
         }
         let key = get(meta::KEY)?
             .and_then(|bytes| bytes.try_into().ok())
-            .ok_or(Failure::Foreign("it has no key"))?;
+            .ok_or(StorageFailure::Foreign("it has no key"))?;
         Ok(Self { format, key })
     }
 }
 
 /// Writes the header of a new file, or of one that was upgraded.
-pub(crate) fn write_header(transaction: &WriteTransaction, header: &Header) -> Result<(), Failure> {
+pub(crate) fn write_header(
+    transaction: &WriteTransaction,
+    header: &Header,
+) -> Result<(), StorageFailure> {
     let mut table = transaction.open_table(META)?;
     table.insert(meta::MAGIC, meta::MAGIC_VALUE)?;
     table.insert(meta::FORMAT, header.format.to_le_bytes().as_slice())?;
@@ -78,7 +84,7 @@ pub(crate) fn write_header(transaction: &WriteTransaction, header: &Header) -> R
 
 /// Marks a file as containing an encrypted log. Its format number makes pravo 0.1 reject it as
 /// newer. The fingerprint key is stored in the log.
-pub(crate) fn write_encrypted_header(transaction: &WriteTransaction) -> Result<(), Failure> {
+pub(crate) fn write_encrypted_header(transaction: &WriteTransaction) -> Result<(), StorageFailure> {
     write_header(
         transaction,
         &Header {
@@ -97,9 +103,9 @@ pub(crate) fn write_encrypted_header(transaction: &WriteTransaction) -> Result<(
 /// file was upgraded.
 pub(crate) fn upgrade(
     transaction: &WriteTransaction,
-    steps: &[Step],
+    steps: &[UpgradeStep],
     newest: u32,
-) -> Result<bool, Failure> {
+) -> Result<bool, StorageFailure> {
     let mut header = {
         let table = transaction.open_table(META)?;
         Header::read(&table, newest)?
@@ -124,27 +130,27 @@ mod tests {
 
     const RESULT: TableDefinition<'_, &str, u32> = TableDefinition::new("result");
 
-    fn header_of(database: &Database, newest: u32) -> Result<Header, Failure> {
+    fn header_of(database: &Database, newest: u32) -> Result<Header, StorageFailure> {
         Header::read(&database.begin_read()?.open_table(META)?, newest)
     }
 
-    fn note(transaction: &WriteTransaction, step: u32) -> Result<(), Failure> {
+    fn note(transaction: &WriteTransaction, step: u32) -> Result<(), StorageFailure> {
         let mut table = transaction.open_table(RESULT)?;
         let before = table.get("steps")?.map_or(0, |steps| steps.value());
         table.insert("steps", before * 10 + step)?;
         Ok(())
     }
 
-    const THREE: &[Step] = &[
-        Step {
+    const THREE: &[UpgradeStep] = &[
+        UpgradeStep {
             to: 2,
             run: |transaction| note(transaction, 2),
         },
-        Step {
+        UpgradeStep {
             to: 3,
             run: |transaction| note(transaction, 3),
         },
-        Step {
+        UpgradeStep {
             to: 4,
             run: |transaction| note(transaction, 4),
         },
@@ -205,7 +211,7 @@ mod tests {
     fn a_newer_file_is_refused_with_who_wrote_it() {
         let error = header_of(&old(9), FORMAT).unwrap_err();
         assert!(
-            matches!(&error, Failure::Newer { format: 9, known: FORMAT, by } if by == pravo_model::release_version!()),
+            matches!(&error, StorageFailure::Newer { format: 9, known: FORMAT, by } if by == pravo_model::release_version!()),
             "{error}"
         );
     }

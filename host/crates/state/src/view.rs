@@ -16,13 +16,13 @@ use redb::{
 use crate::calls::CallNotes;
 use crate::commit::Commit;
 use crate::encode::{self, DecodeContext};
-use crate::error::Failure;
+use crate::error::StorageFailure;
 use crate::history;
-use crate::image::{Extent, Image};
-use crate::junctions::Junctions;
+use crate::image::{ImageExtent, TableImage};
+use crate::junctions::JunctionCache;
 use crate::lock;
-use crate::log::{Log, Tip};
-use crate::open::{self, Readable};
+use crate::log::{Log, LogTip};
+use crate::open::{self, ReadHandle};
 use crate::panics::catch_panics;
 use crate::tables::{
     ANNOTATIONS, DEPENDENTS, HEADS, HISTORY, INSTANCES, INTENTS, JUNCTIONS, META, MOVES, ORIGINS,
@@ -38,22 +38,22 @@ pub(crate) struct View {
     records: ReadOnlyTable<&'static str, &'static [u8]>,
     /// `None` if the file was last written by a release without junctions.
     junctions: Option<ReadOnlyTable<[u8; 16], &'static [u8]>>,
-    known: Junctions,
+    junction_cache: JunctionCache,
     /// Kept open as long as the transaction.
-    _opened: Readable,
+    _opened: ReadHandle,
     key: [u8; 32],
     /// The path of the file, or the name of the log in messages.
     path: PathBuf,
-    source: Source,
+    source: ViewSource,
 }
 
 /// Where the tables of a view come from.
-pub(crate) enum Source {
+pub(crate) enum ViewSource {
     File,
     /// A log up to a given entry. Its history is loaded on first use.
     Log {
         log: Arc<Log>,
-        tip: Tip,
+        tip: LogTip,
         /// Whether new entries are encrypted.
         is_encrypted: bool,
         past: OnceLock<Result<Box<View>, StateError>>,
@@ -73,30 +73,38 @@ pub(crate) enum Source {
 /// Opens a view of a file. If the file does not exist, returns an empty state with the given key.
 pub(crate) fn open(path: &Path, new_key: [u8; 32]) -> Result<View, StateError> {
     match open::read(path)? {
-        Some(opened) => View::new(opened, path, Source::File),
+        Some(opened) => View::new(opened, path, ViewSource::File),
         None => empty(path, new_key),
     }
 }
 
 pub(crate) fn empty(path: &Path, key: [u8; 32]) -> Result<View, StateError> {
     let database = open::in_memory(key).map_err(|failure| failure.about(path))?;
-    View::new(Readable::Memory(Arc::new(database)), path, Source::Whole)
+    View::new(
+        ReadHandle::Memory(Arc::new(database)),
+        path,
+        ViewSource::Whole,
+    )
 }
 
-pub(crate) fn of_image(image: &Image, path: &Path) -> Result<View, StateError> {
+pub(crate) fn of_image(image: &TableImage, path: &Path) -> Result<View, StateError> {
     let database = catch_panics(|| {
         let database = open::in_memory([0; 32])?;
-        open::transact(&database, |to| image.restore(to)).map(|()| database)
+        open::transact(&database, |tables| image.restore(tables)).map(|()| database)
     });
     View::new(
-        Readable::Memory(Arc::new(database.map_err(|failure| failure.about(path))?)),
+        ReadHandle::Memory(Arc::new(database.map_err(|failure| failure.about(path))?)),
         path,
-        Source::Whole,
+        ViewSource::Whole,
     )
 }
 
 impl View {
-    pub(crate) fn new(opened: Readable, path: &Path, source: Source) -> Result<Self, StateError> {
+    pub(crate) fn new(
+        opened: ReadHandle,
+        path: &Path,
+        source: ViewSource,
+    ) -> Result<Self, StateError> {
         let view = catch_panics(|| {
             let transaction = opened.begin()?;
             let key = Header::read(&transaction.open_table(META)?, PRUNED_FORMAT)?.key;
@@ -110,7 +118,7 @@ impl View {
                 heads,
                 records,
                 junctions,
-                known: Junctions::default(),
+                junction_cache: JunctionCache::default(),
                 _opened: opened,
                 key,
                 path: path.to_owned(),
@@ -133,7 +141,7 @@ impl View {
             {
                 let (id, bytes) = row?;
                 // Damage in the history is no reason to stop an apply.
-                let run = encode::transaction(id.value(), bytes.value()).ok();
+                let run = encode::decode_transaction(id.value(), bytes.value()).ok();
                 latest.extend(run.map(|run| (run.id, run.begun)));
             }
             Ok(latest)
@@ -141,8 +149,8 @@ impl View {
     }
 
     /// The whole state, with its history.
-    pub(crate) fn image(&self) -> Result<Image, StateError> {
-        self.with_history(|view| Image::of(&view.transaction, Extent::WithHistory))
+    pub(crate) fn image(&self) -> Result<TableImage, StateError> {
+        self.with_history(|view| TableImage::of(&view.transaction, ImageExtent::WithHistory))
     }
 
     /// A copy of the tables without their history, to which a commit has been applied.
@@ -150,16 +158,21 @@ impl View {
         &self,
         commit: &Commit,
     ) -> Result<Arc<Database>, StateError> {
-        let image = self.catch_panics(|| Image::of(&self.transaction, Extent::Current))?;
+        let image =
+            self.catch_panics(|| TableImage::of(&self.transaction, ImageExtent::Current))?;
         self.tables_after(&image, commit)
     }
 
-    fn tables_after(&self, image: &Image, commit: &Commit) -> Result<Arc<Database>, StateError> {
+    fn tables_after(
+        &self,
+        image: &TableImage,
+        commit: &Commit,
+    ) -> Result<Arc<Database>, StateError> {
         self.catch_panics(|| {
             let database = open::in_memory(self.key)?;
-            open::transact(&database, |to| {
-                image.restore(to)?;
-                commit.clone().apply(to, &mut Junctions::default())
+            open::transact(&database, |tables| {
+                image.restore(tables)?;
+                commit.clone().apply(tables, &mut JunctionCache::default())
             })?;
             Ok(Arc::new(database))
         })
@@ -167,53 +180,58 @@ impl View {
 
     fn with_history<T>(
         &self,
-        read: impl FnOnce(&Self) -> Result<T, Failure>,
+        read: impl FnOnce(&Self) -> Result<T, StorageFailure>,
     ) -> Result<T, StateError> {
         let view = match &self.source {
-            Source::Log { log, tip, past, .. } => {
-                let current =
-                    || self.catch_panics(|| Image::of(&self.transaction, Extent::Current));
+            ViewSource::Log { log, tip, past, .. } => {
+                let current = || {
+                    self.catch_panics(|| TableImage::of(&self.transaction, ImageExtent::Current))
+                };
                 past.get_or_init(|| log.past(*tip, current).map(Box::new))
                     .as_deref()
                     .map_err(StateError::clone)?
             }
-            Source::Provisional {
+            ViewSource::Provisional {
                 stored,
                 commit,
                 past,
             } => {
                 let load = || {
                     let tables = stored.tables_after(&stored.image()?, commit)?;
-                    Self::new(Readable::Memory(tables), &self.path, Source::Whole).map(Box::new)
+                    Self::new(ReadHandle::Memory(tables), &self.path, ViewSource::Whole)
+                        .map(Box::new)
                 };
                 past.get_or_init(load)
                     .as_deref()
                     .map_err(StateError::clone)?
             }
-            Source::File | Source::Whole | Source::Memory => self,
+            ViewSource::File | ViewSource::Whole | ViewSource::Memory => self,
         };
         self.catch_panics(|| read(view))
     }
 
     /// Whether the transactions after `after` up to `until` are in the history. It is an error if
     /// only some of them are.
-    fn knows(&self, after: u64, until: u64) -> Result<bool, Failure> {
+    fn is_in_history(&self, after: u64, until: u64) -> Result<bool, StorageFailure> {
         match history::start(&self.transaction.open_table(META)?)? {
             start if after >= start => Ok(true),
             start if until <= start => Ok(false),
-            start => Err(Failure::BeforeHistory(start)),
+            start => Err(StorageFailure::BeforeHistory(start)),
         }
     }
 
-    fn catch_panics<T>(&self, run: impl FnOnce() -> Result<T, Failure>) -> Result<T, StateError> {
+    fn catch_panics<T>(
+        &self,
+        run: impl FnOnce() -> Result<T, StorageFailure>,
+    ) -> Result<T, StateError> {
         catch_panics(run).map_err(|failure| failure.about(&self.path))
     }
 
     fn resolve_junction(&self, id: JunctionId) -> Option<Dependencies> {
-        self.known.find(self.junctions.as_ref()?, id)
+        self.junction_cache.find(self.junctions.as_ref()?, id)
     }
 
-    fn read_heads(&self) -> Result<Vec<(Address, Head)>, Failure> {
+    fn read_heads(&self) -> Result<Vec<(Address, Head)>, StorageFailure> {
         let table = &self.heads;
         let mut addresses =
             Vec::with_capacity(usize::try_from(table.len()?).unwrap_or(0).min(1 << 20));
@@ -221,82 +239,86 @@ impl View {
             addresses.push(address("the head", entry?.0.value())?);
         }
         let resolve_junction = |id| self.resolve_junction(id);
-        let mut known = DecodeContext::new(&resolve_junction);
-        known.addresses = addresses
+        let mut context = DecodeContext::new(&resolve_junction);
+        context.addresses = addresses
             .iter()
             .map(|address| (address.as_str(), address.clone()))
             .collect();
         let mut heads = Vec::with_capacity(addresses.len());
         // The pages are cached by now, so a second scan is cheaper than copying.
         for (entry, address) in table.iter()?.zip(&addresses) {
-            let head = encode::head(address.as_str(), entry?.1.value(), &known)
-                .map_err(Failure::broken("the head", address.as_str()))?;
+            let head = encode::decode_head(address.as_str(), entry?.1.value(), &context)
+                .map_err(StorageFailure::broken("the head", address.as_str()))?;
             heads.push((address.clone(), head));
         }
         Ok(heads)
     }
 
-    fn read_head(&self, address: &Address) -> Result<Option<Head>, Failure> {
+    fn read_head(&self, address: &Address) -> Result<Option<Head>, StorageFailure> {
         let Some(bytes) = self.heads.get(address.as_str())? else {
             return Ok(None);
         };
-        let head = encode::head(
+        let head = encode::decode_head(
             address.as_str(),
             bytes.value(),
             &DecodeContext::new(&|id| self.resolve_junction(id)),
         );
         head.map(Some)
-            .map_err(Failure::broken("the head", address.as_str()))
+            .map_err(StorageFailure::broken("the head", address.as_str()))
     }
 
-    fn read_record(&self, address: &Address) -> Result<Option<Record>, Failure> {
+    fn read_record(&self, address: &Address) -> Result<Option<Record>, StorageFailure> {
         self.read_head(address)?
-            .map(|head| self.read_rest(address, head))
+            .map(|head| self.read_body(address, head))
             .transpose()
     }
 
-    fn read_rest(&self, address: &Address, head: Head) -> Result<Record, Failure> {
-        let broken = || Failure::broken("the record", address.as_str());
+    fn read_body(&self, address: &Address, head: Head) -> Result<Record, StorageFailure> {
+        let broken = || StorageFailure::broken("the record", address.as_str());
         let body = self.records.get(address.as_str())?;
         let body = body
-            .ok_or(crate::codec::Broken("it has a head and no body"))
+            .ok_or(crate::codec::DecodeError("it has a head and no body"))
             .map_err(broken())?;
-        encode::body(address.clone(), head, body.value()).map_err(broken())
+        encode::decode_body(address.clone(), head, body.value()).map_err(broken())
     }
 
-    fn read_entry(&self, address: &Address, bytes: &[u8]) -> Result<Option<Record>, Failure> {
+    fn read_entry(
+        &self,
+        address: &Address,
+        bytes: &[u8],
+    ) -> Result<Option<Record>, StorageFailure> {
         let body = || Some(self.records.get(address.as_str()).ok()??.value().to_vec());
-        let entry = encode::entry(
+        let entry = encode::decode_entry(
             address.clone(),
             bytes,
             &DecodeContext::new(&|id| self.resolve_junction(id)),
         );
         entry
             .and_then(|entry| entry.record(address.clone(), body))
-            .map_err(Failure::broken("the history", address.as_str()))
+            .map_err(StorageFailure::broken("the history", address.as_str()))
     }
 
-    fn read_records(&self) -> Result<Vec<Record>, Failure> {
+    fn read_records(&self) -> Result<Vec<Record>, StorageFailure> {
         let mut heads: HashMap<Address, Head> = self.read_heads()?.into_iter().collect();
         let mut records = Vec::with_capacity(heads.len());
         for entry in self.records.iter()? {
             let (key, bytes) = entry?;
             let address = address("the record", key.value())?;
-            let broken = || Failure::broken("the record", key.value());
+            let broken = || StorageFailure::broken("the record", key.value());
             let head = heads
                 .remove(&address)
-                .ok_or(crate::codec::Broken("it has a body and no head"))
+                .ok_or(crate::codec::DecodeError("it has a body and no head"))
                 .map_err(broken())?;
-            records.push(encode::body(address, head, bytes.value()).map_err(broken())?);
+            records.push(encode::decode_body(address, head, bytes.value()).map_err(broken())?);
         }
         Ok(records)
     }
 
-    fn read_history(&self, after: u64, until: u64) -> Result<Vec<HistoryEntry>, Failure> {
+    fn read_history(&self, after: u64, until: u64) -> Result<Vec<HistoryEntry>, StorageFailure> {
         let Some(first) = after.checked_add(1).filter(|first| *first <= until) else {
             return Ok(Vec::new());
         };
-        if !self.knows(after, until)? {
+        if !self.is_in_history(after, until)? {
             return Ok(Vec::new());
         }
         let history = self.transaction.open_table(HISTORY)?;
@@ -324,8 +346,12 @@ impl View {
         Ok(entries)
     }
 
-    fn read_moves(&self, after: u64, until: u64) -> Result<Vec<(Address, Address)>, Failure> {
-        if !self.knows(after, until)? {
+    fn read_moves(
+        &self,
+        after: u64,
+        until: u64,
+    ) -> Result<Vec<(Address, Address)>, StorageFailure> {
+        if !self.is_in_history(after, until)? {
             return Ok(Vec::new());
         }
         let Some(moves) = optional(self.transaction.open_table(MOVES))? else {
@@ -349,8 +375,8 @@ impl View {
     }
 }
 
-fn address(table: &'static str, text: &str) -> Result<Address, Failure> {
-    encode::address(text).map_err(Failure::broken(table, text))
+fn address(table: &'static str, text: &str) -> Result<Address, StorageFailure> {
+    encode::decode_address(text).map_err(StorageFailure::broken(table, text))
 }
 
 impl StateView for View {
@@ -359,13 +385,13 @@ impl StateView for View {
     }
 
     fn is_provisional(&self) -> bool {
-        matches!(self.source, Source::Provisional { .. })
+        matches!(self.source, ViewSource::Provisional { .. })
     }
 
     fn is_encrypted(&self) -> bool {
         matches!(
             &self.source,
-            Source::Log {
+            ViewSource::Log {
                 is_encrypted: true,
                 ..
             }
@@ -377,8 +403,9 @@ impl StateView for View {
             let table = self.transaction.open_table(TRANSACTIONS)?;
             let last = table.last()?;
             last.map(|(id, bytes)| {
-                encode::transaction(id.value(), bytes.value())
-                    .map_err(Failure::broken("the transaction", id.value().to_string()))
+                encode::decode_transaction(id.value(), bytes.value()).map_err(
+                    StorageFailure::broken("the transaction", id.value().to_string()),
+                )
             })
             .transpose()
         })
@@ -393,7 +420,7 @@ impl StateView for View {
     }
 
     fn record_of(&self, address: &Address, head: &Head) -> Result<Option<Record>, StateError> {
-        self.catch_panics(|| self.read_rest(address, head.clone()).map(Some))
+        self.catch_panics(|| self.read_body(address, head.clone()).map(Some))
     }
 
     fn records(&self) -> Result<Vec<Record>, StateError> {
@@ -424,12 +451,12 @@ impl StateView for View {
                 let (key, bytes) = entry?;
                 let (text, _) = key.value();
                 intents.push(
-                    encode::intent(
+                    encode::decode_intent(
                         address("the intent", text)?,
                         bytes.value(),
                         &DecodeContext::new(&|id| self.resolve_junction(id)),
                     )
-                    .map_err(Failure::broken("the intent", text))?,
+                    .map_err(StorageFailure::broken("the intent", text))?,
                 );
             }
             Ok(intents)
@@ -438,12 +465,12 @@ impl StateView for View {
 
     fn abandoned(&self) -> Result<Vec<Intent>, StateError> {
         let mut intents = self.intents()?;
-        if intents.is_empty() || matches!(self.source, Source::Memory) {
+        if intents.is_empty() || matches!(self.source, ViewSource::Memory) {
             return Ok(intents);
         }
         match &self.source {
-            Source::Log { log, .. } => return log.abandoned(self, intents),
-            Source::Provisional { stored, .. } => {
+            ViewSource::Log { log, .. } => return log.abandoned(self, intents),
+            ViewSource::Provisional { stored, .. } => {
                 let abandoned = stored.abandoned()?;
                 intents.retain(|intent| abandoned.contains(intent));
                 return Ok(intents);
@@ -458,8 +485,8 @@ impl StateView for View {
                 intents.retain(|intent| now.contains(intent));
             }
         }
-        if let Some(noted) = CallNotes::read(&self.path) {
-            intents.retain(|intent| noted.may_be_called(intent));
+        if let Some(notes) = CallNotes::read(&self.path) {
+            intents.retain(|intent| notes.may_be_called(intent));
         }
         Ok(intents)
     }
@@ -469,11 +496,11 @@ impl StateView for View {
             let mut instances = Vec::new();
             for entry in self.transaction.open_table(INSTANCES)?.iter()? {
                 let (key, bytes) = entry?;
-                let instance = encode::instance(
+                let instance = encode::decode_instance(
                     bytes.value(),
                     &DecodeContext::new(&|id| self.resolve_junction(id)),
                 )
-                .map_err(Failure::broken("the provider instance", key.value()))?;
+                .map_err(StorageFailure::broken("the provider instance", key.value()))?;
                 instances.push((address("the provider instance", key.value())?, instance));
             }
             Ok(instances)
@@ -486,8 +513,9 @@ impl StateView for View {
             for entry in self.transaction.open_table(TRANSACTIONS)?.iter()? {
                 let (id, bytes) = entry?;
                 transactions.push(
-                    encode::transaction(id.value(), bytes.value())
-                        .map_err(Failure::broken("the transaction", id.value().to_string()))?,
+                    encode::decode_transaction(id.value(), bytes.value()).map_err(
+                        StorageFailure::broken("the transaction", id.value().to_string()),
+                    )?,
                 );
             }
             Ok(transactions)
@@ -516,7 +544,7 @@ impl StateView for View {
         transaction: TransactionId,
     ) -> Result<Option<Record>, StateError> {
         self.with_history(|view| {
-            view.knows(transaction.0, u64::MAX)?;
+            view.is_in_history(transaction.0, u64::MAX)?;
             let history = view.transaction.open_table(HISTORY)?;
             let last = history
                 .range((address.as_str(), 0)..=(address.as_str(), transaction.0))?
@@ -526,7 +554,7 @@ impl StateView for View {
             };
             match view.read_entry(address, bytes.value())? {
                 Some(record) if history::is_lost(&record) => {
-                    Err(Failure::LostVersion(address.to_string()))
+                    Err(StorageFailure::LostVersion(address.to_string()))
                 }
                 record => Ok(record),
             }
@@ -540,10 +568,11 @@ impl StateView for View {
             };
             let origin = table
                 .get(transaction.0)?
-                .map(|bytes| encode::origin(bytes.value()));
-            origin
-                .transpose()
-                .map_err(Failure::broken("the transaction", transaction.to_string()))
+                .map(|bytes| encode::decode_origin(bytes.value()));
+            origin.transpose().map_err(StorageFailure::broken(
+                "the transaction",
+                transaction.to_string(),
+            ))
         })
     }
 

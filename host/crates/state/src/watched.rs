@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use pravo_model::state::StateError;
 use redb::{Database, WriteTransaction};
 
-use crate::error::{Failure, system, went_back};
+use crate::error::{StorageFailure, system_error, went_back};
 use crate::open::transact;
 use crate::panics::catch_panics;
 
@@ -18,12 +18,12 @@ const HEADER_BYTES: u64 = 320;
 
 /// Identifies a file and its last commit.
 #[derive(PartialEq)]
-pub(crate) struct Stamp {
+pub(crate) struct FileStamp {
     inode: u64,
     header: Vec<u8>,
 }
 
-impl Stamp {
+impl FileStamp {
     /// `None` if there is no file.
     pub(crate) fn of(path: &Path) -> Result<Option<Self>, StateError> {
         let read = File::open(path).and_then(|file| {
@@ -33,7 +33,9 @@ impl Stamp {
         });
         match read {
             Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
-            read => read.map(Some).map_err(|error| system("read", path, &error)),
+            read => read
+                .map(Some)
+                .map_err(|error| system_error("read", path, &error)),
         }
     }
 }
@@ -43,7 +45,7 @@ pub(crate) struct WatchedFile {
     database: Option<Database>,
     path: PathBuf,
     /// An error means that it is not known, for example because no file descriptor was free.
-    stamp: Result<Option<Stamp>, StateError>,
+    stamp: Result<Option<FileStamp>, StateError>,
 }
 
 impl WatchedFile {
@@ -51,7 +53,7 @@ impl WatchedFile {
         Self {
             database: Some(database),
             path: path.to_owned(),
-            stamp: Stamp::of(path),
+            stamp: FileStamp::of(path),
         }
     }
 
@@ -61,7 +63,7 @@ impl WatchedFile {
 
     /// Fails if the file is not as the last commit has left it.
     pub(crate) fn database(&mut self) -> Result<&Database, StateError> {
-        if let (Ok(then), Ok(now)) = (&self.stamp, Stamp::of(&self.path))
+        if let (Ok(then), Ok(now)) = (&self.stamp, FileStamp::of(&self.path))
             && *then != now
         {
             // Closing it would write to a copy that was made in place.
@@ -72,11 +74,11 @@ impl WatchedFile {
 
     pub(crate) fn transact(
         &mut self,
-        write: impl FnOnce(&WriteTransaction) -> Result<(), Failure>,
+        write: impl FnOnce(&WriteTransaction) -> Result<(), StorageFailure>,
     ) -> Result<(), StateError> {
         let database = self.database()?;
         let written = catch_panics(|| transact(database, write));
-        match (&mut self.stamp, Stamp::of(&self.path)) {
+        match (&mut self.stamp, FileStamp::of(&self.path)) {
             // If the file was replaced during this commit, the next one has to notice.
             (Ok(Some(stamp)), Ok(now)) => {
                 stamp.header = now.map(|now| now.header).unwrap_or_default()

@@ -18,10 +18,10 @@ use pravo_model::state::{
 };
 use tokio::sync::oneshot;
 
-use crate::calls::Calls;
+use crate::calls::CallRecorder;
 use crate::commit::Commit;
 use crate::holder::Holder;
-use crate::log::lease::Validity;
+use crate::log::lease::LeaseValidity;
 use crate::log::unrecorded::Journal;
 
 /// The maximum number of calls that share a commit.
@@ -35,7 +35,7 @@ enum Message {
 }
 
 /// The destination of commits. It holds the lock until it is dropped.
-pub(crate) trait Sink: Send {
+pub(crate) trait CommitSink: Send {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError>;
 
     /// Keeps what cannot be written.
@@ -61,11 +61,11 @@ pub(crate) trait Sink: Send {
 }
 
 /// What is needed to start a transaction.
-pub(crate) struct Start {
+pub(crate) struct TransactionStart {
     pub(crate) transaction: u64,
     pub(crate) holder: Holder,
-    pub(crate) calls: Calls,
-    pub(crate) lease: Option<Validity>,
+    pub(crate) calls: CallRecorder,
+    pub(crate) lease: Option<LeaseValidity>,
     /// The name of the state in messages.
     pub(crate) name: PathBuf,
 }
@@ -73,8 +73,8 @@ pub(crate) struct Start {
 /// A handle to the writer thread.
 pub(crate) struct Writer {
     transaction: TransactionId,
-    calls: Arc<Calls>,
-    lease: Option<Validity>,
+    calls: Arc<CallRecorder>,
+    lease: Option<LeaseValidity>,
     journal: Option<Arc<Journal>>,
     commits: Arc<AtomicU64>,
     path: PathBuf,
@@ -84,8 +84,11 @@ pub(crate) struct Writer {
 }
 
 impl Writer {
-    pub(crate) fn start(sink: Box<dyn Sink>, start: Start) -> Result<Self, StateError> {
-        let Start {
+    pub(crate) fn start(
+        sink: Box<dyn CommitSink>,
+        start: TransactionStart,
+    ) -> Result<Self, StateError> {
+        let TransactionStart {
             transaction,
             holder,
             calls,
@@ -104,7 +107,7 @@ impl Writer {
             mpsc::channel(),
         );
         let journal = sink.journal().inspect(|journal| journal.begin(&begun));
-        let thread = Thread {
+        let thread = WriterThread {
             sink,
             begun,
             origin: holder.origin,
@@ -115,9 +118,10 @@ impl Writer {
         let spawned = std::thread::Builder::new()
             .name("pravo-state".to_owned())
             .spawn(move || thread.run(&receiver));
-        let thread = Mutex::new(Some(
-            spawned.map_err(|error| crate::error::system("write", &path, &error))?,
-        ));
+        let thread =
+            Mutex::new(Some(spawned.map_err(|error| {
+                crate::error::system_error("write", &path, &error)
+            })?));
         Ok(Self {
             transaction: TransactionId(transaction),
             calls,
@@ -176,7 +180,7 @@ impl StateWriter for Writer {
         if matches!(changes.last(), Some(Change::Open(_))) && changes.iter().all(prepares_call) {
             self.lease
                 .as_ref()
-                .map_or(Ok(()), Validity::check_not_lost)?;
+                .map_or(Ok(()), LeaseValidity::check_not_lost)?;
         }
         self.commit_annotated(changes, Vec::new()).await
     }
@@ -191,10 +195,10 @@ impl StateWriter for Writer {
     }
 
     fn calling(&self, address: &Address) -> Result<(), StateError> {
-        self.lease.as_ref().map_or(Ok(()), Validity::check)?;
+        self.lease.as_ref().map_or(Ok(()), LeaseValidity::check)?;
         self.calls
             .note(address)
-            .map_err(|error| crate::error::system("write", &self.path, &error))
+            .map_err(|error| crate::error::system_error("write", &self.path, &error))
     }
 
     fn keep(&self, results: Vec<Change>) {
@@ -226,16 +230,16 @@ impl StateWriter for Writer {
 }
 
 /// The data that the writer thread owns.
-struct Thread {
-    sink: Box<dyn Sink>,
+struct WriterThread {
+    sink: Box<dyn CommitSink>,
     begun: TransactionRecord,
     origin: Origin,
     commits: Arc<AtomicU64>,
-    calls: Arc<Calls>,
+    calls: Arc<CallRecorder>,
     failed: Option<StateError>,
 }
 
-impl Thread {
+impl WriterThread {
     fn run(mut self, receiver: &Receiver<Message>) {
         let finished = self
             .serve(receiver)
@@ -318,7 +322,7 @@ impl Thread {
     fn write(
         &mut self,
         commit: Commit,
-        write: fn(&mut dyn Sink, Commit) -> Result<(), StateError>,
+        write: fn(&mut dyn CommitSink, Commit) -> Result<(), StateError>,
     ) -> Result<(), StateError> {
         if let Some(failed) = &self.failed {
             return Err(failed.clone());

@@ -92,15 +92,15 @@ impl Keys {
         if keyring.slots() < 2 {
             return Ok(false);
         }
-        let mut at_hand = Vec::new();
+        let mut available = Vec::new();
         for (index, (source, secret)) in self.sources.iter().enumerate() {
             if (secret.get().is_some() || !matches!(source, KeySource::Command(_)))
                 && let Ok(secret) = self.secret(source, secret)
             {
-                at_hand.push(self.stretch(keyring, index, secret)?);
+                available.push(self.stretch(keyring, index, secret)?);
             }
         }
-        Ok(keyring.slots_beyond(&at_hand) > self.sources.len() - at_hand.len())
+        Ok(keyring.slots_beyond(&available) > self.sources.len() - available.len())
     }
 
     /// Creates a keyring that each of the keys opens. Returns `None` if the seals contain no key.
@@ -115,7 +115,7 @@ impl Keys {
         let help = "To encrypt a state, every key in its encryption.keys must be available. After \
                     that, one is enough.";
         let usable = |(source, secret): (_, Result<_, &str>)| {
-            self.repeatable(
+            self.check_repeatable(
                 source,
                 secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?,
             )
@@ -125,7 +125,11 @@ impl Keys {
 
     /// Runs a key's command again to check that its output is stable. Data that was encrypted with
     /// a one-time output would be lost.
-    fn repeatable<'s>(&self, source: &KeySource, secret: &'s [u8]) -> Result<&'s [u8], StateError> {
+    fn check_repeatable<'s>(
+        &self,
+        source: &KeySource,
+        secret: &'s [u8],
+    ) -> Result<&'s [u8], StateError> {
         if !matches!(source, KeySource::Command(_))
             || fetch(source, &self.root, &self.environment).is_ok_and(|again| *again == secret)
         {
@@ -179,7 +183,7 @@ impl Keys {
     pub fn encrypt(&self, plain: Vec<u8>) -> Result<Vec<u8>, StateError> {
         let secrets: Vec<&[u8]> = self
             .secrets()
-            .filter_map(|(source, secret)| Some(self.repeatable(source, secret.ok()?)))
+            .filter_map(|(source, secret)| Some(self.check_repeatable(source, secret.ok()?)))
             .collect::<Result<_, _>>()?;
         if secrets.is_empty() {
             return self.all().map(|_| plain);

@@ -8,9 +8,9 @@ use pravo_model::state::{Change, Origin};
 use pravo_model::{Address, Dependencies, JunctionId};
 
 use super::{DecodeContext, read_address, read_head, read_record, write_head, write_record};
-use crate::codec::{Broken, Decoder, Encoder};
+use crate::codec::{DecodeError, Decoder, Encoder};
 use crate::commit::Commit;
-use crate::image::Image;
+use crate::image::TableImage;
 
 const PUT: u8 = 0;
 const REMOVE: u8 = 1;
@@ -44,10 +44,10 @@ pub(crate) fn write_commit(encoder: &mut Encoder, commit: &Commit) {
     });
 }
 
-pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
+pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, DecodeError> {
     let mut junctions: HashMap<JunctionId, Dependencies> = HashMap::new();
     for bytes in decoder.list(Decoder::bytes)? {
-        let joined = Dependencies::joined(super::halves(
+        let joined = Dependencies::joined(super::decode_halves(
             bytes,
             &DecodeContext::new(&|id| junctions.get(&id).cloned()),
         )?);
@@ -62,7 +62,7 @@ pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
         transaction,
         image: decoder
             .option(Decoder::bytes)?
-            .map(|bytes| Image(bytes.to_vec())),
+            .map(|bytes| TableImage(bytes.to_vec())),
         changes: decoder.list(|decoder| read_change(decoder, &context))?,
         annotations: decoder.list(|decoder| {
             Ok((
@@ -72,8 +72,8 @@ pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, Broken> {
         })?,
         record: decoder.option(|decoder| {
             Ok((
-                super::transaction(transaction, decoder.bytes()?)?,
-                origin(decoder.bytes()?)?,
+                super::decode_transaction(transaction, decoder.bytes()?)?,
+                decode_origin(decoder.bytes()?)?,
             ))
         })?,
     })
@@ -138,7 +138,10 @@ fn write_change(encoder: &mut Encoder, change: &Change) {
     }
 }
 
-fn read_change(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result<Change, Broken> {
+fn read_change(
+    decoder: &mut Decoder<'_>,
+    context: &DecodeContext<'_>,
+) -> Result<Change, DecodeError> {
     let (tag, address) = (decoder.byte()?, read_address(decoder)?);
     Ok(match tag {
         PUT => Change::Put(Box::new(read_record(decoder, address, context)?)),
@@ -151,14 +154,18 @@ fn read_change(decoder: &mut Decoder<'_>, context: &DecodeContext<'_>) -> Result
             address.clone(),
             Box::new(read_head(decoder, address.as_str(), context)?),
         ),
-        OPEN => Change::Open(Box::new(super::intent(address, decoder.bytes()?, context)?)),
+        OPEN => Change::Open(Box::new(super::decode_intent(
+            address,
+            decoder.bytes()?,
+            context,
+        )?)),
         CLOSE => Change::Close(address, decoder.option(Decoder::text)?.map(str::to_owned)),
         PUT_INSTANCE => Change::PutInstance(
             address,
-            Box::new(super::instance(decoder.bytes()?, context)?),
+            Box::new(super::decode_instance(decoder.bytes()?, context)?),
         ),
         REMOVE_INSTANCE => Change::RemoveInstance(address),
-        _ => return Err(Broken("a change is unknown")),
+        _ => return Err(DecodeError("a change is unknown")),
     })
 }
 
@@ -166,6 +173,6 @@ pub(crate) fn origin_bytes(origin: &Origin) -> Vec<u8> {
     super::json_bytes(origin)
 }
 
-pub(crate) fn origin(bytes: &[u8]) -> Result<Origin, Broken> {
-    serde_json::from_slice(bytes).map_err(|_| Broken("its origin cannot be read"))
+pub(crate) fn decode_origin(bytes: &[u8]) -> Result<Origin, DecodeError> {
+    serde_json::from_slice(bytes).map_err(|_| DecodeError("its origin cannot be read"))
 }

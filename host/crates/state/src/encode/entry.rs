@@ -6,12 +6,12 @@
 use pravo_model::Address;
 use pravo_model::state::{Head, Record};
 
-use super::{DecodeContext, body, body_bytes, read_head, read_record, write_head};
-use crate::codec::{Broken, Decoder, Encoder};
+use super::{DecodeContext, body_bytes, decode_body, read_head, read_record, write_head};
+use crate::codec::{DecodeError, Decoder, Encoder};
 
 /// The value at an address after a transaction.
 #[derive(Debug)]
-pub(crate) enum Entry {
+pub(crate) enum HistoryValue {
     Removed,
     /// Only the head. The body is still that of the current record.
     HeadOnly(Head),
@@ -48,46 +48,47 @@ pub(crate) fn is_removal(entry: &[u8]) -> bool {
 }
 
 /// A self-contained entry, for a record that has moved or is not the current one.
-pub(crate) fn moved_entry_bytes(record: Option<&Record>) -> Vec<u8> {
+pub(crate) fn self_contained_entry_bytes(record: Option<&Record>) -> Vec<u8> {
     let entry = entry_bytes(record);
     record
         .and_then(|record| whole_entry(&entry, &body_bytes(record)))
         .unwrap_or(entry)
 }
 
-pub(crate) fn entry(
+pub(crate) fn decode_entry(
     address: Address,
     bytes: &[u8],
     context: &DecodeContext<'_>,
-) -> Result<Entry, Broken> {
+) -> Result<HistoryValue, DecodeError> {
     let mut decoder = Decoder::new(bytes);
     let kind = decoder.byte()?;
     let entry = match kind {
-        REMOVED => Entry::Removed,
-        PLAIN => Entry::Record(Box::new(read_record(&mut decoder, address, context)?)),
-        HEAD_ONLY => Entry::HeadOnly(read_head(&mut decoder, address.as_str(), context)?),
+        REMOVED => HistoryValue::Removed,
+        PLAIN => HistoryValue::Record(Box::new(read_record(&mut decoder, address, context)?)),
+        HEAD_ONLY => HistoryValue::HeadOnly(read_head(&mut decoder, address.as_str(), context)?),
         WHOLE => {
             let head = read_head(&mut decoder, address.as_str(), context)?;
-            return body(address, head, decoder.rest())
-                .map(|record| Entry::Record(Box::new(record)));
+            return decode_body(address, head, decoder.rest())
+                .map(|record| HistoryValue::Record(Box::new(record)));
         }
-        _ => return Err(Broken("an entry is unknown")),
+        _ => return Err(DecodeError("an entry is unknown")),
     };
     decoder.finish().map(|()| entry)
 }
 
-impl Entry {
+impl HistoryValue {
     /// Returns the record. `body` is called if the entry does not contain the body itself.
     pub(crate) fn record(
         self,
         address: Address,
         body: impl FnOnce() -> Option<Vec<u8>>,
-    ) -> Result<Option<Record>, Broken> {
+    ) -> Result<Option<Record>, DecodeError> {
         match self {
-            Entry::Removed => Ok(None),
-            Entry::Record(record) => Ok(Some(*record)),
-            Entry::HeadOnly(head) => {
-                super::body(address, head, &body().ok_or(Broken("it has no body"))?).map(Some)
+            HistoryValue::Removed => Ok(None),
+            HistoryValue::Record(record) => Ok(Some(*record)),
+            HistoryValue::HeadOnly(head) => {
+                super::decode_body(address, head, &body().ok_or(DecodeError("it has no body"))?)
+                    .map(Some)
             }
         }
     }

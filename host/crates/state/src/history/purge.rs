@@ -13,8 +13,8 @@ use redb::{ReadableTable as _, WriteTransaction};
 
 use super::Secret;
 use crate::encode::{self, DecodeContext};
-use crate::error::{Failure, printable};
-use crate::junctions::Junctions;
+use crate::error::{StorageFailure, printable};
+use crate::junctions::JunctionCache;
 use crate::tables::{ANNOTATIONS, ORIGINS, TRANSACTIONS, Tables};
 
 /// What a purge found.
@@ -30,22 +30,22 @@ pub(crate) struct Purged {
     pub(crate) obstacles: BTreeSet<String>,
 }
 
-pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Failure> {
-    let (junctions, mut purged) = (Junctions::default(), Purged::default());
-    let mut tables = Tables::open(to, &junctions)?;
+pub(crate) fn purge(write: &WriteTransaction, secret: &Secret) -> Result<Purged, StorageFailure> {
+    let (junctions, mut purged) = (JunctionCache::default(), Purged::default());
+    let mut tables = Tables::open(write, &junctions)?;
     let used = purged.check_records(&tables, secret)?;
     purged.remove_instances(&mut tables, &used, secret)?;
     purged.redact_history(&mut tables, secret)?;
-    purged.redact_imports(to, secret)?;
-    redact_reports(to, secret)?;
-    for row in to.open_table(ANNOTATIONS)?.iter()? {
+    purged.redact_imports(write, secret)?;
+    redact_reports(write, secret)?;
+    for row in write.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
         purged.obstacle_if(secret.is_in(value.value()), || {
             format!("the {} values", printable(name.value()))
         });
     }
     for table in [TRANSACTIONS, ORIGINS] {
-        for row in to.open_table(table)?.iter()? {
+        for row in write.open_table(table)?.iter()? {
             let (id, value) = row?;
             purged.obstacle_if(secret.is_in(value.value()), || {
                 format!("the description of transaction {}", id.value())
@@ -63,18 +63,20 @@ pub(crate) fn purge(to: &WriteTransaction, secret: &Secret) -> Result<Purged, Fa
 
 /// Removes the events, hosts and paths with a secret from the records of what providers did. Each is an
 /// element of a list there. So is each provider configuration that a ledger keeps for an undo.
-fn redact_reports(to: &WriteTransaction, secret: &Secret) -> Result<(), Failure> {
-    fn remove(value: &mut serde_json::Value, secret: &Secret) {
+fn redact_reports(write: &WriteTransaction, secret: &Secret) -> Result<(), StorageFailure> {
+    fn remove_elements(value: &mut serde_json::Value, secret: &Secret) {
         if let Some(fields) = value.as_object_mut() {
-            fields.values_mut().for_each(|field| remove(field, secret));
+            fields
+                .values_mut()
+                .for_each(|field| remove_elements(field, secret));
         } else if let Some(elements) = value.as_array_mut() {
             elements.retain_mut(|element| {
-                remove(element, secret);
+                remove_elements(element, secret);
                 !secret.is_in(element.to_string())
             });
         }
     }
-    let (mut annotations, mut redacted) = (to.open_table(ANNOTATIONS)?, Vec::new());
+    let (mut annotations, mut redacted) = (write.open_table(ANNOTATIONS)?, Vec::new());
     for row in annotations.iter()? {
         let (name, value) = row?;
         if let Some((key, _)) = AnnotationKey::in_history(name.value())
@@ -90,7 +92,7 @@ fn redact_reports(to: &WriteTransaction, secret: &Secret) -> Result<(), Failure>
                 (AnnotationKey::Ledger(_), Some(kept)) => {
                     kept.retain(|instance| !secret.is_in(instance.to_string()))
                 }
-                (AnnotationKey::Activity(_), _) => remove(&mut report, secret),
+                (AnnotationKey::Activity(_), _) => remove_elements(&mut report, secret),
                 _ => continue,
             }
             redacted.push((name.value().to_owned(), report.to_string()));
@@ -117,7 +119,7 @@ impl Purged {
         &mut self,
         tables: &Tables<'_>,
         secret: &Secret,
-    ) -> Result<BTreeSet<Address>, Failure> {
+    ) -> Result<BTreeSet<Address>, StorageFailure> {
         let mut used = BTreeSet::new();
         let mut check = |record: Record, what: &str| {
             self.obstacle_if(is_in_names(&record, secret), in_an_address);
@@ -150,12 +152,12 @@ impl Purged {
         tables: &mut Tables<'_>,
         used: &BTreeSet<Address>,
         secret: &Secret,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), StorageFailure> {
         let mut holders = Vec::new();
         for row in tables.instances.iter()? {
             let (key, bytes) = row?;
-            let broken = || Failure::broken("the provider instance", key.value());
-            let instance = encode::instance(
+            let broken = || StorageFailure::broken("the provider instance", key.value());
+            let instance = encode::decode_instance(
                 bytes.value(),
                 &DecodeContext::new(&|id| tables.resolve_junction(id)),
             )
@@ -165,7 +167,7 @@ impl Purged {
                 || secret.is_in(bytes.value())
                 || secret.is_in(key.value())
             {
-                holders.push(encode::address(key.value()).map_err(broken())?);
+                holders.push(encode::decode_address(key.value()).map_err(broken())?);
             }
         }
         for address in holders {
@@ -179,15 +181,19 @@ impl Purged {
         Ok(())
     }
 
-    fn redact_history(&mut self, tables: &mut Tables<'_>, secret: &Secret) -> Result<(), Failure> {
+    fn redact_history(
+        &mut self,
+        tables: &mut Tables<'_>,
+        secret: &Secret,
+    ) -> Result<(), StorageFailure> {
         let mut addresses = BTreeSet::new();
         for row in tables.history.iter()? {
             addresses.insert(row?.0.value().0.to_owned());
         }
         for text in addresses {
             self.obstacle_if(secret.is_in(&text), in_an_address);
-            let address =
-                encode::address(&text).map_err(Failure::broken("the history", text.as_str()))?;
+            let address = encode::decode_address(&text)
+                .map_err(StorageFailure::broken("the history", text.as_str()))?;
             for (transaction, record) in tables.history_of(&address)? {
                 let Some(mut record) = record else { continue };
                 self.obstacle_if(is_in_names(&record, secret), in_an_address);
@@ -199,7 +205,7 @@ impl Purged {
                         .for_each(|object| redact(object, secret));
                     tables.history.insert(
                         (text.as_str(), transaction),
-                        encode::moved_entry_bytes(Some(&record)).as_slice(),
+                        encode::self_contained_entry_bytes(Some(&record)).as_slice(),
                     )?;
                     self.redacted.insert(address.clone());
                 }
@@ -208,8 +214,12 @@ impl Purged {
         Ok(())
     }
 
-    fn redact_imports(&mut self, to: &WriteTransaction, secret: &Secret) -> Result<(), Failure> {
-        let (mut annotations, mut redacted) = (to.open_table(ANNOTATIONS)?, Vec::new());
+    fn redact_imports(
+        &mut self,
+        write: &WriteTransaction,
+        secret: &Secret,
+    ) -> Result<(), StorageFailure> {
+        let (mut annotations, mut redacted) = (write.open_table(ANNOTATIONS)?, Vec::new());
         for row in annotations.iter()? {
             let (name, value) = row?;
             let imported = ImportedObject::from_annotation(name.value(), value.value());
@@ -237,7 +247,7 @@ fn is_in_names(record: &Record, secret: &Secret) -> bool {
     names
         .into_iter()
         .chain(
-            encode::few(&record.head.dependencies)
+            encode::listed_addresses(&record.head.dependencies)
                 .iter()
                 .map(Address::as_str),
         )

@@ -11,43 +11,46 @@ use redb::{ReadableTable as _, WriteTransaction};
 
 use super::{is_lost, start};
 use crate::encode;
-use crate::error::Failure;
-use crate::junctions::Junctions;
+use crate::error::StorageFailure;
+use crate::junctions::JunctionCache;
 use crate::tables::{ANNOTATIONS, META, ORIGINS, TRANSACTIONS, Tables};
 
 /// The past of one address, by transaction.
 #[derive(Default)]
-struct Past {
+struct AddressHistory {
     versions: BTreeMap<u64, Option<Record>>,
     /// The address before each move.
     moves: BTreeMap<u64, Address>,
 }
 
 /// Returns the addresses whose records are in doubt, because a move has mixed two histories.
-pub(crate) fn rewind(to: &WriteTransaction, at: u64) -> Result<BTreeSet<Address>, Failure> {
-    let start = start(&to.open_table(META)?)?;
+pub(crate) fn rewind(
+    write: &WriteTransaction,
+    at: u64,
+) -> Result<BTreeSet<Address>, StorageFailure> {
+    let start = start(&write.open_table(META)?)?;
     if at < start {
-        return Err(Failure::BeforeHistory(start));
+        return Err(StorageFailure::BeforeHistory(start));
     }
-    let junctions = Junctions::default();
-    let mut tables = Tables::open(to, &junctions)?;
-    let (mut earlier, mut mixed) = (BTreeMap::<Address, Past>::new(), BTreeSet::new());
-    for (address, mut past) in read(&tables)? {
+    let junctions = JunctionCache::default();
+    let mut tables = Tables::open(write, &junctions)?;
+    let (mut earlier, mut mixed) = (BTreeMap::<Address, AddressHistory>::new(), BTreeSet::new());
+    for (address, mut past) in read_histories(&tables)? {
         let is_mixed = past.drop_foreign_removal(at, tables.record(&address)?.is_some());
         let later_moves = past.moves.split_off(&(at + 1));
-        let then = later_moves.into_values().next().unwrap_or(address);
+        let address_then = later_moves.into_values().next().unwrap_or(address);
         past.versions.retain(|transaction, _| *transaction <= at);
         if past.record().is_some_and(is_lost) {
-            return Err(Failure::LostVersion(then.to_string()));
+            return Err(StorageFailure::LostVersion(address_then.to_string()));
         }
         let is_taken = earlier
-            .get(&then)
+            .get(&address_then)
             .is_some_and(|other| other.record().is_some());
         if past.record().is_some() && (is_mixed || is_taken) {
-            mixed.insert(then.clone());
+            mixed.insert(address_then.clone());
         }
         if !is_taken && !past.versions.is_empty() {
-            earlier.insert(then, past);
+            earlier.insert(address_then, past);
         }
     }
     follow_moves(&mut earlier);
@@ -81,11 +84,12 @@ pub(crate) fn rewind(to: &WriteTransaction, at: u64) -> Result<BTreeSet<Address>
         .retain(|(transaction, _), ()| transaction > start)?;
     tables.retain_intents(|intent| intent.transaction.0 <= at)?;
     for table in [TRANSACTIONS, ORIGINS] {
-        to.open_table(table)?
+        write
+            .open_table(table)?
             .retain(|transaction, _| transaction <= at)?;
     }
     let outputs = AnnotationKey::ProjectOutputs.name();
-    to.open_table(ANNOTATIONS)?.retain(|name, _| {
+    write.open_table(ANNOTATIONS)?.retain(|name, _| {
         name != outputs
             && AnnotationKey::in_history(name).is_none_or(|(_, transaction)| transaction.0 <= at)
     })?;
@@ -93,9 +97,13 @@ pub(crate) fn rewind(to: &WriteTransaction, at: u64) -> Result<BTreeSet<Address>
 }
 
 /// The past of every address, under its present name.
-fn read(tables: &Tables<'_>) -> Result<BTreeMap<Address, Past>, Failure> {
-    let parse = |text: &str| encode::address(text).map_err(Failure::broken("the history", text));
-    let mut all = BTreeMap::<Address, Past>::new();
+fn read_histories(
+    tables: &Tables<'_>,
+) -> Result<BTreeMap<Address, AddressHistory>, StorageFailure> {
+    let parse = |text: &str| {
+        encode::decode_address(text).map_err(StorageFailure::broken("the history", text))
+    };
+    let mut all = BTreeMap::<Address, AddressHistory>::new();
     for row in tables.history.iter()? {
         all.entry(parse(row?.0.value().0)?).or_default();
     }
@@ -125,7 +133,7 @@ fn read(tables: &Tables<'_>) -> Result<BTreeMap<Address, Past>, Failure> {
     Ok(all)
 }
 
-impl Past {
+impl AddressHistory {
     fn record(&self) -> Option<&Record> {
         self.versions.last_key_value()?.1.as_ref()
     }
@@ -161,7 +169,7 @@ impl Past {
 }
 
 /// A version names its dependencies as they were called when it was written.
-fn follow_moves(all: &mut BTreeMap<Address, Past>) {
+fn follow_moves(all: &mut BTreeMap<Address, AddressHistory>) {
     let mut moves = HashMap::<Address, BTreeMap<u64, Address>>::new();
     for (address, past) in &*all {
         for (transaction, before) in &past.moves {

@@ -14,9 +14,9 @@ use redb::{Database, ReadableDatabase as _, ReadableTable as _};
 
 use crate::commit::Commit;
 use crate::encode;
-use crate::error::Failure;
-use crate::image::{Extent, Image};
-use crate::junctions::Junctions;
+use crate::error::StorageFailure;
+use crate::image::{ImageExtent, TableImage};
+use crate::junctions::JunctionCache;
 use crate::open::{in_memory, transact};
 use crate::tables::{TRANSACTIONS, Tables};
 
@@ -28,9 +28,12 @@ pub(crate) fn is_lost(record: &Record) -> bool {
 }
 
 /// Returns the tables with their history, and its start.
-pub(crate) fn salvage(current: &Image, commits: Vec<Commit>) -> Result<(Database, u64), Failure> {
+pub(crate) fn salvage(
+    current: &TableImage,
+    commits: Vec<Commit>,
+) -> Result<(Database, u64), StorageFailure> {
     let database = in_memory([0; 32])?;
-    transact(&database, |to| current.restore(to))?;
+    transact(&database, |tables| current.restore(tables))?;
     let start = match commits.iter().find(|commit| commit.transaction > 0) {
         Some(first)
             if first
@@ -52,28 +55,28 @@ pub(crate) fn salvage(current: &Image, commits: Vec<Commit>) -> Result<(Database
     } else {
         changed_from_unknown(&commits)
     };
-    let marks = unknown
+    let placeholders = unknown
         .into_iter()
-        .map(|address| Change::Put(Box::new(lost(address))))
+        .map(|address| Change::Put(Box::new(lost_version(address))))
         .collect();
-    let (replayed, mut junctions) = (in_memory([0; 32])?, Junctions::default());
+    let (replayed, mut junctions) = (in_memory([0; 32])?, JunctionCache::default());
     let mut commits = std::iter::once(Commit {
         transaction: start,
-        changes: marks,
+        changes: placeholders,
         ..Commit::default()
     })
     .chain(commits);
-    transact(&replayed, |to| {
-        commits.try_for_each(|commit| commit.apply(to, &mut junctions))
+    transact(&replayed, |tables| {
+        commits.try_for_each(|commit| commit.apply(tables, &mut junctions))
     })?;
-    let history = Image::of(&replayed.begin_read()?, Extent::WithHistory)?;
-    transact(&database, |to| {
-        history.restore_history(to)?;
-        add_unchanged(&mut Tables::open(to, &Junctions::default())?, start)?;
+    let history = TableImage::of(&replayed.begin_read()?, ImageExtent::WithHistory)?;
+    transact(&database, |tables| {
+        history.restore_history(tables)?;
+        add_unchanged(&mut Tables::open(tables, &JunctionCache::default())?, start)?;
         if start == 0 {
             Ok(())
         } else {
-            super::set_start(to, start)
+            super::set_start(tables, start)
         }
     })?;
     Ok((database, start))
@@ -113,7 +116,7 @@ fn changed_from_unknown(commits: &[Commit]) -> BTreeSet<Address> {
     unknown
 }
 
-fn lost(address: Address) -> Record {
+fn lost_version(address: Address) -> Record {
     let dependencies = Default::default();
     Record {
         instance: address.clone(),
@@ -139,7 +142,7 @@ fn lost(address: Address) -> Record {
 }
 
 /// If a record was last written before the start, its current value is also its value at the start.
-fn add_unchanged(tables: &mut Tables<'_>, start: u64) -> Result<(), Failure> {
+fn add_unchanged(tables: &mut Tables<'_>, start: u64) -> Result<(), StorageFailure> {
     for address in tables.addresses()? {
         if let Some(record) = tables
             .record(&address)?
@@ -147,7 +150,7 @@ fn add_unchanged(tables: &mut Tables<'_>, start: u64) -> Result<(), Failure> {
         {
             tables.history.insert(
                 (address.as_str(), start),
-                encode::moved_entry_bytes(Some(&record)).as_slice(),
+                encode::self_contained_entry_bytes(Some(&record)).as_slice(),
             )?;
         }
     }

@@ -3,14 +3,14 @@
 
 use pravo_model::state::{StateError, StateErrorKind};
 
-use super::Session;
+use super::LogSession;
 use super::entry::{SNAPSHOTS, is_snapshot_name, snapshot_name};
 use super::manifest::Manifest;
-use super::rescue::unless_damaged;
+use super::rescue::none_if_damaged;
 use crate::crypto::random_id;
-use crate::remote::Object;
+use crate::remote::StoredObject;
 
-impl Session {
+impl LogSession {
     /// Records the length of the log in the manifest, so that missing entries at the end are
     /// detected. Optionally writes a new snapshot.
     pub(super) fn checkpoint(&mut self, with_snapshot: bool) -> Result<(), StateError> {
@@ -61,15 +61,15 @@ impl Session {
             // objects. After any other error, the manifest may list them.
             if error.kind == StateErrorKind::Locked {
                 let current = Manifest::read(&self.log)?;
-                self.delete_unnamed(written, &current)?;
+                self.delete_unlisted(written, &current)?;
             }
             return Err(error);
         }
         self.replica.cache.trim(&self.replica.manifest);
-        self.delete_unnamed([written, earlier].concat(), &self.replica.manifest)
+        self.delete_unlisted([written, earlier].concat(), &self.replica.manifest)
     }
 
-    fn delete_unnamed(&self, names: Vec<String>, manifest: &Manifest) -> Result<(), StateError> {
+    fn delete_unlisted(&self, names: Vec<String>, manifest: &Manifest) -> Result<(), StateError> {
         names
             .into_iter()
             .filter(|name| !manifest.objects().any(|named| named == name))
@@ -89,9 +89,9 @@ impl Session {
             .filter(|name| is_snapshot_name(name))
         {
             let is_sealed =
-                |object: Object| self.replica.open(&self.log, &name, &object.bytes).is_ok();
+                |object: StoredObject| self.replica.open(&self.log, &name, &object.bytes).is_ok();
             if !self.replica.manifest.objects().any(|named| *named == name)
-                && unless_damaged(self.log.client.get(&name))?
+                && none_if_damaged(self.log.client.get(&name))?
                     .flatten()
                     .is_some_and(is_sealed)
             {

@@ -1,9 +1,9 @@
 //! Entries and snapshots as bytes, before they are packed and sealed.
 
-use crate::codec::{Broken, Decoder, Encoder};
+use crate::codec::{DecodeError, Decoder, Encoder};
 use crate::commit::Commit;
 use crate::encode::{read_commit, write_commit};
-use crate::image::Image;
+use crate::image::TableImage;
 
 pub(super) const ENTRIES: &str = "log";
 pub(super) const SNAPSHOTS: &str = "snapshots";
@@ -44,12 +44,12 @@ pub(super) fn is_snapshot_name(name: &str) -> bool {
 /// The last entry of a log. The hash covers the entry's plaintext, so it does not change when the
 /// keys do.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Tip {
+pub(crate) struct LogTip {
     pub(super) number: u64,
     hash: [u8; 32],
 }
 
-impl Tip {
+impl LogTip {
     /// The tip of an empty log whose first entry will have the number `number + 1`.
     pub(super) fn at(number: u64) -> Self {
         Self {
@@ -81,10 +81,10 @@ impl Tip {
     }
 
     /// Decodes the next entry.
-    pub(super) fn read_entry(self, entry: &[u8]) -> Result<Commit, Broken> {
+    pub(super) fn read_entry(self, entry: &[u8]) -> Result<Commit, DecodeError> {
         let mut decoder = Decoder::new(entry);
         if decoder.array()? != self.hash {
-            return Err(Broken("it does not follow the entry before it"));
+            return Err(DecodeError("it does not follow the entry before it"));
         }
         let (_run, commit) = (decoder.text()?, read_commit(&mut decoder)?);
         decoder.finish().map(|()| commit)
@@ -97,7 +97,7 @@ impl Tip {
         }
     }
 
-    pub(super) fn snapshot(self, image: &Image) -> Vec<u8> {
+    pub(super) fn snapshot(self, image: &TableImage) -> Vec<u8> {
         let mut encoder = Encoder::default();
         encoder.number(self.number);
         encoder.array(self.hash);
@@ -105,14 +105,14 @@ impl Tip {
         encoder.finish()
     }
 
-    pub(super) fn read_snapshot(snapshot: &[u8]) -> Result<(Self, Image), Broken> {
+    pub(super) fn read_snapshot(snapshot: &[u8]) -> Result<(Self, TableImage), DecodeError> {
         let mut decoder = Decoder::new(snapshot);
         Ok((
             Self {
                 number: decoder.number()?,
                 hash: decoder.array()?,
             },
-            Image(decoder.rest().to_vec()),
+            TableImage(decoder.rest().to_vec()),
         ))
     }
 }

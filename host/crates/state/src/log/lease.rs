@@ -14,16 +14,16 @@ use serde::{Deserialize, Serialize};
 
 use crate::crypto::random_id;
 use crate::encode::json_bytes;
-use crate::error::{state_error, system};
+use crate::error::{state_error, system_error};
 use crate::holder::Holder;
-use crate::remote::{Client, Object, Put, Version};
+use crate::remote::{PutOutcome, StoreClient, StoredObject, Version};
 use crate::system::{locked, uptime};
 
 const LEASE: &str = "lease";
 const RENEWALS_PER_TERM: u32 = 4;
 
 #[derive(Serialize, Deserialize)]
-struct Stored {
+struct StoredLease {
     /// `None` after a release. The object is not deleted, because not every store supports
     /// conditional deletes.
     holder: Option<Holder>,
@@ -43,8 +43,8 @@ pub struct LockStatus {
 }
 
 /// Access to the lease of one state, regardless of who holds it.
-pub(crate) struct Leases {
-    client: Client,
+pub(crate) struct LeaseStore {
+    client: StoreClient,
     term: Duration,
     /// The last version that was seen, and when it was first seen.
     watched: Mutex<Option<(Version, Instant)>>,
@@ -52,8 +52,8 @@ pub(crate) struct Leases {
     probed: OnceLock<()>,
 }
 
-impl Leases {
-    pub(super) fn new(client: Client, term: Duration) -> Self {
+impl LeaseStore {
+    pub(super) fn new(client: StoreClient, term: Duration) -> Self {
         Self {
             client,
             term,
@@ -66,11 +66,11 @@ impl Leases {
         self.status_of(self.client.get(LEASE)?.as_ref())
     }
 
-    fn status_of(&self, object: Option<&Object>) -> Result<Option<LockStatus>, StateError> {
+    fn status_of(&self, object: Option<&StoredObject>) -> Result<Option<LockStatus>, StateError> {
         let Some(object) = object else {
             return Ok(None);
         };
-        let stored: Stored = serde_json::from_slice(&object.bytes).map_err(|_| {
+        let stored: StoredLease = serde_json::from_slice(&object.bytes).map_err(|_| {
             let help = "Check $settings.state. If it is correct, move the object named lease \
                         away. pravo only overwrites objects that it wrote.";
             state_error(
@@ -84,18 +84,18 @@ impl Leases {
         })?;
         let mut watched = locked(&self.watched);
         watched.take_if(|(version, _)| *version != object.version);
-        let unchanged = watched
+        let unchanged_for = watched
             .get_or_insert_with(|| (object.version.clone(), Instant::now()))
             .1
             .elapsed();
         Ok(stored.holder.map(|holder| LockStatus {
             holder,
-            lapsed: object.age.max(unchanged).as_secs_f64() > stored.term_seconds,
+            lapsed: object.age.max(unchanged_for).as_secs_f64() > stored.term_seconds,
         }))
     }
 
     fn bytes(&self, holder: Option<&Holder>) -> Result<Vec<u8>, StateError> {
-        Ok(json_bytes(&Stored {
+        Ok(json_bytes(&StoredLease {
             holder: holder.cloned(),
             term_seconds: self.term.as_secs_f64(),
             nonce: random_id()?,
@@ -118,13 +118,15 @@ impl Leases {
                 .client
                 .put(LEASE, bytes.clone(), found.map(|found| found.version))?
             {
-                Put::Written(version) => version,
-                Put::Conflict(winner) => return Err(self.refusal(self.status_of(winner.as_ref())?)),
+                PutOutcome::Written(version) => version,
+                PutOutcome::Conflict(winner) => {
+                    return Err(self.refusal(self.status_of(winner.as_ref())?));
+                }
             };
         if is_first {
             version = self.probe_true_condition(&bytes, version)?;
         }
-        let lease = Lease::start(Held {
+        let lease = Lease::start(HeldLease {
             leases: self.clone(),
             holder: holder.clone(),
             version: Mutex::new(version),
@@ -232,16 +234,16 @@ impl Leases {
     ) -> Result<Option<Version>, StateError> {
         for _ in 0..RENEWALS_PER_TERM {
             match self.client.put(LEASE, self.bytes(holder)?, Some(version))? {
-                Put::Written(version) => return Ok(Some(version)),
+                PutOutcome::Written(version) => return Ok(Some(version)),
                 // A renewal got there first, or one that had timed out arrived after all.
-                Put::Conflict(Some(found))
+                PutOutcome::Conflict(Some(found))
                     if self
                         .status_of(Some(&found))?
                         .is_some_and(|status| status.holder.origin.run == run) =>
                 {
                     version = found.version
                 }
-                Put::Conflict(_) => break,
+                PutOutcome::Conflict(_) => break,
             }
         }
         Ok(None)
@@ -249,8 +251,8 @@ impl Leases {
 }
 
 /// A lease that this run has taken.
-struct Held {
-    leases: Arc<Leases>,
+struct HeldLease {
+    leases: Arc<LeaseStore>,
     holder: Holder,
     /// Locked during a renewal, so that there is one at a time.
     version: Mutex<Version>,
@@ -258,7 +260,7 @@ struct Held {
     until: Mutex<Option<Duration>>,
 }
 
-impl Held {
+impl HeldLease {
     /// Returns `false` if the lease is no longer this run's. An expired one can be renewed, because
     /// whoever takes it over changes its version.
     fn renew(&self) -> bool {
@@ -290,9 +292,9 @@ impl Held {
 
 /// Tells whether the holder may still call providers.
 #[derive(Clone)]
-pub(crate) struct Validity(Arc<Held>);
+pub(crate) struct LeaseValidity(Arc<HeldLease>);
 
-impl Validity {
+impl LeaseValidity {
     /// After one refusal, all later calls are refused too.
     pub(crate) fn check(&self) -> Result<(), StateError> {
         locked(&self.0.until).take_if(|until| uptime() >= *until);
@@ -333,19 +335,19 @@ impl Validity {
 
 /// A lease that a thread keeps renewing. It is released when it is dropped.
 pub(crate) struct Lease {
-    pub(super) validity: Validity,
+    pub(super) validity: LeaseValidity,
     renewer: Option<(Sender<()>, JoinHandle<()>)>,
 }
 
 impl Lease {
-    fn start(held: Held) -> Result<Self, StateError> {
+    fn start(held: HeldLease) -> Result<Self, StateError> {
         let (held, (stop, stopped)) = (Arc::new(held), mpsc::channel());
-        let validity = Validity(held.clone());
+        let validity = LeaseValidity(held.clone());
         let thread = std::thread::Builder::new()
             .name("pravo-lease".to_owned())
             .spawn(move || held.renew_until(&stopped));
         let state = &*validity.0.leases.client.state;
-        let thread = thread.map_err(|error| system("lock", state.as_ref(), &error))?;
+        let thread = thread.map_err(|error| system_error("lock", state.as_ref(), &error))?;
         Ok(Self {
             validity,
             renewer: Some((stop, thread)),

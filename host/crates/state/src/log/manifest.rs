@@ -8,7 +8,7 @@ use super::entry::{MAX_NUMBER, is_snapshot_name};
 use super::segments::Segment;
 use crate::crypto::{Keyring, Seal, Seals, random_id};
 use crate::encode::json_bytes;
-use crate::error::{Failure, not_encrypted, printable};
+use crate::error::{StorageFailure, not_encrypted, printable};
 use crate::remote::Version;
 use crate::state::Arrival;
 
@@ -56,7 +56,7 @@ fn one() -> u64 {
 
 /// The fields that are present in every format.
 #[derive(Deserialize)]
-struct Stamp {
+struct FormatStamp {
     format: u32,
     #[serde(default)]
     written_by: String,
@@ -83,9 +83,9 @@ impl Manifest {
             });
         };
         let unreadable = |_| log.damaged("its manifest was not written by pravo, or is truncated");
-        let stamp: Stamp = serde_json::from_slice(&object.bytes).map_err(unreadable)?;
+        let stamp: FormatStamp = serde_json::from_slice(&object.bytes).map_err(unreadable)?;
         if stamp.format > PRUNED_FORMAT {
-            return Err(Failure::Newer {
+            return Err(StorageFailure::Newer {
                 format: stamp.format,
                 known: PRUNED_FORMAT,
                 by: printable(&stamp.written_by),

@@ -5,25 +5,25 @@ use std::sync::Arc;
 use pravo_model::state::{StateError, StateErrorKind, StateView as _};
 
 use super::Log;
-use super::entry::{Tip, entry_name};
+use super::entry::{LogTip, entry_name};
 use super::replica::Replica;
 use super::rescue::offer_rescue;
-use super::walk::Walk;
+use super::walk::EntryWalk;
 use crate::error::state_error;
 use crate::history::salvage;
-use crate::image::Image;
-use crate::junctions::Junctions;
-use crate::open::Readable;
+use crate::image::TableImage;
+use crate::junctions::JunctionCache;
+use crate::open::ReadHandle;
 use crate::operator::Warning;
-use crate::view::{Source, View};
+use crate::view::{View, ViewSource};
 
 impl Log {
     /// Returns the state at `tip` with its history. `current` returns the same state without
     /// history, which is needed if entries are missing.
     pub(crate) fn past(
         &self,
-        tip: Tip,
-        current: impl Fn() -> Result<Image, StateError>,
+        tip: LogTip,
+        current: impl Fn() -> Result<TableImage, StateError>,
     ) -> Result<View, StateError> {
         self.with_retry(|| {
             let replica = Replica::empty(self)?;
@@ -35,15 +35,15 @@ impl Log {
     /// Replays the log up to the end of a transaction. `None` if entries are missing, or if the log
     /// begins later because the state was moved, restored or pruned.
     pub(crate) fn replay_until(&self, transaction: u64) -> Result<Option<View>, StateError> {
-        let (replica, mut junctions) = (Replica::empty(self)?, Junctions::default());
+        let (replica, mut junctions) = (Replica::empty(self)?, JunctionCache::default());
         let tables = self.catch_panics(|| Ok(replica.database.begin_write()?))?;
         let (first, mut tip) = (replica.manifest.first, replica.tip);
-        for entry in Walk::new(self, &replica, first..=replica.last_number(self)?) {
+        for entry in EntryWalk::new(self, &replica, first..=replica.last_number(self)?) {
             let (number, entry) = entry?;
             if number != tip.number + 1 {
                 return Ok(None);
             } else if number == first {
-                tip = Tip::before(number, &entry);
+                tip = LogTip::before(number, &entry);
             }
             let commit = replica.commit_after(self, tip, &entry)?;
             if commit.transaction > transaction {
@@ -53,7 +53,7 @@ impl Log {
             self.catch_panics(|| commit.apply(&tables, &mut junctions))?;
         }
         self.catch_panics(|| Ok(tables.commit()?))?;
-        let view = replica.view(self, Source::Whole)?;
+        let view = replica.view(self, ViewSource::Whole)?;
         Ok(view
             .last_transaction()?
             .is_some_and(|last| last.id == transaction)
@@ -63,8 +63,8 @@ impl Log {
     fn replay(
         &self,
         replica: &Replica,
-        end: Tip,
-        current: impl Fn() -> Result<Image, StateError>,
+        end: LogTip,
+        current: impl Fn() -> Result<TableImage, StateError>,
     ) -> Result<View, StateError> {
         if end.number < replica.tip.number {
             let message = format!(
@@ -79,18 +79,18 @@ impl Log {
         }
         let (transaction, mut junctions) = (
             self.catch_panics(|| Ok(replica.database.begin_write()?))?,
-            Junctions::default(),
+            JunctionCache::default(),
         );
         let first = replica.manifest.first;
         // The last missing entry, and the commits after it.
         let (mut tip, mut gap) = (replica.tip, None);
-        for entry in Walk::new(self, replica, first..=end.number).with_known_end() {
+        for entry in EntryWalk::new(self, replica, first..=end.number).with_known_end() {
             let (number, entry) = entry?;
             if number > tip.number + 1 {
                 gap = Some((number - 1, Vec::new()));
             }
             if number > tip.number + 1 || number == first {
-                tip = Tip::before(number, &entry);
+                tip = LogTip::before(number, &entry);
             }
             let commit = replica.commit_after(self, tip, &entry)?;
             tip = tip.after(&entry);
@@ -110,7 +110,7 @@ impl Log {
         }
         self.catch_panics(|| Ok(transaction.commit()?))?;
         let Some((missing, commits)) = gap else {
-            return replica.view(self, Source::Whole);
+            return replica.view(self, ViewSource::Whole);
         };
         let current = current()?;
         let (database, start) = self.catch_panics(|| salvage(&current, commits))?;
@@ -129,9 +129,9 @@ impl Log {
             });
         }
         View::new(
-            Readable::Memory(Arc::new(database)),
+            ReadHandle::Memory(Arc::new(database)),
             self.name(),
-            Source::Whole,
+            ViewSource::Whole,
         )
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use pravo_model::state::StateError;
 
 use super::rewrite::{TOMBSTONE, in_parallel};
-use super::{Log, Session};
+use super::{Log, LogSession};
 use crate::crypto::{Seal, Seals};
 use crate::remote::Version;
 
@@ -26,7 +26,7 @@ impl Log {
     }
 
     pub(crate) fn rekey(self: &Arc<Self>, command: &str, seal: Seal) -> Result<(), StateError> {
-        let mut session = Session::lock(self, command)?;
+        let mut session = LogSession::lock(self, command)?;
         let entries = session.replica.manifest.erased + 1..session.replica.tip.number + 1;
         let mut segments: Vec<String> = session
             .replica
@@ -41,7 +41,7 @@ impl Log {
             session.unsealed(&name).map(|_| None::<()>)
         })?;
         for name in &segments {
-            self.unless_unusable(name, session.unsealed(name))?;
+            self.none_if_unusable(name, session.unsealed(name))?;
         }
         if segments.iter().any(|name| self.is_unusable(name)) {
             // It must not stay behind with the earlier key.
@@ -69,7 +69,7 @@ impl Log {
     }
 }
 
-impl Session {
+impl LogSession {
     /// Returns the plaintext of an object, unless it is missing or pruned.
     fn unsealed(&self, name: &str) -> Result<Option<(Vec<u8>, Version)>, StateError> {
         let object = self

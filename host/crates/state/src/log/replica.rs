@@ -7,16 +7,16 @@ use redb::Database;
 
 use super::Log;
 use super::cache::Cache;
-use super::entry::{ENTRIES, Tip, entry_name, entry_number};
+use super::entry::{ENTRIES, LogTip, entry_name, entry_number};
 use super::manifest::Manifest;
 use super::rescue::offer_rescue;
-use super::walk::Walk;
+use super::walk::EntryWalk;
 use crate::commit::Commit;
 use crate::crypto::Seals;
-use crate::junctions::Junctions;
-use crate::open::{self, Readable};
+use crate::junctions::JunctionCache;
+use crate::open::{self, ReadHandle};
 use crate::pack::{packed, unpacked};
-use crate::view::{Source, View};
+use crate::view::{View, ViewSource};
 
 /// How many entries are fetched at once.
 pub(super) const WINDOW: usize = 16;
@@ -26,7 +26,7 @@ const REQUEST_COST: usize = 32 << 10;
 #[derive(Clone)]
 pub(super) struct Replica {
     pub(super) database: Arc<Database>,
-    pub(super) tip: Tip,
+    pub(super) tip: LogTip,
     /// The number of the last entry that the log should have had when it was read.
     pub(super) expected: u64,
     pub(super) manifest: Manifest,
@@ -71,7 +71,7 @@ impl Replica {
         );
         Ok(Self {
             database,
-            tip: Tip::at(manifest.first - 1),
+            tip: LogTip::at(manifest.first - 1),
             expected: 0,
             manifest,
             seals,
@@ -104,7 +104,7 @@ impl Replica {
         let Some(bytes) = self.fetch_one(log, &name)? else {
             return Ok(());
         };
-        let (tip, image) = Tip::read_snapshot(&bytes)
+        let (tip, image) = LogTip::read_snapshot(&bytes)
             .map_err(|broken| log.damaged(format!("{name:?}: {broken}")))?;
         log.catch_panics(|| {
             open::transact(&self.database, |transaction| image.restore(transaction))
@@ -135,16 +135,16 @@ impl Replica {
         }
         let (transaction, mut junctions) = (
             log.catch_panics(|| Ok(self.database.begin_write()?))?,
-            Junctions::default(),
+            JunctionCache::default(),
         );
         let before = self.clone();
-        for entry in Walk::new(log, &before, self.tip.number + 1..=last) {
+        for entry in EntryWalk::new(log, &before, self.tip.number + 1..=last) {
             let (number, entry) = entry.map_err(offer_rescue)?;
             if number != self.tip.number + 1 {
                 break;
             }
             if self.is_empty() {
-                self.tip = Tip::before(number, &entry);
+                self.tip = LogTip::before(number, &entry);
             }
             let commit = match self.commit_after(log, self.tip, &entry) {
                 Err(_) if log.is_partial => break,
@@ -169,7 +169,7 @@ impl Replica {
     pub(super) fn commit_after(
         &self,
         log: &Log,
-        tip: Tip,
+        tip: LogTip,
         entry: &[u8],
     ) -> Result<Commit, StateError> {
         let damaged =
@@ -193,7 +193,7 @@ impl Replica {
         }
         self.cache.trim(&self.manifest);
         let fetched = self.fetch(log, &[name.to_owned()], |_| false);
-        log.unless_unusable(name, fetched.map(|mut found| found.pop().flatten()))
+        log.none_if_unusable(name, fetched.map(|mut found| found.pop().flatten()))
     }
 
     /// Returns the plaintext of several objects.
@@ -259,7 +259,11 @@ impl Replica {
         format!("{}/{name}", self.manifest.id)
     }
 
-    pub(super) fn view(&self, log: &Log, source: Source) -> Result<View, StateError> {
-        View::new(Readable::Memory(self.database.clone()), log.name(), source)
+    pub(super) fn view(&self, log: &Log, source: ViewSource) -> Result<View, StateError> {
+        View::new(
+            ReadHandle::Memory(self.database.clone()),
+            log.name(),
+            source,
+        )
     }
 }

@@ -7,9 +7,9 @@ use pravo_model::Address;
 use pravo_model::state::{Change, StateError, StateErrorKind};
 
 use super::Log;
-use super::entry::{Tip, entry_name, entry_number};
+use super::entry::{LogTip, entry_name, entry_number};
 use super::replica::Replica;
-use super::walk::Walk;
+use super::walk::EntryWalk;
 use crate::commit::Commit;
 use crate::operator::Warning;
 use crate::system::locked;
@@ -53,9 +53,9 @@ impl Log {
             return Ok(None);
         };
         let (first, mut addresses) = (replica.tip.number + 1, BTreeSet::new());
-        for entry in Walk::new(self, replica, first..=replica.expected) {
+        for entry in EntryWalk::new(self, replica, first..=replica.expected) {
             let (number, entry) = entry?;
-            let commit = Tip::before(number, &entry)
+            let commit = LogTip::before(number, &entry)
                 .read_entry(&entry)
                 .unwrap_or_default();
             addresses.extend(
@@ -93,7 +93,7 @@ impl Log {
 
     /// Treats a snapshot or segment that is archived or damaged as missing, and has the next checkpoint
     /// replace it.
-    pub(super) fn unless_unusable<T>(
+    pub(super) fn none_if_unusable<T>(
         &self,
         name: &str,
         read: Result<Option<T>, StateError>,
@@ -123,7 +123,7 @@ impl Replica {
         log: &Log,
         names: &[String],
     ) -> Result<Vec<Option<Vec<u8>>>, StateError> {
-        let fetch = |names: &[String]| unless_damaged(self.fetch(log, names, |_| false));
+        let fetch = |names: &[String]| none_if_damaged(self.fetch(log, names, |_| false));
         let found = match fetch(names)? {
             Some(found) => found,
             None => names
@@ -185,11 +185,11 @@ impl Replica {
     }
 
     /// The tip, and those before the empty entries that the log ends with.
-    fn equal_tips(&self, log: &Log) -> Result<Vec<Tip>, StateError> {
+    fn equal_tips(&self, log: &Log) -> Result<Vec<LogTip>, StateError> {
         let (mut tip, mut tips) = (self.tip, vec![self.tip]);
         while tip.number > self.manifest.first
             && let Some(Some(entry)) = self.fetch_readable(log, &[entry_name(tip.number)])?.pop()
-            && let before = Tip::before(tip.number, &entry)
+            && let before = LogTip::before(tip.number, &entry)
             && before.after(&entry) == tip
             && before
                 .read_entry(&entry)
@@ -203,7 +203,7 @@ impl Replica {
 }
 
 /// `None` if the object is archived or damaged.
-pub(super) fn unless_damaged<T>(read: Result<T, StateError>) -> Result<Option<T>, StateError> {
+pub(super) fn none_if_damaged<T>(read: Result<T, StateError>) -> Result<Option<T>, StateError> {
     match read {
         Err(error) if error.kind == StateErrorKind::Damaged => Ok(None),
         read => read.map(Some),

@@ -10,21 +10,21 @@ use pravo_model::state::{StateError, Timestamp};
 
 use super::entry::entry_name;
 use super::replica::WINDOW;
-use super::rescue::unless_damaged;
-use super::{Session, Tip};
+use super::rescue::none_if_damaged;
+use super::{LogSession, LogTip};
 use crate::commit::Commit;
-use crate::image::Image;
-use crate::remote::Put;
+use crate::image::TableImage;
+use crate::remote::PutOutcome;
 
 pub(super) const TOMBSTONE: &[u8] = b"pravo pruned\n";
 
 /// Leaves room for entries below the largest number that a name can hold.
 const MAX_FIRST: u64 = 900_000_000_000;
 
-impl Session {
+impl LogSession {
     /// Replaces the state and all history in the log. Returns the entries that were left untouched
     /// because they do not have this log's seal.
-    pub(crate) fn rewrite(&mut self, image: Image) -> Result<Vec<String>, StateError> {
+    pub(crate) fn rewrite(&mut self, image: TableImage) -> Result<Vec<String>, StateError> {
         self.update_manifest(|manifest| manifest.is_pruning = true)?;
         self.append(Commit {
             image: Some(image),
@@ -52,7 +52,7 @@ impl Session {
 
     /// Overwrites an entry of this log. Returns the name if the object is archived, or is something else.
     fn erase(&self, name: String) -> Result<Option<String>, StateError> {
-        let Some(found) = unless_damaged(self.log.client.get(&name))? else {
+        let Some(found) = none_if_damaged(self.log.client.get(&name))? else {
             return Ok(Some(name));
         };
         let Some(object) = found.filter(|object| object.bytes != TOMBSTONE) else {
@@ -66,8 +66,8 @@ impl Session {
             .client
             .put(&name, TOMBSTONE.to_vec(), Some(object.version))?
         {
-            Put::Written(_) | Put::Conflict(None) => Ok(None),
-            Put::Conflict(Some(_)) => Err(self.taken_over(&name)),
+            PutOutcome::Written(_) | PutOutcome::Conflict(None) => Ok(None),
+            PutOutcome::Conflict(Some(_)) => Err(self.taken_over(&name)),
         }
     }
 
@@ -86,7 +86,7 @@ impl Session {
         if self.replica.manifest.version.is_none() {
             let skipped = (Timestamp::now().0 / 10).clamp(1, MAX_FIRST);
             (self.replica.manifest.first, self.replica.manifest.erased) = (skipped + 1, skipped);
-            self.replica.tip = Tip::at(skipped);
+            self.replica.tip = LogTip::at(skipped);
         }
     }
 }

@@ -9,10 +9,10 @@
 use pravo_model::state::StateError;
 use serde::{Deserialize, Serialize};
 
-use super::entry::{Tip, snapshot_name};
+use super::entry::{LogTip, snapshot_name};
 use super::replica::Replica;
-use super::walk::Walk;
-use super::{Locking, Log, Session};
+use super::walk::EntryWalk;
+use super::{Locking, Log, LogSession};
 use crate::codec::{Decoder, Encoder};
 use crate::crypto::random_id;
 
@@ -48,7 +48,7 @@ impl Segment {
     }
 }
 
-impl Session {
+impl LogSession {
     /// Writes any new segments that are needed, and returns all segments that the manifest should
     /// list.
     pub(super) fn write_segments(
@@ -78,11 +78,11 @@ impl Session {
         }) {
             first = absorbed.first;
         }
-        let (mut entries, mut bytes, mut chain) = (Vec::new(), 0, None::<Tip>);
-        for entry in Walk::new(&self.log, &self.replica, first..=tip).with_known_end() {
+        let (mut entries, mut bytes, mut previous_tip) = (Vec::new(), 0, None::<LogTip>);
+        for entry in EntryWalk::new(&self.log, &self.replica, first..=tip).with_known_end() {
             let (number, entry) = entry?;
-            let before = chain.filter(|chain| chain.number + 1 == number);
-            let after = Tip::before(number, &entry).after(&entry);
+            let before = previous_tip.filter(|previous_tip| previous_tip.number + 1 == number);
+            let after = LogTip::before(number, &entry).after(&entry);
             if before.is_some_and(|before| !before.is_followed_by(&entry))
                 || number == tip && after != self.replica.tip
             {
@@ -98,7 +98,7 @@ impl Session {
                     written,
                 )?);
             }
-            (chain, bytes) = (Some(after), bytes + entry.len());
+            (previous_tip, bytes) = (Some(after), bytes + entry.len());
             entries.push((number, entry));
         }
         segments.extend(self.write_segment(&entries, bytes, written)?);

@@ -9,40 +9,40 @@ use redb::ReadableDatabase as _;
 
 use super::cache::Cache;
 use super::entry::entry_name;
-use super::lease::{Lease, Validity};
+use super::lease::{Lease, LeaseValidity};
 use super::manifest::{MANIFEST, Manifest};
 use super::replica::Replica;
 use super::rewrite::TOMBSTONE;
-use super::unrecorded::{self, Unrecorded};
-use super::writing::Writing;
+use super::unrecorded::{self, UnrecordedFile};
+use super::writing::LogSink;
 use super::{Locking, Log};
-use crate::calls::{self, CallNotes, Calls};
+use crate::calls::{self, CallNotes, CallRecorder};
 use crate::commit::Commit;
-use crate::error::{state_error, system, went_back};
+use crate::error::{state_error, system_error, went_back};
 use crate::holder::Holder;
-use crate::image::{Extent, Image};
-use crate::junctions::Junctions;
-use crate::lock::Lock;
+use crate::image::{ImageExtent, TableImage};
+use crate::junctions::JunctionCache;
+use crate::lock::FileLock;
 use crate::operator::Notice;
-use crate::remote::{Put, Version};
+use crate::remote::{PutOutcome, Version};
 use crate::state::Arrival;
 use crate::system::locked;
-use crate::writer::{Start, Writer};
+use crate::writer::{TransactionStart, Writer};
 
 /// The lock that excludes other writers.
 pub(crate) enum HeldLock {
     Lease(Lease),
     /// `None` for a new file that no other process knows about yet.
     File {
-        _lock: Option<Lock>,
+        _lock: Option<FileLock>,
     },
 }
 
-pub(crate) struct Session {
+pub(crate) struct LogSession {
     pub(super) log: Arc<Log>,
     pub(crate) holder: Holder,
     pub(super) replica: Replica,
-    junctions: Junctions,
+    junctions: JunctionCache,
     lock: HeldLock,
     /// An entry whose write has failed but may have arrived, and its sealed form. Only the same bytes
     /// can be recognised in the store, and encryption would give others.
@@ -53,7 +53,7 @@ pub(crate) struct Session {
     pub(super) has_lost_entries: bool,
 }
 
-impl Session {
+impl LogSession {
     /// Takes the lock and, if the state exists, claims the log. From then on, an earlier writer
     /// cannot append to it.
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
@@ -66,7 +66,7 @@ impl Session {
                 (HeldLock::Lease(lease), holder, lapsed)
             }
             Locking::File(file) => {
-                let lock = Lock::take(&file.path, command, &log.context.environment)?;
+                let lock = FileLock::take(&file.path, command, &log.context.environment)?;
                 let holder = lock.holder.clone();
                 (HeldLock::File { _lock: Some(lock) }, holder, None)
             }
@@ -91,7 +91,7 @@ impl Session {
             log: log.clone(),
             holder,
             replica,
-            junctions: Junctions::default(),
+            junctions: JunctionCache::default(),
             lock,
             unconfirmed: None,
             written: None,
@@ -102,8 +102,10 @@ impl Session {
     /// The claim also closes the intents for which a killed run on this machine never called a
     /// provider.
     fn claim(&mut self) -> Result<(), StateError> {
-        let view = self.replica.view(&self.log, crate::view::Source::Whole)?;
-        let (mut changes, mut spent) = (Vec::new(), Vec::new());
+        let view = self
+            .replica
+            .view(&self.log, crate::view::ViewSource::Whole)?;
+        let (mut changes, mut used_notes) = (Vec::new(), Vec::new());
         let mut intents = view.intents()?;
         intents.sort_by_key(|intent| intent.transaction);
         for of_run in intents.chunk_by(|one, other| one.transaction == other.transaction) {
@@ -114,23 +116,23 @@ impl Session {
                 continue;
             };
             let notes = self.log.notes(&origin.run);
-            if let Some(noted) = CallNotes::of_ended_run(&notes) {
-                changes.extend(uncalled(of_run, &noted));
-                spent.push(notes);
+            if let Some(call_notes) = CallNotes::of_ended_run(&notes) {
+                changes.extend(uncalled(of_run, &call_notes));
+                used_notes.push(notes);
             }
         }
         self.append(Commit {
             changes,
             ..Commit::default()
         })?;
-        spent.iter().for_each(|notes| calls::remove(notes));
+        used_notes.iter().for_each(|notes| calls::remove(notes));
         Ok(())
     }
 
     fn recover(&mut self) -> Result<(), StateError> {
         let log = self.log.clone();
         let view = log.view()?;
-        let files = Unrecorded::all(&log.context, log.id(), &view)?;
+        let files = UnrecordedFile::all(&log.context, log.id(), &view)?;
         unrecorded::recover(&files, &view, |commit, record| {
             self.append(Commit {
                 record: Some((record, self.holder.origin.clone())),
@@ -155,7 +157,7 @@ impl Session {
     }
 
     /// Replaces the state with an image.
-    pub(crate) fn replace(&mut self, image: Image) -> Result<(), StateError> {
+    pub(crate) fn replace(&mut self, image: TableImage) -> Result<(), StateError> {
         self.append(Commit {
             image: Some(image),
             ..Commit::default()
@@ -186,7 +188,7 @@ impl Session {
             self.has_lost_entries =
                 error.kind == StateErrorKind::Locked && !self.has_last_entry().unwrap_or(false);
             // The junctions know of rows that are now rolled back.
-            (self.unconfirmed, self.junctions) = (Some((entry, sealed)), Junctions::default());
+            (self.unconfirmed, self.junctions) = (Some((entry, sealed)), JunctionCache::default());
             return Err(error);
         }
         let mut known = locked(&log.known);
@@ -272,8 +274,8 @@ impl Session {
         expected: Option<Version>,
     ) -> Result<Version, StateError> {
         match self.log.client.put(name, bytes, expected)? {
-            Put::Written(version) => Ok(version),
-            Put::Conflict(_) => Err(self.taken_over(name)),
+            PutOutcome::Written(version) => Ok(version),
+            PutOutcome::Conflict(_) => Err(self.taken_over(name)),
         }
     }
 
@@ -316,9 +318,10 @@ impl Session {
         Ok(())
     }
 
-    pub(super) fn image(&self) -> Result<Image, StateError> {
-        self.log
-            .catch_panics(|| Image::of(&self.replica.database.begin_read()?, Extent::Current))
+    pub(super) fn image(&self) -> Result<TableImage, StateError> {
+        self.log.catch_panics(|| {
+            TableImage::of(&self.replica.database.begin_read()?, ImageExtent::Current)
+        })
     }
 
     fn next_transaction(&self) -> Result<u64, StateError> {
@@ -329,7 +332,7 @@ impl Session {
             .map_or(1, |last| last.id.saturating_add(1)))
     }
 
-    pub(super) fn validity(&self) -> Option<Validity> {
+    pub(super) fn validity(&self) -> Option<LeaseValidity> {
         if let HeldLock::Lease(lease) = &self.lock {
             Some(lease.validity.clone())
         } else {
@@ -338,14 +341,14 @@ impl Session {
     }
 }
 
-pub(super) fn uncalled(intents: &[Intent], noted: &CallNotes) -> impl Iterator<Item = Change> {
+pub(super) fn uncalled(intents: &[Intent], call_notes: &CallNotes) -> impl Iterator<Item = Change> {
     intents
         .iter()
-        .filter(|intent| !noted.may_be_called(intent))
+        .filter(|intent| !call_notes.may_be_called(intent))
         .map(|intent| Change::Close(intent.address.clone(), intent.deposed.clone()))
 }
 
-impl Drop for Session {
+impl Drop for LogSession {
     fn drop(&mut self) {
         let mut known = locked(&self.log.known);
         if known.claimed_by.take().is_some() {
@@ -357,7 +360,7 @@ impl Drop for Session {
     }
 }
 
-impl StateLock for Session {
+impl StateLock for LogSession {
     fn rename(&mut self, command: &str) {
         command.clone_into(&mut self.holder.command);
     }
@@ -375,9 +378,10 @@ impl StateLock for Session {
             self.log.notes(&self.holder.origin.run),
         );
         let calls = std::fs::create_dir_all(self.log.local_directory())
-            .and_then(|()| Calls::begin(&notes, transaction));
-        let calls = calls.map_err(|error| system("keep notes for", self.log.name(), &error))?;
-        let start = Start {
+            .and_then(|()| CallRecorder::begin(&notes, transaction));
+        let calls =
+            calls.map_err(|error| system_error("keep notes for", self.log.name(), &error))?;
+        let start = TransactionStart {
             transaction,
             holder: self.holder.clone(),
             calls,
@@ -385,7 +389,7 @@ impl StateLock for Session {
             name: self.log.name().to_owned(),
         };
         Ok(Box::new(Writer::start(
-            Box::new(Writing::new(*self)?),
+            Box::new(LogSink::new(*self)?),
             start,
         )?))
     }

@@ -19,17 +19,17 @@ use pravo_model::state::{Change, Record, StateError, StateErrorKind, StateView a
 
 pub(crate) use self::journal::Journal;
 pub(crate) use self::recovery::recover;
-use super::{Context, file_name};
-use crate::codec::{Broken, Decoder, Encoder};
+use super::{StateContext, file_name};
+use crate::codec::{DecodeError, Decoder, Encoder};
 use crate::commit::Commit;
 use crate::encode::{read_commit, write_commit};
-use crate::error::{printable, state_error, system};
+use crate::error::{printable, state_error, system_error};
 use crate::state::earlier_logs;
 use crate::view::View;
 
 const PREFIX: &str = "pravo.state.unrecorded-";
 /// It is followed by one commit for each address.
-const MAGIC_1: &[u8] = b"pravo unrecorded 1\n";
+const FORMAT_1_MAGIC: &[u8] = b"pravo unrecorded 1\n";
 const MAGIC: &[u8] = b"pravo unrecorded 2\n";
 const MAX_BYTES: u64 = 1 << 30;
 
@@ -44,16 +44,16 @@ pub(crate) struct SavedRun {
 }
 
 /// A file of saved results.
-pub(crate) struct Unrecorded<'a> {
-    context: &'a Context,
+pub(crate) struct UnrecordedFile<'a> {
+    context: &'a StateContext,
     path: PathBuf,
 }
 
-impl<'a> Unrecorded<'a> {
+impl<'a> UnrecordedFile<'a> {
     /// The possible files of a state, which need not exist. `log` is the ID of its current log, if
     /// it has one.
     pub(crate) fn all(
-        context: &'a Context,
+        context: &'a StateContext,
         log: Option<String>,
         view: &View,
     ) -> Result<Vec<Self>, StateError> {
@@ -63,7 +63,7 @@ impl<'a> Unrecorded<'a> {
         Ok(logs.iter().map(|log| Self::new(context, log)).collect())
     }
 
-    fn new(context: &'a Context, log: &str) -> Self {
+    fn new(context: &'a StateContext, log: &str) -> Self {
         Self {
             context,
             path: context
@@ -80,14 +80,14 @@ impl<'a> Unrecorded<'a> {
         let runs = self.read()?;
         let results = runs.iter().flat_map(|run| run.results().into_values());
         Ok(results
-            .filter_map(|changes| record(&changes).cloned())
+            .filter_map(|changes| final_record(&changes).cloned())
             .collect())
     }
 
     fn read(&self) -> Result<Vec<SavedRun>, StateError> {
         let bytes = match pravo_files::read_bytes(&self.path, MAX_BYTES) {
             Err(error) if error.kind() == ErrorKind::NotFound => return Ok(Vec::new()),
-            bytes => bytes.map_err(|error| system("read", &self.path, &error))?,
+            bytes => bytes.map_err(|error| system_error("read", &self.path, &error))?,
         };
         let shown = self.path.to_string_lossy();
         let bytes = self.context.keys.decrypt(bytes, &shown)?;
@@ -124,7 +124,7 @@ impl<'a> Unrecorded<'a> {
     }
 
     fn not_written(&self, error: &io::Error) -> StateError {
-        system("write", &self.path, error)
+        system_error("write", &self.path, error)
     }
 }
 
@@ -142,8 +142,8 @@ fn encode(runs: &[SavedRun]) -> Vec<u8> {
     encoder.finish()
 }
 
-fn decode(bytes: &[u8]) -> Result<Vec<SavedRun>, Broken> {
-    if let Some(bytes) = bytes.strip_prefix(MAGIC_1) {
+fn decode(bytes: &[u8]) -> Result<Vec<SavedRun>, DecodeError> {
+    if let Some(bytes) = bytes.strip_prefix(FORMAT_1_MAGIC) {
         return Decoder::new(bytes).list(|decoder| {
             let commit = read_commit(decoder)?;
             Ok(SavedRun {
@@ -155,7 +155,7 @@ fn decode(bytes: &[u8]) -> Result<Vec<SavedRun>, Broken> {
     }
     let bytes = bytes
         .strip_prefix(MAGIC)
-        .ok_or(Broken("its format is unknown"))?;
+        .ok_or(DecodeError("its format is unknown"))?;
     Decoder::new(bytes).list(|decoder| {
         Ok(SavedRun {
             transaction: decoder.number()?,
@@ -188,7 +188,7 @@ impl SavedRun {
         for change in self.changes() {
             let address = match change {
                 Change::Close(address, _) => Some(address),
-                other => written(other),
+                other => written_address(other),
             };
             if let Some(address) = address {
                 results.entry(address).or_default().push(change.clone());
@@ -218,7 +218,7 @@ impl SavedRun {
 }
 
 /// The address whose record a change writes or removes.
-fn written(change: &Change) -> Option<&Address> {
+fn written_address(change: &Change) -> Option<&Address> {
     match change {
         Change::Put(record) => Some(&record.address),
         Change::Remove(address) => Some(address),
@@ -227,8 +227,11 @@ fn written(change: &Change) -> Option<&Address> {
 }
 
 /// The record that the changes to one address leave.
-fn record(changes: &[Change]) -> Option<&Record> {
-    match changes.iter().rfind(|change| written(change).is_some())? {
+fn final_record(changes: &[Change]) -> Option<&Record> {
+    match changes
+        .iter()
+        .rfind(|change| written_address(change).is_some())?
+    {
         Change::Put(record) => Some(record),
         _ => None,
     }

@@ -12,7 +12,7 @@ use super::replica::{Replica, WINDOW};
 use super::segments::Segment;
 
 /// The entries of a range with their numbers, in order. Missing ones are skipped.
-pub(super) struct Walk<'a> {
+pub(super) struct EntryWalk<'a> {
     log: &'a Log,
     replica: &'a Replica,
     next: u64,
@@ -28,7 +28,7 @@ pub(super) struct Walk<'a> {
     ready: std::vec::IntoIter<(u64, Vec<u8>)>,
 }
 
-impl<'a> Walk<'a> {
+impl<'a> EntryWalk<'a> {
     pub(super) fn new(log: &'a Log, replica: &'a Replica, range: RangeInclusive<u64>) -> Self {
         let (next, last) = range.into_inner();
         let segments = replica.manifest.segments.iter().collect();
@@ -115,7 +115,7 @@ impl<'a> Walk<'a> {
     }
 }
 
-impl Iterator for Walk<'_> {
+impl Iterator for EntryWalk<'_> {
     type Item = Result<(u64, Vec<u8>), StateError>;
 
     fn next(&mut self) -> Option<Self::Item> {

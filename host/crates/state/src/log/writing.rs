@@ -10,23 +10,23 @@ use std::time::Duration;
 
 use pravo_model::state::{StateError, StateErrorKind, StateView as _};
 
-use super::Session;
+use super::LogSession;
 use super::session::uncalled;
 use super::unrecorded::Journal;
 use crate::calls::CallNotes;
 use crate::commit::Commit;
 use crate::error::printable;
 use crate::operator::{Operator, Warning};
-use crate::remote::{Fault, Patience};
-use crate::writer::Sink;
+use crate::remote::{Patience, StoreFault};
+use crate::writer::CommitSink;
 
 /// How many times its timeout a transaction waits for the store.
 const PATIENCE: u32 = 10;
 /// The user is told after this fraction of the timeout, so that a single lost request stays quiet.
 const QUIET: u32 = 6;
 
-pub(super) struct Writing {
-    session: Session,
+pub(super) struct LogSink {
+    session: LogSession,
     outage: Arc<Outage>,
     /// The commit that has failed, unless another run has taken over.
     failed: Option<Commit>,
@@ -42,7 +42,7 @@ struct Outage {
 }
 
 impl Patience for Outage {
-    fn keeps_trying(&self, fault: &Fault, waited: Duration) -> bool {
+    fn keeps_trying(&self, fault: &StoreFault, waited: Duration) -> bool {
         let limit = self.timeout.saturating_mul(PATIENCE);
         if waited >= self.timeout / QUIET && !self.is_reported.swap(true, Ordering::Relaxed) {
             self.journal.save_quietly();
@@ -64,8 +64,8 @@ impl Patience for Outage {
     }
 }
 
-impl Writing {
-    pub(super) fn new(session: Session) -> Result<Self, StateError> {
+impl LogSink {
+    pub(super) fn new(session: LogSession) -> Result<Self, StateError> {
         let log = &session.log;
         let outage = Arc::new(Outage {
             state: log.client.state.clone(),
@@ -104,10 +104,10 @@ impl Writing {
 
     /// Closes the intents for which no provider was called.
     fn close_uncalled(&self, commit: &mut Commit) -> Result<(), StateError> {
-        let Session { log, holder, .. } = &self.session;
-        if let Some(noted) = CallNotes::read(&log.notes(&holder.origin.run)) {
+        let LogSession { log, holder, .. } = &self.session;
+        if let Some(notes) = CallNotes::read(&log.notes(&holder.origin.run)) {
             let intents = log.view()?.intents()?;
-            commit.changes.extend(uncalled(&intents, &noted));
+            commit.changes.extend(uncalled(&intents, &notes));
         }
         Ok(())
     }
@@ -121,7 +121,7 @@ impl Writing {
     }
 }
 
-impl Sink for Writing {
+impl CommitSink for LogSink {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError> {
         if let Err(error) = self.append_patiently(&commit) {
             self.failed = (error.kind == StateErrorKind::System).then_some(commit);

@@ -20,20 +20,20 @@ use rustls::pki_types::pem::PemObject as _;
 
 use self::endpoint::{s3_endpoint, s3_host};
 use self::renewal::{Credentials, Reload};
-use super::bucket::Prefix;
+use super::bucket::BucketPrefix;
 use super::http::Connector;
 use super::names::{endpoint, label, without_credentials};
 use super::uploads::Uploads;
 use super::variables::{Variables as _, is_true};
-use super::{Logins, Objects, Store, root_cause};
+use super::{Logins, ObjectStorage, RemoteStore, root_cause};
 
-pub(crate) fn s3(bucket: &Bucket, logins: &Logins, environment: &Environment) -> Store {
+pub(crate) fn s3(bucket: &Bucket, logins: &Logins, environment: &Environment) -> RemoteStore {
     let config = read_config(bucket, environment);
     let endpoint = bucket
         .endpoint
         .clone()
         .or_else(|| s3_endpoint(config.as_ref().ok()?, bucket).ok()?);
-    Store {
+    RemoteStore {
         server: endpoint.as_deref().map(without_credentials),
         objects: config.and_then(|config| open(bucket, config, logins)),
     }
@@ -52,9 +52,13 @@ fn choose_login(bucket: &Bucket, config: Config) -> Result<AwsLogin, String> {
     Ok(AwsLogin { config, source })
 }
 
-fn open(bucket: &Bucket, config: Config, logins: &Logins) -> Result<Arc<dyn Objects>, String> {
+fn open(
+    bucket: &Bucket,
+    config: Config,
+    logins: &Logins,
+) -> Result<Arc<dyn ObjectStorage>, String> {
     let network = network(&config)?;
-    let mut builder = encrypting(bucket, &config.environment)?
+    let mut builder = builder_with_encryption(bucket, &config.environment)?
         .with_bucket_name(label("bucket", &bucket.name)?)
         .with_region(&config.region);
     let is_set = |builder: &AmazonS3Builder, key| {
@@ -93,7 +97,7 @@ fn open(bucket: &Bucket, config: Config, logins: &Logins) -> Result<Arc<dyn Obje
         .with_retry(no_retries());
     let uploads = uploads(&builder, HeaderMap::new(), own_endpoint.is_none())?;
     Ok(Arc::new(
-        Prefix::at(&bucket.key, builder.build())?.with_uploads(uploads),
+        BucketPrefix::at(&bucket.key, builder.build())?.with_uploads(uploads),
     ))
 }
 
@@ -139,7 +143,10 @@ fn uploads(
 
 /// Returns a builder with the variables that `object_store` recognises and the server-side
 /// encryption for uploads.
-fn encrypting(bucket: &Bucket, environment: &Environment) -> Result<AmazonS3Builder, String> {
+fn builder_with_encryption(
+    bucket: &Bucket,
+    environment: &Environment,
+) -> Result<AmazonS3Builder, String> {
     let encryption = bucket
         .server_side_encryption
         .as_deref()

@@ -10,13 +10,13 @@ use pravo_model::settings::Bucket;
 use pravo_net::azure::{Cloud, Config, PUBLIC, credentials};
 use pravo_net::login::network::{Network, no_retries};
 
-use super::bucket::Prefix;
+use super::bucket::BucketPrefix;
 use super::http::Connector;
 use super::names::{endpoint, label, without_credentials};
 use super::variables::{Variables as _, check_credential};
-use super::{Objects, Store, process};
+use super::{ObjectStorage, RemoteStore, process};
 
-pub(crate) fn azure(bucket: &Bucket, environment: &Environment) -> Store {
+pub(crate) fn azure(bucket: &Bucket, environment: &Environment) -> RemoteStore {
     let config = Config::from_variables(environment);
     let target = Target::new(bucket, &config, environment);
     let server = target
@@ -24,7 +24,7 @@ pub(crate) fn azure(bucket: &Bucket, environment: &Environment) -> Store {
         .as_deref()
         .map(without_credentials)
         .or_else(|| target.account.clone());
-    Store {
+    RemoteStore {
         server,
         objects: open(bucket, config, target, environment),
     }
@@ -35,7 +35,7 @@ fn open(
     config: Config,
     target: Target,
     environment: &Environment,
-) -> Result<Arc<dyn Objects>, String> {
+) -> Result<Arc<dyn ObjectStorage>, String> {
     if let Some(token) = config.get(AzureConfigKey::Token) {
         check_credential("AZURE_STORAGE_TOKEN", &token)?;
     }
@@ -54,7 +54,7 @@ fn open(
     }
     let network = Network::new("AZURE_", environment);
     let builder = builder.with_credentials(credentials(config, cloud, &network)?);
-    Ok(Arc::new(Prefix::new(
+    Ok(Arc::new(BucketPrefix::new(
         bucket,
         builder
             .with_retry(no_retries())
@@ -73,7 +73,7 @@ struct Target {
 
 impl Target {
     fn new(bucket: &Bucket, config: &Config, environment: &Environment) -> Self {
-        let of_cli = || {
+        let account_of_cli = || {
             environment
                 .value(&["AZURE_STORAGE_ACCOUNT"])
                 .filter(|_| !config.is_on(AzureConfigKey::UseEmulator))
@@ -82,7 +82,7 @@ impl Target {
             .account
             .clone()
             .or_else(|| config.get(AzureConfigKey::AccountName))
-            .or_else(of_cli);
+            .or_else(account_of_cli);
         let cloud = if config.names_login() {
             Ok(PUBLIC)
         } else {

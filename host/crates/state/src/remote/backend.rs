@@ -15,9 +15,12 @@ use pravo_model::state::StateError;
 use serde_json::{Map, Value as Json};
 
 pub use self::lock::TerraformLock;
-pub(super) use self::lock::{Claim, Updater};
-pub(super) use self::settings::Settings;
-use super::{Client, Fault, Logins, MAX_OBJECT, Store, aws, azure, google, postgres, too_large};
+pub(super) use self::lock::{BackendUpdater, LockClaim};
+pub(super) use self::settings::BackendSettings;
+use super::{
+    Logins, MAX_OBJECT, RemoteStore, StoreClient, StoreFault, aws, azure, google, postgres,
+    too_large,
+};
 use crate::error::printable;
 
 const TIMEOUT: Duration = Duration::from_secs(90);
@@ -25,42 +28,42 @@ const CHECK_SETTINGS: &str = "Check the settings of the backend, any proxy in HT
 
 /// A backend that is set up for one workspace. No request has been sent to it yet.
 #[doc(hidden)]
-pub struct TerraformBackend(Client<dyn Reader>);
+pub struct TerraformBackend(StoreClient<dyn BackendReader>);
 
 #[async_trait]
-pub(crate) trait Reader: Send + Sync {
+pub(crate) trait BackendReader: Send + Sync {
     /// Where the state is, without credentials.
     fn place(&self) -> String;
-    async fn state(&self) -> Result<Option<Vec<u8>>, Fault>;
+    async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault>;
     /// The description that Terraform stores with its lock, if the state is locked. It is empty if
     /// the backend has none.
-    async fn lock(&self) -> Result<Option<Vec<u8>>, Fault>;
+    async fn lock(&self) -> Result<Option<Vec<u8>>, StoreFault>;
     /// The name of the owner file. Terraform must not take it for a workspace.
     fn owner_name(&self) -> String;
-    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault>;
-    async fn set_owner(&self, text: &str) -> Result<(), Fault>;
+    async fn owner(&self) -> Result<Option<Vec<u8>>, StoreFault>;
+    async fn set_owner(&self, text: &str) -> Result<(), StoreFault>;
     /// The workspaces that have a state. The default one may be left out.
-    async fn workspaces(&self) -> Result<Vec<String>, Fault>;
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault>;
     /// The store for the state `name` of pravo, with the same server and login.
-    fn store(&self, name: &str) -> Store;
+    fn store(&self, name: &str) -> RemoteStore;
     /// What to check after a failure that has no advice of its own.
     fn advice(&self) -> &'static str {
         CHECK_SETTINGS
     }
     /// `None` unless the backend's lock has been tested against Terraform's.
-    fn updater(&self) -> Option<&dyn Updater> {
+    fn updater(&self) -> Option<&dyn BackendUpdater> {
         None
     }
 }
 
 /// What backends share if they differ only in which state they select.
-pub(super) struct Shared<'a> {
+pub(super) struct SharedClients<'a> {
     pub(super) logins: &'a Logins,
     /// The kind of the backend, and its other settings.
     key: (String, Map<String, Json>),
 }
 
-impl Shared<'_> {
+impl SharedClients<'_> {
     pub(super) fn client<T: Clone + Send + 'static>(
         &self,
         make: impl FnOnce() -> Result<T, String>,
@@ -89,12 +92,12 @@ impl TerraformBackend {
     ) -> Result<Self, String> {
         let mut others = settings.clone();
         others.retain(|name, value| !value.is_null() && name != "key" && name != "prefix");
-        let shared = &Shared {
+        let shared = &SharedClients {
             logins,
             key: (kind.to_owned(), others),
         };
-        let mut settings = Settings::new(settings.clone());
-        let reader: Arc<dyn Reader> = match kind {
+        let mut settings = BackendSettings::new(settings.clone());
+        let reader: Arc<dyn BackendReader> = match kind {
             "s3" => Arc::new(aws::backend::open(
                 &mut settings,
                 workspace,
@@ -127,7 +130,7 @@ impl TerraformBackend {
         settings.finish()?;
         let (place, advice) = (printable(&reader.place()), reader.advice());
         Ok(Self(
-            Client::of(reader, &place, TIMEOUT).with_backend_advice(advice),
+            StoreClient::of(reader, &place, TIMEOUT).with_backend_advice(advice),
         ))
     }
 
@@ -141,8 +144,10 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn state(&self) -> Result<Option<Vec<u8>>, StateError> {
-        self.0.wait("read", |this| async move {
-            this.retry("get", "state", || this.objects.state()).await
+        self.0.run_blocking("read", |client| async move {
+            client
+                .retry("get", "state", || client.objects.state())
+                .await
         })
     }
 
@@ -151,13 +156,15 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn workspaces(&self) -> Result<Vec<String>, StateError> {
-        self.0.wait("list the workspaces of", |this| async move {
-            this.retry("list", "workspaces", || this.objects.workspaces())
-                .await
-        })
+        self.0
+            .run_blocking("list the workspaces of", |client| async move {
+                client
+                    .retry("list", "workspaces", || client.objects.workspaces())
+                    .await
+            })
     }
 
-    pub(crate) fn store(&self, name: &str) -> Store {
+    pub(crate) fn store(&self, name: &str) -> RemoteStore {
         self.0.objects.store(name)
     }
 
@@ -171,9 +178,12 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn owner(&self) -> Result<Option<Vec<u8>>, StateError> {
-        self.0.wait("read the owner file of", |this| async move {
-            this.retry("get", "owner", || this.objects.owner()).await
-        })
+        self.0
+            .run_blocking("read the owner file of", |client| async move {
+                client
+                    .retry("get", "owner", || client.objects.owner())
+                    .await
+            })
     }
 
     /// Writes the owner file.
@@ -181,10 +191,12 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn set_owner(&self, text: String) -> Result<(), StateError> {
-        self.0.wait("write the owner file of", |this| async move {
-            this.retry("put", "owner", || this.objects.set_owner(&text))
-                .await
-        })
+        self.0
+            .run_blocking("write the owner file of", |client| async move {
+                client
+                    .retry("put", "owner", || client.objects.set_owner(&text))
+                    .await
+            })
     }
 
     /// Describes who holds Terraform's lock, if anybody does.
@@ -192,9 +204,11 @@ impl TerraformBackend {
     /// # Errors
     /// If the backend cannot be reached, or refuses.
     pub fn lock_holder(&self) -> Result<Option<String>, StateError> {
-        let lock = self.0.wait("check the lock of", |this| async move {
-            this.retry("get", "lock", || this.objects.lock()).await
-        });
+        let lock = self
+            .0
+            .run_blocking("check the lock of", |client| async move {
+                client.retry("get", "lock", || client.objects.lock()).await
+            });
         Ok(lock?.map(|description| Self::describe_lock(&description)))
     }
 
@@ -223,12 +237,19 @@ pub(super) fn owner_path(key: &str) -> Result<Path, String> {
     object_path(&format!("{key}{}", TerraformBackend::OWNER_SUFFIX))
 }
 
-pub(super) async fn upload(bucket: &dyn ObjectStore, key: &Path, text: &str) -> Result<(), Fault> {
+pub(super) async fn upload(
+    bucket: &dyn ObjectStore,
+    key: &Path,
+    text: &str,
+) -> Result<(), StoreFault> {
     bucket.put(key, text.to_owned().into()).await?;
     Ok(())
 }
 
-pub(super) async fn find(bucket: &dyn ObjectStore, key: &Path) -> Result<Option<GetResult>, Fault> {
+pub(super) async fn find(
+    bucket: &dyn ObjectStore,
+    key: &Path,
+) -> Result<Option<GetResult>, StoreFault> {
     match bucket.get(key).await {
         Err(object_store::Error::NotFound { .. }) => Ok(None),
         Ok(found) if found.meta.size > MAX_OBJECT as u64 => Err(too_large(key.as_ref())),
@@ -239,7 +260,7 @@ pub(super) async fn find(bucket: &dyn ObjectStore, key: &Path) -> Result<Option<
 pub(super) async fn download(
     bucket: &dyn ObjectStore,
     key: &Path,
-) -> Result<Option<Vec<u8>>, Fault> {
+) -> Result<Option<Vec<u8>>, StoreFault> {
     let Some(found) = find(bucket, key).await? else {
         return Ok(None);
     };

@@ -17,15 +17,17 @@ use super::http::StoreTime;
 use super::names::label;
 use super::terraform::KeyInBucket;
 use super::uploads::{Uploads, expecting};
-use super::{Fault, MAX_OBJECT, Object, Objects, Version, causes, root_cause, too_large};
+use super::{
+    MAX_OBJECT, ObjectStorage, StoreFault, StoredObject, Version, causes, root_cause, too_large,
+};
 
-pub(super) struct Prefix {
+pub(super) struct BucketPrefix {
     store: Box<dyn ObjectStore>,
     key: KeyInBucket,
     uploads: Uploads,
 }
 
-impl Prefix {
+impl BucketPrefix {
     pub(super) fn new(
         bucket: &Bucket,
         store: object_store::Result<impl ObjectStore>,
@@ -61,7 +63,7 @@ impl Prefix {
 pub(super) async fn names_after(
     bucket: &dyn ObjectStore,
     start: &str,
-) -> Result<Vec<String>, Fault> {
+) -> Result<Vec<String>, StoreFault> {
     let folder = start.rsplit_once('/').map_or("", |(folder, _)| folder);
     let folder = Path::parse(folder).map_err(Error::from)?;
     let listing = bucket.list_with_delimiter(Some(&folder)).await?;
@@ -72,22 +74,22 @@ pub(super) async fn names_after(
         .collect())
 }
 
-impl From<Error> for Fault {
+impl From<Error> for StoreFault {
     fn from(error: Error) -> Self {
         if let Some(failure) = LoginFailure::within(&error) {
             return failure.into();
         }
-        match causes(&error).find_map(|cause| cause.downcast_ref::<Fault>()) {
+        match causes(&error).find_map(|cause| cause.downcast_ref::<StoreFault>()) {
             Some(fault) => fault.clone(),
-            None if is_certificate_error(&root_cause(&error)) => Fault::Explained {
+            None if is_certificate_error(&root_cause(&error)) => StoreFault::Explained {
                 reason: root_cause(&error),
                 help: UNKNOWN_AUTHORITY.to_owned(),
                 is_transient: true,
             },
             None if causes(&error).any(|cause| cause.is::<HttpError>()) => {
-                Fault::Unavailable(root_cause(&error))
+                StoreFault::Unavailable(root_cause(&error))
             }
-            None => Fault::Refused(format!(
+            None => StoreFault::Refused(format!(
                 "the server did not respond like an object store: {}",
                 root_cause(&error)
             )),
@@ -96,8 +98,8 @@ impl From<Error> for Fault {
 }
 
 #[async_trait]
-impl Objects for Prefix {
-    async fn get(&self, name: &str) -> Result<Option<Object>, Fault> {
+impl ObjectStorage for BucketPrefix {
+    async fn get(&self, name: &str) -> Result<Option<StoredObject>, StoreFault> {
         let found = match self.store.get(&name.into()).await {
             Err(Error::NotFound { .. }) => return Ok(None),
             found => found?,
@@ -117,7 +119,7 @@ impl Objects for Prefix {
         let age = now
             .and_then(|now| now.0.duration_since(found.meta.last_modified.into()).ok())
             .unwrap_or_default();
-        Ok(Some(Object {
+        Ok(Some(StoredObject {
             bytes: found.bytes().await?.into(),
             version,
             age: age.saturating_sub(Duration::from_secs(1)),
@@ -129,13 +131,13 @@ impl Objects for Prefix {
         name: &str,
         bytes: &[u8],
         expected: Option<&Version>,
-    ) -> Result<Option<Version>, Fault> {
+    ) -> Result<Option<Version>, StoreFault> {
         let key = Path::from_iter(self.key.key.parts().chain(Path::from(name).parts()));
         let options = expecting(expected).into();
         self.uploads.put(&key, bytes, options).await
     }
 
-    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {
+    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, StoreFault> {
         Ok(self
             .store
             .list_with_offset(Some(&folder.into()), &after.into())
@@ -144,7 +146,7 @@ impl Objects for Prefix {
             .await?)
     }
 
-    async fn delete(&self, name: &str) -> Result<(), Fault> {
+    async fn delete(&self, name: &str) -> Result<(), StoreFault> {
         match self.store.delete(&name.into()).await {
             Err(Error::NotFound { .. }) => Ok(()),
             deleted => Ok(deleted?),
@@ -155,7 +157,7 @@ impl Objects for Prefix {
         self.key.search().await
     }
 
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         names_after(&*self.key.bucket, &format!("{}@", self.key.key)).await
     }
 }

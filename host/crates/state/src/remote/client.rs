@@ -10,7 +10,7 @@ use futures::future::{BoxFuture, Either, select, try_join_all};
 use pravo_model::state::{StateError, StateErrorKind};
 use tokio::runtime::{Builder, Runtime};
 
-use super::{Fault, MAX_OBJECT, Object, Objects, Version, too_large};
+use super::{MAX_OBJECT, ObjectStorage, StoreFault, StoredObject, Version, too_large};
 use crate::Operator;
 use crate::error::{printable, state_error};
 use crate::system::locked;
@@ -30,19 +30,19 @@ const SLOW_FIRST_CONTACT: Duration = Duration::from_secs(5);
 const ATTEMPTS_AT_FIRST_CONTACT: u32 = 6;
 
 /// The outcome of a conditional write.
-pub(crate) enum Put {
+pub(crate) enum PutOutcome {
     Written(Version),
     /// The condition failed. This is what the store contains instead.
-    Conflict(Option<Object>),
+    Conflict(Option<StoredObject>),
 }
 
 /// Decides how long requests are repeated while a transaction is open.
 pub(crate) trait Patience: Send + Sync {
     /// Called after each attempt that may be repeated. Returns whether to go on beyond the timeout.
-    fn keeps_trying(&self, fault: &Fault, waited: Duration) -> bool;
+    fn keeps_trying(&self, fault: &StoreFault, waited: Duration) -> bool;
 }
 
-pub(crate) struct Client<Store: ?Sized = dyn Objects> {
+pub(crate) struct StoreClient<Store: ?Sized = dyn ObjectStorage> {
     pub(super) objects: Arc<Store>,
     /// The name of the state in messages.
     pub(crate) state: Arc<str>,
@@ -54,7 +54,7 @@ pub(crate) struct Client<Store: ?Sized = dyn Objects> {
     operator: Option<Arc<dyn Operator>>,
 }
 
-impl<Store: ?Sized> Clone for Client<Store> {
+impl<Store: ?Sized> Clone for StoreClient<Store> {
     fn clone(&self) -> Self {
         Self {
             objects: self.objects.clone(),
@@ -68,8 +68,8 @@ impl<Store: ?Sized> Clone for Client<Store> {
     }
 }
 
-impl Client {
-    pub(crate) fn new(objects: Arc<dyn Objects>, state: &str, timeout: Duration) -> Self {
+impl StoreClient {
+    pub(crate) fn new(objects: Arc<dyn ObjectStorage>, state: &str, timeout: Duration) -> Self {
         Self::of(objects, state, timeout)
     }
 
@@ -98,17 +98,20 @@ impl Client {
         }
     }
 
-    pub(crate) fn get(&self, name: &str) -> Result<Option<Object>, StateError> {
+    pub(crate) fn get(&self, name: &str) -> Result<Option<StoredObject>, StateError> {
         Ok(self.get_all(vec![name.to_owned()])?.pop().flatten())
     }
 
     /// Reads objects concurrently.
-    pub(crate) fn get_all(&self, names: Vec<String>) -> Result<Vec<Option<Object>>, StateError> {
-        self.wait("read", |this| async move {
+    pub(crate) fn get_all(
+        &self,
+        names: Vec<String>,
+    ) -> Result<Vec<Option<StoredObject>>, StateError> {
+        self.run_blocking("read", |client| async move {
             try_join_all(
                 names
                     .iter()
-                    .map(|name| this.retry("get", name, || this.objects.get(name))),
+                    .map(|name| client.retry("get", name, || client.objects.get(name))),
             )
             .await
         })
@@ -122,13 +125,14 @@ impl Client {
         name: &str,
         bytes: Vec<u8>,
         expected: Option<Version>,
-    ) -> Result<Put, StateError> {
+    ) -> Result<PutOutcome, StateError> {
         let name = name.to_owned();
-        self.wait("write", |this| async move {
-            this.retry("put", &name, || {
-                this.put_once(&name, &bytes, expected.as_ref())
-            })
-            .await
+        self.run_blocking("write", |client| async move {
+            client
+                .retry("put", &name, || {
+                    client.put_once(&name, &bytes, expected.as_ref())
+                })
+                .await
         })
     }
 
@@ -137,22 +141,22 @@ impl Client {
         name: &str,
         bytes: &[u8],
         expected: Option<&Version>,
-    ) -> Result<Put, Fault> {
+    ) -> Result<PutOutcome, StoreFault> {
         if bytes.len() > MAX_OBJECT {
             return Err(too_large(name));
         }
         if let Some(version) = self.objects.put(name, bytes, expected).await? {
-            return Ok(Put::Written(version));
+            return Ok(PutOutcome::Written(version));
         }
         match self.objects.get(name).await? {
-            Some(found) if found.bytes == bytes => Ok(Put::Written(found.version)),
+            Some(found) if found.bytes == bytes => Ok(PutOutcome::Written(found.version)),
             // S3 also rejects a write while another write to the same name is in progress.
             found if found.as_ref().map(|found| &found.version) == expected => {
-                Err(Fault::Unavailable(format!(
+                Err(StoreFault::Unavailable(format!(
                     "it rejected the write of {name} for no apparent reason"
                 )))
             }
-            found => Ok(Put::Conflict(found)),
+            found => Ok(PutOutcome::Conflict(found)),
         }
     }
 
@@ -164,11 +168,12 @@ impl Client {
         bytes: Vec<u8>,
         expected: Option<Version>,
     ) -> Result<Option<Version>, StateError> {
-        self.wait("write", |this| async move {
-            this.retry("put", name, || {
-                this.objects.put(name, &bytes, expected.as_ref())
-            })
-            .await
+        self.run_blocking("write", |client| async move {
+            client
+                .retry("put", name, || {
+                    client.objects.put(name, &bytes, expected.as_ref())
+                })
+                .await
         })
     }
 
@@ -177,40 +182,43 @@ impl Client {
         folder: &'static str,
         after: String,
     ) -> Result<Vec<String>, StateError> {
-        self.wait("read", |this| async move {
-            this.retry("list", folder, || this.objects.list(folder, &after))
+        self.run_blocking("read", |client| async move {
+            client
+                .retry("list", folder, || client.objects.list(folder, &after))
                 .await
         })
     }
 
     pub(crate) fn delete(&self, name: String) -> Result<(), StateError> {
-        self.wait("write", |this| async move {
-            this.retry("delete", &name, || this.objects.delete(&name))
+        self.run_blocking("write", |client| async move {
+            client
+                .retry("delete", &name, || client.objects.delete(&name))
                 .await
         })
     }
 
     /// Tries only once, and returns nothing if that fails.
     pub(crate) fn terraform_states(&self) -> Vec<crate::Trace> {
-        let search = |this: Self| async move {
+        let search = |client: Self| async move {
             Ok(
-                tokio::time::timeout(this.timeout, this.objects.terraform_states())
+                tokio::time::timeout(client.timeout, client.objects.terraform_states())
                     .await
                     .unwrap_or_default(),
             )
         };
-        self.wait("read", search).unwrap_or_default()
+        self.run_blocking("read", search).unwrap_or_default()
     }
 
     pub(crate) fn workspaces(&self) -> Result<Vec<String>, StateError> {
-        self.wait("list the workspaces of", |this| async move {
-            this.retry("list", "workspaces", || this.objects.workspaces())
+        self.run_blocking("list the workspaces of", |client| async move {
+            client
+                .retry("list", "workspaces", || client.objects.workspaces())
                 .await
         })
     }
 }
 
-impl<Store: ?Sized> Client<Store> {
+impl<Store: ?Sized> StoreClient<Store> {
     pub(super) fn of(objects: Arc<Store>, state: &str, timeout: Duration) -> Self {
         Self {
             objects,
@@ -230,12 +238,12 @@ impl<Store: ?Sized> Client<Store> {
         }
     }
 
-    pub(super) async fn retry<T, F: Future<Output = Result<T, Fault>>>(
+    pub(super) async fn retry<T, F: Future<Output = Result<T, StoreFault>>>(
         &self,
         request: &str,
         name: &str,
         attempt: impl Fn() -> F,
-    ) -> Result<T, Fault> {
+    ) -> Result<T, StoreFault> {
         let (begun, mut pause, mut attempts) = (Instant::now(), FIRST_PAUSE, 0);
         loop {
             attempts += 1;
@@ -247,7 +255,7 @@ impl<Store: ?Sized> Client<Store> {
                 self.timeout
             };
             let silent = || {
-                Err(Fault::Unavailable(format!(
+                Err(StoreFault::Unavailable(format!(
                     "the backend did not respond within {}",
                     humantime::format_duration(self.timeout)
                 )))
@@ -262,11 +270,11 @@ impl<Store: ?Sized> Client<Store> {
                 Err(fault) if fault.is_transient() => fault,
                 // Only a transaction waits for a new login.
                 Err(
-                    fault @ Fault::Expired {
+                    fault @ StoreFault::Expired {
                         is_renewable: true, ..
                     },
                 ) => fault,
-                Err(Fault::Archived(_)) => return Err(Fault::Archived(name.to_owned())),
+                Err(StoreFault::Archived(_)) => return Err(StoreFault::Archived(name.to_owned())),
                 _ => return result,
             };
             let (waited, patience) = (begun.elapsed(), locked(&self.patience).clone());
@@ -282,17 +290,17 @@ impl<Store: ?Sized> Client<Store> {
         }
     }
 
-    pub(super) fn wait<T: Send + 'static, F>(
+    pub(super) fn run_blocking<T: Send + 'static, F>(
         &self,
         doing: &str,
         request: impl FnOnce(Self) -> F,
     ) -> Result<T, StateError>
     where
-        F: Future<Output = Result<T, Fault>> + Send + 'static,
+        F: Future<Output = Result<T, StoreFault>> + Send + 'static,
     {
         let runtime = RUNTIME
             .as_ref()
-            .map_err(|error| self.error(doing, Fault::Refused(error.to_string())))?;
+            .map_err(|error| self.error(doing, StoreFault::Refused(error.to_string())))?;
         let ((sender, receiver), request) = (mpsc::channel(), request(self.clone()));
         let interrupt = self.watch_first_contact();
         runtime.spawn(async move {
@@ -304,7 +312,7 @@ impl<Store: ?Sized> Client<Store> {
             sender.send(result).is_ok()
         });
         let result = receiver.recv().unwrap_or_else(|_| {
-            Err(Fault::Refused(
+            Err(StoreFault::Refused(
                 "the request ended without a response".to_owned(),
             ))
         });
@@ -312,7 +320,7 @@ impl<Store: ?Sized> Client<Store> {
     }
 
     /// Says that a store has not answered yet, and completes if the run is interrupted before it has.
-    fn watch_first_contact(&self) -> BoxFuture<'static, Fault> {
+    fn watch_first_contact(&self) -> BoxFuture<'static, StoreFault> {
         let (operator, state) = (self.operator.clone(), self.state.clone());
         let has_answered = self.has_answered.clone();
         Box::pin(async move {
@@ -330,7 +338,7 @@ impl<Store: ?Sized> Client<Store> {
             while let Some(operator) = waiting() {
                 if operator.is_interrupted() {
                     let message = format!("interrupted while waiting for the state {state}");
-                    return Fault::Described(state_error(StateErrorKind::System, message, ""));
+                    return StoreFault::Described(state_error(StateErrorKind::System, message, ""));
                 }
                 tokio::time::sleep(FIRST_PAUSE).await;
             }
@@ -338,41 +346,41 @@ impl<Store: ?Sized> Client<Store> {
         })
     }
 
-    fn error(&self, doing: &str, fault: Fault) -> StateError {
+    fn error(&self, doing: &str, fault: StoreFault) -> StateError {
         let help = match &fault {
-            Fault::Described(error) => return error.clone(),
-            Fault::Explained { help, .. } | Fault::Forbidden { help, .. } => help,
-            Fault::Misconfigured { help, .. } => self.backend_advice.unwrap_or(help),
-            Fault::Checksum(_) => {
+            StoreFault::Described(error) => return error.clone(),
+            StoreFault::Explained { help, .. } | StoreFault::Forbidden { help, .. } => help,
+            StoreFault::Misconfigured { help, .. } => self.backend_advice.unwrap_or(help),
+            StoreFault::Checksum(_) => {
                 "pravo sends SHA-256 checksums to a backend that asks for them. Check \
                  AWS_CHECKSUM_ALGORITHM if it is set."
             }
-            Fault::Unavailable(_) => self.backend_advice.unwrap_or(
+            StoreFault::Unavailable(_) => self.backend_advice.unwrap_or(
                 "Check the address of the backend, the network, and any proxy in HTTPS_PROXY. \
                  $settings.state.timeout sets how long pravo keeps trying.",
             ),
-            Fault::Denied(_) => self.backend_advice.unwrap_or(
+            StoreFault::Denied(_) => self.backend_advice.unwrap_or(
                 "Check the credentials. A plan reads and lists; an apply also writes and deletes.",
             ),
-            Fault::Expired { .. } => super::refusal::LOG_IN_AGAIN,
-            Fault::Archived(_) => {
+            StoreFault::Expired { .. } => super::refusal::LOG_IN_AGAIN,
+            StoreFault::Archived(_) => {
                 "Restore it to a storage class that can be read, and exclude the state from the \
                  bucket's lifecycle rules."
             }
-            Fault::MissingRole(_) => {
+            StoreFault::MissingRole(_) => {
                 "The credentials need the role Storage Blob Data Contributor, or Storage Blob Data \
                  Reader for a plan."
             }
-            Fault::Full(_) => {
+            StoreFault::Full(_) => {
                 "Free some space and run the command again. Everything that was committed earlier \
                  is in the state."
             }
-            Fault::Refused(_) => self
+            StoreFault::Refused(_) => self
                 .backend_advice
                 .unwrap_or("Check $settings.state. The bucket or the database must exist."),
         };
         let kind = match fault {
-            Fault::Archived(_) => StateErrorKind::Damaged,
+            StoreFault::Archived(_) => StateErrorKind::Damaged,
             _ => StateErrorKind::System,
         };
         state_error(

@@ -9,9 +9,9 @@ use async_trait::async_trait;
 use pravo_model::state::StateError;
 use redb::{ReadOnlyTable, ReadableDatabase as _, Table};
 
-use super::{Fault, Object, Objects, Version, tagged};
-use crate::error::{Failure, not_encrypted};
-use crate::open::{self, Readable};
+use super::{ObjectStorage, StoreFault, StoredObject, Version, tagged};
+use crate::error::{StorageFailure, not_encrypted};
+use crate::open::{self, ReadHandle};
 use crate::panics::catch_panics;
 use crate::system::locked;
 use crate::tables::{OBJECTS, optional};
@@ -25,7 +25,7 @@ pub(crate) struct FileObjects {
 
 #[derive(Default)]
 struct Handles {
-    reader: Option<Readable>,
+    reader: Option<ReadHandle>,
     writer: Option<WatchedFile>,
 }
 
@@ -48,7 +48,7 @@ impl FileObjects {
 
     fn read<T: Default>(
         &self,
-        read: impl FnOnce(ReadOnlyTable<&'static str, &'static [u8]>) -> Result<T, Failure>,
+        read: impl FnOnce(ReadOnlyTable<&'static str, &'static [u8]>) -> Result<T, StorageFailure>,
     ) -> Result<T, StateError> {
         let mut handles = locked(&self.handles);
         if handles.writer.is_none() && handles.reader.is_none() {
@@ -73,7 +73,7 @@ impl FileObjects {
 
     fn write(
         &self,
-        write: impl FnOnce(Table<'_, &'static str, &'static [u8]>) -> Result<(), Failure>,
+        write: impl FnOnce(Table<'_, &'static str, &'static [u8]>) -> Result<(), StorageFailure>,
     ) -> Result<(), StateError> {
         let mut handles = locked(&self.handles);
         handles.reader = None;
@@ -93,10 +93,10 @@ fn version(bytes: &[u8]) -> Version {
 }
 
 #[async_trait]
-impl Objects for FileObjects {
-    async fn get(&self, name: &str) -> Result<Option<Object>, Fault> {
+impl ObjectStorage for FileObjects {
+    async fn get(&self, name: &str) -> Result<Option<StoredObject>, StoreFault> {
         let bytes = self.read(|table| Ok(table.get(name)?.map(|bytes| bytes.value().to_vec())))?;
-        Ok(bytes.map(|bytes| Object {
+        Ok(bytes.map(|bytes| StoredObject {
             version: version(&bytes),
             bytes,
             age: Duration::ZERO,
@@ -108,7 +108,7 @@ impl Objects for FileObjects {
         name: &str,
         bytes: &[u8],
         expected: Option<&Version>,
-    ) -> Result<Option<Version>, Fault> {
+    ) -> Result<Option<Version>, StoreFault> {
         if self.get(name).await?.map(|found| found.version).as_ref() != expected {
             return Ok(None);
         }
@@ -116,7 +116,7 @@ impl Objects for FileObjects {
         Ok(Some(version(bytes)))
     }
 
-    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {
+    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, StoreFault> {
         // `0` is the character after `/`.
         let (first, end) = (format!("{after}\0"), format!("{folder}0"));
         Ok(self.read(|table| {
@@ -127,7 +127,7 @@ impl Objects for FileObjects {
         })?)
     }
 
-    async fn delete(&self, name: &str) -> Result<(), Fault> {
+    async fn delete(&self, name: &str) -> Result<(), StoreFault> {
         Ok(self.write(|mut table| Ok(table.remove(name).map(drop)?))?)
     }
 }

@@ -13,20 +13,20 @@ use pravo_model::settings::Bucket;
 use pravo_net::google::{GoogleSource, credentials};
 use pravo_net::login::network::{Network, no_retries};
 
-use super::bucket::Prefix;
+use super::bucket::BucketPrefix;
 use super::http::Connector;
 use super::names::{endpoint, without_credentials};
 use super::variables::Variables as _;
-use super::{Objects, Store};
+use super::{ObjectStorage, RemoteStore};
 
-pub(crate) fn gcs(bucket: &Bucket, environment: &Environment) -> Store {
+pub(crate) fn gcs(bucket: &Bucket, environment: &Environment) -> RemoteStore {
     let source = GoogleSource::choose(environment);
     let url = bucket
         .endpoint
         .clone()
         .or_else(|| environment.value(&["GOOGLE_BASE_URL"]))
         .or_else(|| source.as_ref().ok()?.base_url());
-    Store {
+    RemoteStore {
         server: url.as_deref().map(without_credentials),
         objects: source.and_then(|source| open(bucket, url, source, environment)),
     }
@@ -37,8 +37,8 @@ fn open(
     url: Option<String>,
     source: GoogleSource,
     environment: &Environment,
-) -> Result<Arc<dyn Objects>, String> {
-    Ok(Arc::new(Prefix::new(
+) -> Result<Arc<dyn ObjectStorage>, String> {
+    Ok(Arc::new(BucketPrefix::new(
         bucket,
         store(&bucket.name, url, source, &[], None, environment)?,
     )?))

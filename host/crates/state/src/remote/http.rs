@@ -13,7 +13,7 @@ use pravo_net::login::Refusal;
 use pravo_net::login::network::Network;
 use pravo_net::login::transport::{Transport, failed};
 
-use super::Fault;
+use super::StoreFault;
 use super::permissions::Request;
 use super::refusal::fault;
 
@@ -68,7 +68,7 @@ impl HttpService for Service {
             .map(|body| body.to_bytes())
             .unwrap_or_default();
         match fault(&Refusal::new(parts.status, &parts.headers, &body)) {
-            Some(Fault::Denied(reason)) => Err(failed(Fault::Forbidden {
+            Some(StoreFault::Denied(reason)) => Err(failed(StoreFault::Forbidden {
                 reason,
                 help: asked.advice(),
             })),

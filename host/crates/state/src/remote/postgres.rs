@@ -22,8 +22,8 @@ use tokio_postgres::{Client, Error, Row};
 
 use self::connect::Connector;
 use self::parameters::Parameters;
-use self::table::{Search, Table};
-use super::{Fault, Object, Objects, Store, Version, root_cause, tagged};
+use self::table::{Table, TableSearch};
+use super::{ObjectStorage, RemoteStore, StoreFault, StoredObject, Version, root_cause, tagged};
 
 /// Added to every write, because acknowledged data must be on disk regardless of the server's
 /// default. The setting lasts until the write commits.
@@ -63,13 +63,13 @@ pub(crate) fn postgres(
     schema: Option<&str>,
     state: &str,
     environment: &Environment,
-) -> Store {
+) -> RemoteStore {
     match Parameters::resolve(url.unwrap_or_default(), environment) {
-        Ok(parameters) => Store {
+        Ok(parameters) => RemoteStore {
             server: describe(&parameters, schema),
             objects: Postgres::open(parameters, schema, state),
         },
-        Err(reason) => Store::unusable(reason),
+        Err(reason) => RemoteStore::unusable(reason),
     }
 }
 
@@ -96,7 +96,7 @@ impl Postgres {
         parameters: Parameters,
         schema: Option<&str>,
         state: &str,
-    ) -> Result<Arc<dyn Objects>, String> {
+    ) -> Result<Arc<dyn ObjectStorage>, String> {
         schema.map_or(Ok(()), table::check_schema)?;
         let connector = Connector::new(parameters)?;
         Ok(Arc::new(Self {
@@ -114,14 +114,14 @@ impl Postgres {
         name: &str,
         more: &[Parameter<'_>],
         if_absent: IfAbsent,
-    ) -> Result<Vec<Row>, Fault> {
+    ) -> Result<Vec<Row>, StoreFault> {
         let mut session = self.session.lock().await;
         let client = match session.idle.take() {
             Some(client) => client,
             None => self.connector.connect().await?,
         };
         if session.table.is_none() {
-            let search = Search {
+            let search = TableSearch {
                 client: &client,
                 schema: self.schema.as_deref(),
                 state: &self.state,
@@ -159,20 +159,20 @@ pub fn postgres_files(url: Option<&str>, environment: &Environment) -> Vec<PathB
         .collect()
 }
 
-impl From<Error> for Fault {
+impl From<Error> for StoreFault {
     fn from(error: Error) -> Self {
         error.as_db_error().map_or_else(
-            || Fault::Unavailable(root_cause(&error)),
-            |refusal| fault(refusal.code(), refusal.message().to_owned()),
+            || StoreFault::Unavailable(root_cause(&error)),
+            |refusal| classify_error(refusal.code(), refusal.message().to_owned()),
         )
     }
 }
 
-fn fault(code: &SqlState, message: String) -> Fault {
+fn classify_error(code: &SqlState, message: String) -> StoreFault {
     match (code, code.code().get(..2).unwrap_or_default()) {
-        (&SqlState::DISK_FULL, _) => Fault::Full(message),
+        (&SqlState::DISK_FULL, _) => StoreFault::Full(message),
         // A failover may be in progress. The next attempt connects again.
-        (&SqlState::READ_ONLY_SQL_TRANSACTION, _) => Fault::Explained {
+        (&SqlState::READ_ONLY_SQL_TRANSACTION, _) => StoreFault::Explained {
             reason: format!("the database is read-only: {message}"),
             help: "Wait for the failover to end, or connect to the primary \
                    with a role that may write."
@@ -180,16 +180,16 @@ fn fault(code: &SqlState, message: String) -> Fault {
             is_transient: true,
         },
         // Class 28: authorization.
-        (&SqlState::INSUFFICIENT_PRIVILEGE, _) | (_, "28") => Fault::Denied(message),
+        (&SqlState::INSUFFICIENT_PRIVILEGE, _) | (_, "28") => StoreFault::Denied(message),
         // PgBouncer uses this code for all of its own errors, and does not translate their
         // messages.
         (&SqlState::PROTOCOL_VIOLATION, _)
             if POOLER_DENIALS.iter().any(|denial| message.contains(denial)) =>
         {
-            Fault::Denied(message)
+            StoreFault::Denied(message)
         }
         (&SqlState::PROTOCOL_VIOLATION, _) if message.starts_with("no such database") => {
-            Fault::Refused(message)
+            StoreFault::Refused(message)
         }
         // Two runs are creating the table at the same time.
         (
@@ -198,16 +198,16 @@ fn fault(code: &SqlState, message: String) -> Fault {
             | &SqlState::DUPLICATE_SCHEMA
             | &SqlState::DUPLICATE_OBJECT,
             _,
-        ) => Fault::Unavailable(message),
+        ) => StoreFault::Unavailable(message),
         // Connection, rollback, resources, shutdown.
-        (_, "08" | "40" | "53" | "57") => Fault::Unavailable(message),
-        _ => Fault::Refused(message),
+        (_, "08" | "40" | "53" | "57") => StoreFault::Unavailable(message),
+        _ => StoreFault::Refused(message),
     }
 }
 
 #[async_trait]
-impl Objects for Postgres {
-    async fn get(&self, name: &str) -> Result<Option<Object>, Fault> {
+impl ObjectStorage for Postgres {
+    async fn get(&self, name: &str) -> Result<Option<StoredObject>, StoreFault> {
         let select = |table: &Table| {
             format!(
                 "SELECT body, xmin::text, extract(epoch FROM now() - written)::float8 FROM \
@@ -222,7 +222,7 @@ impl Objects for Postgres {
             return Ok(None);
         };
         let age = Duration::try_from_secs_f64(row.try_get(2)?).unwrap_or_default();
-        Ok(Some(Object {
+        Ok(Some(StoredObject {
             bytes: row.try_get(0)?,
             version: tagged(row.try_get(1)?),
             age,
@@ -234,7 +234,7 @@ impl Objects for Postgres {
         name: &str,
         bytes: &[u8],
         expected: Option<&Version>,
-    ) -> Result<Option<Version>, Fault> {
+    ) -> Result<Option<Version>, StoreFault> {
         let insert = |table: &Table| {
             format!(
                 "INSERT INTO {table} VALUES ($1, $2, $3, now()) ON CONFLICT DO NOTHING RETURNING \
@@ -274,7 +274,7 @@ impl Objects for Postgres {
             .map(tagged))
     }
 
-    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, Fault> {
+    async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, StoreFault> {
         // `0` is the character after `/`.
         let select = |table: &Table| {
             format!("SELECT name FROM {table} WHERE state = $1 AND name > $2 AND name < $3 || '0'")
@@ -290,7 +290,7 @@ impl Objects for Postgres {
         texts(&rows)
     }
 
-    async fn delete(&self, name: &str) -> Result<(), Fault> {
+    async fn delete(&self, name: &str) -> Result<(), StoreFault> {
         let delete = |table: &Table| {
             format!("DELETE FROM {table} WHERE state = $1 AND name = $2 RETURNING {DURABLY}")
         };
@@ -306,7 +306,7 @@ impl Objects for Postgres {
         super::terraform::in_database(&client).await
     }
 
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         let select = |table: &Table| {
             format!(
                 "SELECT DISTINCT substr(state, length($1 || $2) + 1) FROM {table} WHERE strpos(state, $1 || $2) = 1"
@@ -317,7 +317,7 @@ impl Objects for Postgres {
 }
 
 /// The first column of each row.
-fn texts(rows: &[Row]) -> Result<Vec<String>, Fault> {
+fn texts(rows: &[Row]) -> Result<Vec<String>, StoreFault> {
     Ok(rows
         .iter()
         .map(|row| row.try_get(0))
@@ -330,14 +330,15 @@ mod tests {
 
     #[test]
     fn a_login_that_a_pooler_refuses_is_not_retried() {
-        let of_pooler = |message: &str| fault(&SqlState::from_code("08P01"), message.to_owned());
+        let of_pooler =
+            |message: &str| classify_error(&SqlState::from_code("08P01"), message.to_owned());
         assert!(matches!(
             of_pooler("SASL authentication failed"),
-            Fault::Denied(_)
+            StoreFault::Denied(_)
         ));
         assert!(matches!(
             of_pooler("no such database: shop"),
-            Fault::Refused(_)
+            StoreFault::Refused(_)
         ));
         assert!(of_pooler("no more connections allowed (max_client_conn)").is_transient());
     }

@@ -2,7 +2,7 @@
 
 use pravo_net::login::Refusal;
 
-use super::Fault;
+use super::StoreFault;
 
 pub(super) const LOG_IN_AGAIN: &str =
     "The credentials have expired or are not valid. Log in again, or replace them.";
@@ -11,28 +11,30 @@ const NO_RETENTION: &str = "pravo overwrites its lock and its manifest. Use a bu
 
 /// Classifies a store's error response. Returns `None` for failed conditions and missing objects,
 /// which the caller handles.
-pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
+pub(super) fn fault(refusal: &Refusal) -> Option<StoreFault> {
     let said = refusal.to_string();
     let code = refusal.code.as_deref().unwrap_or_default();
     let is_about_checksums = ["checksum", "md5", "object lock"]
         .iter()
         .any(|word| said.to_lowercase().contains(word));
     Some(match (refusal.status.as_u16(), code) {
-        (_, "RequestTimeTooSkewed") => Fault::explained(
+        (_, "RequestTimeTooSkewed") => StoreFault::explained(
             format!(
                 "the clock of this machine is wrong, so the backend rejects its signature ({said})"
             ),
             "Set the clock.",
         ),
-        (_, "NoSuchBucket" | "ContainerNotFound") => Fault::Refused(said),
-        (507, _) | (_, "QuotaExceeded" | "XMinioAdminBucketQuotaExceeded") => Fault::Full(said),
+        (_, "NoSuchBucket" | "ContainerNotFound") => StoreFault::Refused(said),
+        (507, _) | (_, "QuotaExceeded" | "XMinioAdminBucketQuotaExceeded") => {
+            StoreFault::Full(said)
+        }
         (
             _,
             "BlobImmutableDueToPolicy"
             | "BlobImmutableDueToLegalHold"
             | "RetentionPolicyNotMet"
             | "ObjectUnderActiveHold",
-        ) => Fault::explained(
+        ) => StoreFault::explained(
             format!("the bucket does not allow objects to be changed: {said}"),
             NO_RETENTION,
         ),
@@ -41,16 +43,16 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
                 && !refusal.is_transient()
                 && !code.contains("Throttling") =>
         {
-            Fault::misconfigured(
+            StoreFault::misconfigured(
                 format!("the bucket's KMS key cannot be used: {said}"),
                 "Check kms_key_id in $settings.state.s3, and that the credentials may call \
                  kms:Decrypt and kms:GenerateDataKey.",
             )
         }
         (_, "InvalidObjectState" | "BlobArchived" | "BlobBeingRehydrated") => {
-            Fault::Archived("the object".to_owned())
+            StoreFault::Archived("the object".to_owned())
         }
-        (_, "ExpiredToken" | "TokenRefreshRequired") => Fault::Expired {
+        (_, "ExpiredToken" | "TokenRefreshRequired") => StoreFault::Expired {
             reason: said,
             is_renewable: false,
         },
@@ -67,25 +69,25 @@ pub(super) fn fault(refusal: &Refusal) -> Option<Fault> {
             | "AuthenticationFailed"
             | "InvalidAuthenticationInfo"
             | "InvalidSecurity",
-        ) => Fault::explained(format!("access is denied: {said}"), LOG_IN_AGAIN),
-        (403, "AuthorizationPermissionMismatch") => Fault::MissingRole(said),
-        (403, _) => Fault::Denied(said),
-        (400, _) if is_about_checksums => Fault::Checksum(said),
-        (501, _) => Fault::Refused(format!(
+        ) => StoreFault::explained(format!("access is denied: {said}"), LOG_IN_AGAIN),
+        (403, "AuthorizationPermissionMismatch") => StoreFault::MissingRole(said),
+        (403, _) => StoreFault::Denied(said),
+        (400, _) if is_about_checksums => StoreFault::Checksum(said),
+        (501, _) => StoreFault::Refused(format!(
             "the backend lacks a feature that pravo needs, probably conditional writes ({said})"
         )),
-        _ if refusal.is_transient() || code.contains("Throttling") => Fault::Unavailable(said),
-        _ => Fault::misconfigured(said, "Check $settings.state."),
+        _ if refusal.is_transient() || code.contains("Throttling") => StoreFault::Unavailable(said),
+        _ => StoreFault::misconfigured(said, "Check $settings.state."),
     })
 }
 
-fn other_region(refusal: &Refusal) -> Fault {
+fn other_region(refusal: &Refusal) -> StoreFault {
     match &refusal.region {
-        Some(region) => Fault::misconfigured(
+        Some(region) => StoreFault::misconfigured(
             format!("the bucket is in the region {region} ({refusal})"),
             format!("Set region: {region:?} in $settings.state.s3."),
         ),
-        None => Fault::misconfigured(
+        None => StoreFault::misconfigured(
             format!("the bucket is in another region ({refusal})"),
             "Set the bucket's region in $settings.state.s3.",
         ),

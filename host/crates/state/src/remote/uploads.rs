@@ -9,7 +9,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use object_store::path::Path;
 use object_store::{Error, ObjectStore, PutMode, PutOptions};
 
-use super::{Fault, Version};
+use super::{StoreFault, Version};
 
 /// Clones share what has been learned about the bucket.
 #[derive(Clone)]
@@ -47,13 +47,13 @@ impl Uploads {
         key: &Path,
         bytes: &[u8],
         options: PutOptions,
-    ) -> Result<Option<Version>, Fault> {
+    ) -> Result<Option<Version>, StoreFault> {
         let Some(checksummed) = &self.checksummed else {
             return put(&*self.plain, key, bytes, options).await;
         };
         if !self.needs_checksums.load(Ordering::Relaxed) {
             match put(&*self.plain, key, bytes, options.clone()).await {
-                Err(Fault::Checksum(_)) => self.needs_checksums.store(true, Ordering::Relaxed),
+                Err(StoreFault::Checksum(_)) => self.needs_checksums.store(true, Ordering::Relaxed),
                 outcome => return outcome,
             }
         }
@@ -71,7 +71,7 @@ async fn put(
     key: &Path,
     bytes: &[u8],
     options: PutOptions,
-) -> Result<Option<Version>, Fault> {
+) -> Result<Option<Version>, StoreFault> {
     let is_conditional = options.mode != PutMode::Overwrite;
     match bucket.put_opts(key, bytes.to_vec().into(), options).await {
         Err(Error::AlreadyExists { .. } | Error::Precondition { .. }) if is_conditional => Ok(None),

@@ -8,7 +8,7 @@
 use pravo_model::state::{StateError, StateView as _};
 use serde::{Deserialize, Serialize};
 
-use super::exclusive::Exclusive;
+use super::exclusive::ExclusiveLock;
 use super::frozen::{Frozen, conclude};
 use super::{State, refused};
 use crate::crypto::random;
@@ -49,21 +49,21 @@ impl State {
     /// already cannot be used.
     pub(super) fn reserve(
         &self,
-        exclusive: &mut Exclusive<'_>,
+        exclusive: &mut ExclusiveLock<'_>,
         arrival: Arrival,
     ) -> Result<(), StateError> {
-        if self.any_view()?.last_transaction()?.is_some() {
+        if self.view_even_if_frozen()?.last_transaction()?.is_some() {
             return Ok(());
         }
         match exclusive {
-            Exclusive::File(path, lock) => {
+            ExclusiveLock::File(path, lock) => {
                 let image = self.annotated(
                     &view::empty(path, random()?)?,
                     Frozen::annotation(Some(&Frozen::Awaiting(arrival))),
                 )?;
                 self.write_file(path, lock, image, !self.keys().is_empty(), None)
             }
-            Exclusive::Remote(session) => session.reserve(arrival),
+            ExclusiveLock::Remote(session) => session.reserve(arrival),
         }
     }
 
@@ -76,13 +76,13 @@ impl State {
     pub async fn create(&self) -> Result<(), StateError> {
         // Taking the lock of a remote state writes to it.
         self.check_absent()?;
-        let lock = self.any_lock("state create")?;
+        let lock = self.lock_even_if_frozen("state create")?;
         self.check_absent()?;
         conclude(lock.write()?, Vec::new(), Frozen::annotation(None)).await
     }
 
     fn check_absent(&self) -> Result<(), StateError> {
-        let view = self.any_view()?;
+        let view = self.view_even_if_frozen()?;
         if view.last_transaction()?.is_none() {
             return Ok(());
         }

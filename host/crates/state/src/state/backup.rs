@@ -2,23 +2,23 @@
 //! It can be restored to any store.
 //!
 //! The first line is followed by a checksum and the compressed contents: the ID of the log, if any,
-//! and an [`Image`]. If the state has keys, that part is an encrypted file.
+//! and an [`TableImage`]. If the state has keys, that part is an encrypted file.
 
 use pravo_model::state::{
     AnnotationKey, Change, Head, StateCommand, StateError, StateErrorKind, StateView as _,
     TransactionId, TransactionRecord,
 };
 
-use super::exclusive::Exclusive;
+use super::exclusive::ExclusiveLock;
 use super::frozen::Frozen;
 use super::{Arrival, Backend, State, refused};
-use crate::codec::{Broken, Decoder, Encoder};
+use crate::codec::{DecodeError, Decoder, Encoder};
 use crate::commit::Commit;
 use crate::crypto::{Seal, Seals};
 use crate::error::state_error;
 use crate::header::BACKUP_MAGIC;
-use crate::image::Image;
-use crate::junctions::Junctions;
+use crate::image::TableImage;
+use crate::junctions::JunctionCache;
 use crate::log::Gap;
 use crate::operator::Warning;
 use crate::pack::{packed, unpacked};
@@ -130,7 +130,7 @@ impl State {
     }
 
     /// The state after an earlier transaction.
-    fn image_at(&self, view: &View, at: u64) -> Result<Image, StateError> {
+    fn image_at(&self, view: &View, at: u64) -> Result<TableImage, StateError> {
         // This also drops cached entries that do not lead to the current state.
         let current = view.image()?;
         if let Backend::Log(log) = &self.backend
@@ -182,7 +182,7 @@ impl State {
         what: &str,
         mark: fn(Head) -> Head,
     ) -> Result<TransactionId, StateError> {
-        let (id, image, last) = self.read_backup(backup, what)?;
+        let (log_id, image, last) = self.read_backup(backup, what)?;
         let heads = crate::view::of_image(&image, what.as_ref())?
             .heads()?
             .into_iter();
@@ -194,24 +194,24 @@ impl State {
             ..Commit::default()
         };
         let (image, ()) = image
-            .edited(|to| marks.apply(to, &mut Junctions::default()))
+            .edited(|to| marks.apply(to, &mut JunctionCache::default()))
             .map_err(|failure| failure.about(what.as_ref()))?;
         self.keys().all()?;
         self.check_empty()?;
         let mut exclusive = self.exclusive("state restore")?;
         self.check_empty()?;
-        if let Exclusive::Remote(session) = &mut exclusive {
-            session.adopt(id.clone());
+        if let ExclusiveLock::Remote(session) = &mut exclusive {
+            session.adopt(log_id.clone());
             session.skip_used_numbers();
         }
         self.reserve(&mut exclusive, Arrival::Restore)?;
         match exclusive {
-            Exclusive::File(path, lock) => {
+            ExclusiveLock::File(path, lock) => {
                 // Any call notes belong to the state that was lost.
                 calls::remove(path);
-                self.write_file(path, &lock, image, !self.keys().is_empty(), id)?;
+                self.write_file(path, &lock, image, !self.keys().is_empty(), log_id)?;
             }
-            Exclusive::Remote(mut session) => session.replace(image)?,
+            ExclusiveLock::Remote(mut session) => session.replace(image)?,
         }
         Ok(last)
     }
@@ -219,13 +219,15 @@ impl State {
     fn check_empty(&self) -> Result<(), StateError> {
         let help = "A restore never replaces a state. Set $settings.state to an empty location, \
                     or move this state away first.";
-        let view = self.any_view().map_err(|error| match error.kind {
-            StateErrorKind::Damaged => StateError {
-                help: help.to_owned(),
-                ..error
-            },
-            _ => error,
-        })?;
+        let view = self
+            .view_even_if_frozen()
+            .map_err(|error| match error.kind {
+                StateErrorKind::Damaged => StateError {
+                    help: help.to_owned(),
+                    ..error
+                },
+                _ => error,
+            })?;
         let Some(last) = view.last_transaction()? else {
             return Ok(());
         };
@@ -244,7 +246,7 @@ impl State {
         &self,
         backup: &[u8],
         what: &str,
-    ) -> Result<(Option<String>, Image, TransactionId), StateError> {
+    ) -> Result<(Option<String>, TableImage, TransactionId), StateError> {
         let Some(contents) = backup.strip_prefix(MAGIC.as_bytes()) else {
             return Err(match backup.strip_prefix(BACKUP_MAGIC) {
                 Some([b'2'..=b'9', ..]) => state_error(
@@ -262,20 +264,20 @@ impl State {
         let contents = Seals::from(Seal::Checksum)
             .open(MAGIC, &self.keys().decrypt(contents.to_vec(), what)?)
             .ok_or_else(|| damaged(what))?;
-        let (id, image) = decode(&contents).map_err(|_| damaged(what))?;
+        let (log_id, image) = decode(&contents).map_err(|_| damaged(what))?;
         let view = crate::view::of_image(&image, what.as_ref())?;
         view.records()?;
         let last = view.last_transaction()?.ok_or_else(|| damaged(what))?;
-        Ok((id, image, TransactionId(last.id)))
+        Ok((log_id, image, TransactionId(last.id)))
     }
 }
 
-fn decode(contents: &[u8]) -> Result<(Option<String>, Image), Broken> {
+fn decode(contents: &[u8]) -> Result<(Option<String>, TableImage), DecodeError> {
     let contents = unpacked(contents)?;
     let mut decoder = Decoder::new(&contents);
     Ok((
         decoder.option(Decoder::text)?.map(str::to_owned),
-        Image(decoder.rest().to_vec()),
+        TableImage(decoder.rest().to_vec()),
     ))
 }
 

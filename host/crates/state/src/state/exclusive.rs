@@ -6,18 +6,18 @@ use pravo_model::state::StateError;
 
 use super::{State, Storage};
 use crate::holder::Holder;
-use crate::image::Image;
-use crate::lock::Lock;
-use crate::log::{HeldLock, Log, Session};
+use crate::image::TableImage;
+use crate::lock::FileLock;
+use crate::log::{HeldLock, Log, LogSession};
 use crate::open;
 
 /// A locked state.
-pub(super) enum Exclusive<'a> {
-    File(&'a Path, Box<Lock>),
-    Remote(Box<Session>),
+pub(super) enum ExclusiveLock<'a> {
+    File(&'a Path, Box<FileLock>),
+    Remote(Box<LogSession>),
 }
 
-impl Exclusive<'_> {
+impl ExclusiveLock<'_> {
     pub(super) fn holder(&self) -> &Holder {
         match self {
             Self::File(_, lock) => &lock.holder,
@@ -27,16 +27,16 @@ impl Exclusive<'_> {
 }
 
 impl State {
-    pub(super) fn exclusive(&self, command: &str) -> Result<Exclusive<'_>, StateError> {
+    pub(super) fn exclusive(&self, command: &str) -> Result<ExclusiveLock<'_>, StateError> {
         self.allow_writing()?;
         self.retry_while_locked(|| match self.storage() {
-            Storage::File(path) => Ok(Exclusive::File(
+            Storage::File(path) => Ok(ExclusiveLock::File(
                 path,
-                Box::new(Lock::take(path, command, &self.context.environment)?),
+                Box::new(FileLock::take(path, command, &self.context.environment)?),
             )),
-            Storage::Remote(log, _) => {
-                Ok(Exclusive::Remote(Box::new(Session::lock(log, command)?)))
-            }
+            Storage::Remote(log, _) => Ok(ExclusiveLock::Remote(Box::new(LogSession::lock(
+                log, command,
+            )?))),
         })
     }
 
@@ -45,8 +45,8 @@ impl State {
     pub(super) fn write_file(
         &self,
         path: &Path,
-        lock: &Lock,
-        image: Image,
+        lock: &FileLock,
+        image: TableImage,
         encrypt: bool,
         log: Option<String>,
     ) -> Result<(), StateError> {
@@ -55,7 +55,7 @@ impl State {
             return open::create(path, |transaction| image.restore(transaction));
         }
         open::replace_with(path, |new| {
-            let mut session = Session::new(
+            let mut session = LogSession::new(
                 &Log::in_file(new, self.context.clone())?,
                 lock.holder.clone(),
                 HeldLock::File { _lock: None },

@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Arrival, Backend, State, refused};
 use crate::encode::json_bytes;
-use crate::error::Failure;
+use crate::error::StorageFailure;
 
 /// Why a state is frozen.
 #[derive(Serialize, Deserialize)]
@@ -38,7 +38,7 @@ impl Frozen {
             return Ok(Some(Self::Awaiting(arrival)));
         }
         let unknown = |_| {
-            Failure::Foreign("it is frozen for a reason that this pravo does not know")
+            StorageFailure::Foreign("it is frozen for a reason that this pravo does not know")
                 .about(state.name.as_ref())
         };
         AnnotationKey::Frozen
@@ -88,7 +88,9 @@ impl State {
     /// Whether a move to another store has begun or ended.
     #[doc(hidden)]
     pub fn has_moved(&self) -> bool {
-        let frozen = self.any_view().and_then(|view| Frozen::of(self, &view));
+        let frozen = self
+            .view_even_if_frozen()
+            .and_then(|view| Frozen::of(self, &view));
         matches!(frozen, Ok(Some(Frozen::Moved { .. })))
     }
 
@@ -97,8 +99,8 @@ impl State {
     /// # Errors
     /// Fails if the state cannot be written.
     pub async fn unfreeze(&self) -> Result<bool, StateError> {
-        let lock = self.any_lock("state unfreeze")?;
-        match Frozen::of(self, &self.any_view()?)? {
+        let lock = self.lock_even_if_frozen("state unfreeze")?;
+        match Frozen::of(self, &self.view_even_if_frozen()?)? {
             None => Ok(false),
             Some(Frozen::Awaiting(arrival)) => Err(arrival.refusal(self)),
             Some(_) => conclude(lock.write()?, Vec::new(), Frozen::annotation(None))

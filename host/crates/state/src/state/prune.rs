@@ -6,12 +6,12 @@ use std::time::Duration;
 use pravo_model::Address;
 use pravo_model::state::{Origin, StateError, StateView as _, Timestamp, TransactionRecord};
 
-use super::exclusive::Exclusive;
+use super::exclusive::ExclusiveLock;
 use super::{Backend, State, Storage, refused};
 use crate::commit::Commit;
 use crate::history::{self, Purged, Secret};
-use crate::image::Image;
-use crate::junctions::Junctions;
+use crate::image::TableImage;
+use crate::junctions::JunctionCache;
 use crate::view::View;
 
 const COMMAND: &str = "state prune";
@@ -70,24 +70,24 @@ impl State {
         let view = self.usable_view()?;
         self.cutoff(&view, request)?;
         if request.dry_run {
-            return Ok(self.pruned(&view, request, Origin::default())?.1);
+            return Ok(self.prepare_prune(&view, request, Origin::default())?.1);
         }
         drop(view);
         if let Storage::File(_) = self.storage() {
             self.keys().all()?;
         }
         let exclusive = self.exclusive(COMMAND)?;
-        let (image, mut pruned) = self.pruned(
+        let (image, mut pruned) = self.prepare_prune(
             &self.usable_view()?,
             request,
             exclusive.holder().origin.clone(),
         )?;
         match (image, exclusive) {
             (None, _) => {}
-            (Some(image), Exclusive::File(path, lock)) => {
+            (Some(image), ExclusiveLock::File(path, lock)) => {
                 self.write_file(path, &lock, image, !self.keys().is_empty(), self.log_id())?
             }
-            (Some(image), Exclusive::Remote(mut session)) => {
+            (Some(image), ExclusiveLock::Remote(mut session)) => {
                 pruned.unknown_objects = session.rewrite(image)?
             }
         }
@@ -103,17 +103,16 @@ impl State {
                 "Run pravo state log to list them.",
             ));
         }
-        let limit = request.older_than.and_then(|age| {
+        let time_limit = request.older_than.and_then(|age| {
             Timestamp::now()
                 .0
                 .checked_sub(u64::try_from(age.as_millis()).ok()?)
         });
         // Stop at the first recent transaction, so that a later one with a wrong clock does not
         // cause it to be dropped.
-        let old = view
-            .transactions()?
-            .into_iter()
-            .take_while(|run| limit.is_some_and(|limit| run.ended.unwrap_or(run.begun) <= limit));
+        let old = view.transactions()?.into_iter().take_while(|run| {
+            time_limit.is_some_and(|time_limit| run.ended.unwrap_or(run.begun) <= time_limit)
+        });
         Ok(old
             .last()
             .map_or(0, |run| run.id)
@@ -121,12 +120,12 @@ impl State {
     }
 
     /// The new tables, unless there is nothing to do.
-    fn pruned(
+    fn prepare_prune(
         &self,
         view: &View,
         request: &Prune,
         origin: Origin,
-    ) -> Result<(Option<Image>, Pruned), StateError> {
+    ) -> Result<(Option<TableImage>, Pruned), StateError> {
         let until = self.cutoff(view, request)?;
         let dropped = view
             .transactions()?
@@ -156,7 +155,7 @@ impl State {
             ..Commit::default()
         };
         let edited = view.image()?.edited(|tables| {
-            commit.apply(tables, &mut Junctions::default())?;
+            commit.apply(tables, &mut JunctionCache::default())?;
             let start = history::drop_until(tables, until)?;
             Ok((
                 start,

@@ -6,8 +6,8 @@ use super::{Backend, State};
 use crate::RedbStore;
 use crate::commit::Commit;
 use crate::holder::Holder;
-use crate::junctions::Junctions;
-use crate::log::unrecorded::{self, Unrecorded};
+use crate::junctions::JunctionCache;
+use crate::log::unrecorded::{self, UnrecordedFile};
 use crate::open;
 use crate::panics::catch_panics;
 use crate::view::View;
@@ -34,7 +34,7 @@ impl State {
             return Ok(Vec::new());
         }
         let (_lock, mut left) = (self.lock(StateCommand::Recover.name())?, Vec::new());
-        for file in self.unrecorded(&self.any_view()?)? {
+        for file in self.unrecorded(&self.view_even_if_frozen()?)? {
             left.extend(file.records()?);
             if discard {
                 file.write(&[])?;
@@ -53,15 +53,15 @@ impl State {
         if names.is_empty() {
             return Ok(KeptFiles::default());
         }
-        let taken = self.unrecorded(&self.usable_view()?)?;
+        let own_files = self.unrecorded(&self.usable_view()?)?;
         let (own, foreign) = names
             .into_iter()
-            .partition(|name| taken.iter().any(|file| file.has_name(name)));
+            .partition(|name| own_files.iter().any(|file| file.has_name(name)));
         Ok(KeptFiles { own, foreign })
     }
 
-    fn unrecorded(&self, view: &View) -> Result<Vec<Unrecorded<'_>>, StateError> {
-        Unrecorded::all(&self.context, self.log_id(), view)
+    fn unrecorded(&self, view: &View) -> Result<Vec<UnrecordedFile<'_>>, StateError> {
+        UnrecordedFile::all(&self.context, self.log_id(), view)
     }
 
     /// Records saved results in an unencrypted file. The caller holds the lock. A log does this when
@@ -77,7 +77,9 @@ impl State {
             };
             let database = open::write(&file.target, file.new_key.get())?;
             let written = catch_panics(|| {
-                open::transact(&database, |to| commit.apply(to, &mut Junctions::default()))?;
+                open::transact(&database, |tables| {
+                    commit.apply(tables, &mut JunctionCache::default())
+                })?;
                 Ok(database.close()?)
             });
             written.map_err(|failure| failure.about(&file.target))

@@ -4,15 +4,15 @@ use std::collections::BTreeSet;
 
 use pravo_model::state::{Annotation, AnnotationKey, StateCommand, StateError, StateView as _};
 
-use super::exclusive::Exclusive;
+use super::exclusive::ExclusiveLock;
 use super::frozen::{Frozen, conclude};
 use super::{Arrival, Backend, State, Storage, refused};
 use crate::commit::Commit;
 use crate::crypto::Seal;
 use crate::encode::json_bytes;
-use crate::image::Image;
-use crate::junctions::Junctions;
-use crate::lock::Lock;
+use crate::image::TableImage;
+use crate::junctions::JunctionCache;
+use crate::lock::FileLock;
 use crate::log::remove_cache;
 use crate::view::View;
 use crate::{open, view};
@@ -37,7 +37,7 @@ impl State {
         target.keys().all()?;
         // Taking a lock writes to a log, so run all checks before that as well.
         self.progress(target)?;
-        let (lock, mut destination) = (self.any_lock(MOVE)?, target.exclusive(MOVE)?);
+        let (lock, mut destination) = (self.lock_even_if_frozen(MOVE)?, target.exclusive(MOVE)?);
         let arrival = Arrival::Move {
             from: self.name.clone(),
         };
@@ -46,7 +46,7 @@ impl State {
             Progress::Frozen => target.reserve(&mut destination, arrival)?,
             Progress::NotBegun => {
                 // Do not freeze a state whose history cannot be read.
-                self.any_view()?.image()?;
+                self.view_even_if_frozen()?.image()?;
                 // The frozen state directs users to the destination, so that must not look like a
                 // new state by then.
                 target.reserve(&mut destination, arrival)?;
@@ -60,11 +60,11 @@ impl State {
                 .await?;
             }
         }
-        let arrived = self.thawed().and_then(|image| match destination {
-            Exclusive::File(path, lock) => {
+        let arrived = self.unfrozen_image().and_then(|image| match destination {
+            ExclusiveLock::File(path, lock) => {
                 target.write_file(path, &lock, image, !target.keys().is_empty(), None)
             }
-            Exclusive::Remote(mut session) => session.replace(image),
+            ExclusiveLock::Remote(mut session) => session.replace(image),
         });
         let advice = format!(
             "The state {self} is frozen now. Run the same command again, or abandon the move with \
@@ -80,14 +80,14 @@ impl State {
     }
 
     fn progress(&self, target: &State) -> Result<Progress, StateError> {
-        let here = self.any_view()?;
-        let Some(last) = here.last_transaction()? else {
+        let source_view = self.view_even_if_frozen()?;
+        let Some(last) = source_view.last_transaction()? else {
             return Err(refused(
                 format!("there is no state at {self}"),
                 "Move the state first, and change $settings.state afterwards.",
             ));
         };
-        let frozen = Frozen::of(self, &here)?;
+        let frozen = Frozen::of(self, &source_view)?;
         let has_begun = matches!(&frozen, Some(Frozen::Moved { to }) if *to == target.name);
         let taken = |which: &str| {
             let help = if has_begun {
@@ -103,26 +103,34 @@ impl State {
                 &help,
             )
         };
-        let there = target.any_view().map_err(|error| {
+        let target_view = target.view_even_if_frozen().map_err(|error| {
             if target.has_other_keys() {
                 taken(", whose encryption differs")
             } else {
                 error
             }
         })?;
-        let (is_same, theirs) = (here.key() == there.key(), there.last_transaction()?);
-        let is_free = match &theirs {
+        let (has_same_key, target_last) = (
+            source_view.key() == target_view.key(),
+            target_view.last_transaction()?,
+        );
+        let is_free = match &target_last {
             None => true,
             // This is the frozen copy that remained when this state moved away from there.
-            Some(theirs) => {
-                is_same
-                    && theirs.id <= last.id
-                    && matches!(Frozen::of(target, &there)?, Some(Frozen::Moved { .. }))
+            Some(target_last) => {
+                has_same_key
+                    && target_last.id <= last.id
+                    && matches!(
+                        Frozen::of(target, &target_view)?,
+                        Some(Frozen::Moved { .. })
+                    )
             }
         };
         // A backup that was restored there has the same key, but lacks the transaction that
         // recorded the move.
-        let has_arrived = is_same && !is_free && theirs.is_some_and(|theirs| theirs.id >= last.id);
+        let has_arrived = has_same_key
+            && !is_free
+            && target_last.is_some_and(|target_last| target_last.id >= last.id);
         match frozen {
             Some(Frozen::Moved { .. }) if has_arrived => Ok(Progress::Done),
             _ if !is_free => Err(taken("")),
@@ -146,8 +154,8 @@ impl State {
     }
 
     /// The image that the destination receives, which is no longer frozen.
-    fn thawed(&self) -> Result<Image, StateError> {
-        let (view, mut annotations) = (self.any_view()?, Frozen::annotation(None));
+    fn unfrozen_image(&self) -> Result<TableImage, StateError> {
+        let (view, mut annotations) = (self.view_even_if_frozen()?, Frozen::annotation(None));
         if let Some(id) = self.log_id() {
             annotations.push(
                 AnnotationKey::EarlierLogs
@@ -161,13 +169,13 @@ impl State {
         &self,
         view: &View,
         annotations: Vec<Annotation>,
-    ) -> Result<Image, StateError> {
-        let edited = view.image()?.edited(|to| {
+    ) -> Result<TableImage, StateError> {
+        let edited = view.image()?.edited(|tables| {
             Commit {
                 annotations,
                 ..Commit::default()
             }
-            .apply(to, &mut Junctions::default())
+            .apply(tables, &mut JunctionCache::default())
         });
         edited
             .map(|(image, ())| image)
@@ -218,11 +226,11 @@ impl State {
                     if open::is_plain(path)? {
                         view::open(path, [0; 32])
                     } else {
-                        self.any_view()
+                        self.view_even_if_frozen()
                     }
                 };
                 self.last_transaction(&view()?)?;
-                let lock = Lock::take(path, REKEY, &self.context.environment)?;
+                let lock = FileLock::take(path, REKEY, &self.context.environment)?;
                 let image = view()?.image()?;
                 self.write_file(path, &lock, image, encrypt, self.log_id())
             }

@@ -139,7 +139,7 @@ fn a_login_that_would_use_the_environment_of_the_process_is_refused() {
         format!(r#"GOOGLE_CREDENTIALS={{"type":"external_account","credential_source":{source}}}"#)
     };
     let azure = |variables: &str| format!("AZURE_STORAGE_ACCOUNT_NAME=team {variables}");
-    let s3: fn(&Bucket, &Environment) -> Store =
+    let s3: fn(&Bucket, &Environment) -> RemoteStore =
         |bucket, environment| remote::s3(bucket, &Logins::default(), environment);
     for (open, variables, what) in [
         (s3, "AWS_CONFIG_FILE=sso HOME=/nobody".to_owned(), "HOME"),

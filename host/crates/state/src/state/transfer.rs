@@ -48,32 +48,33 @@ impl State {
         to: &Address,
         is_selected: impl Fn(&Record) -> bool,
     ) -> Result<Vec<(Address, Address)>, StateError> {
-        let giver = match Frozen::of(self, &self.any_view()?)? {
+        let source_lock = match Frozen::of(self, &self.view_even_if_frozen()?)? {
             None if self.upstream().is_some() => self.lock(COMMAND)?,
-            _ => self.any_lock(COMMAND)?,
+            _ => self.lock_even_if_frozen(COMMAND)?,
         };
-        let taker = target.lock(COMMAND)?;
-        let (here, there) = (self.any_view()?, target.any_view()?);
-        let begun = match &Frozen::of(self, &here)? {
+        let target_lock = target.lock(COMMAND)?;
+        let (source_view, target_view) =
+            (self.view_even_if_frozen()?, target.view_even_if_frozen()?);
+        let resumed_id = match &Frozen::of(self, &source_view)? {
             None => None,
             Some(Frozen::Giving {
                 id, from: a, to: b, ..
-            }) if (a, b) == (from, to) && there.annotation(&receipt(id))?.is_some() => {
+            }) if (a, b) == (from, to) && target_view.annotation(&receipt(id))?.is_some() => {
                 Some(id.clone())
             }
             Some(frozen) => return Err(frozen.refusal(self)),
         };
-        let id = begun.clone().map_or_else(random_id, Ok)?;
+        let id = resumed_id.clone().map_or_else(random_id, Ok)?;
         let note = |value: &[u8]| vec![(receipt(&id), Some(value.to_vec()))];
-        let records = self.leaving(&here, from, is_selected)?;
+        let records = self.leaving(&source_view, from, is_selected)?;
         let moves: Vec<_> = records
             .iter()
             .filter_map(|record| Some((record.address.clone(), record.address.rebase(from, to)?)))
             .collect();
-        let is_taken = there.annotation(&receipt(&id))?.as_deref() == Some(TAKEN);
-        if !is_taken && let Some((old, new)) = occupied(&there, &moves)? {
-            if begun.is_some() {
-                conclude(giver.write()?, Vec::new(), Frozen::annotation(None)).await?;
+        let is_taken = target_view.annotation(&receipt(&id))?.as_deref() == Some(TAKEN);
+        if !is_taken && let Some((old, new)) = occupied(&target_view, &moves)? {
+            if resumed_id.is_some() {
+                conclude(source_lock.write()?, Vec::new(), Frozen::annotation(None)).await?;
             }
             return Err(refused(
                 format!(
@@ -82,25 +83,27 @@ impl State {
                 "Nothing was moved.",
             ));
         }
-        let arrivals = arrivals(records, &here, &there, from, to)?;
-        drop((here, there));
-        let giver = giver.write()?;
+        let arrivals = arrivals(records, &source_view, &target_view, from, to)?;
+        drop((source_view, target_view));
+        let source_writer = source_lock.write()?;
         if !is_taken {
-            let taker = taker.write()?;
-            taker.commit_annotated(Vec::new(), note(EXPECTED)).await?;
+            let target_writer = target_lock.write()?;
+            target_writer
+                .commit_annotated(Vec::new(), note(EXPECTED))
+                .await?;
             let frozen = Frozen::Giving {
                 id: id.clone(),
                 from: from.clone(),
                 to: to.clone(),
                 state: target.name.clone(),
             };
-            giver
+            source_writer
                 .commit_annotated(Vec::new(), Frozen::annotation(Some(&frozen)))
                 .await?;
-            conclude(taker, arrivals, note(TAKEN)).await?;
+            conclude(target_writer, arrivals, note(TAKEN)).await?;
         }
         conclude(
-            giver,
+            source_writer,
             moves
                 .iter()
                 .map(|(old, _)| Change::Remove(old.clone()))
@@ -164,8 +167,8 @@ fn occupied<'m>(
 /// has its own fingerprint key.
 fn arrivals(
     records: Vec<Record>,
-    here: &dyn StateView,
-    there: &dyn StateView,
+    source_view: &dyn StateView,
+    target_view: &dyn StateView,
     from: &Address,
     to: &Address,
 ) -> Result<Vec<Change>, StateError> {
@@ -179,7 +182,7 @@ fn arrivals(
             .filter(|_| leaving.contains(address))
     };
     let renamed = |address: &Address| address.rebase(from, to).unwrap_or_else(|| address.clone());
-    let known: BTreeSet<Address> = there
+    let known: BTreeSet<Address> = target_view
         .instances()?
         .into_iter()
         .map(|(address, _)| address)
@@ -189,7 +192,7 @@ fn arrivals(
         .map(|record| record.instance.clone())
         .collect();
     let mut changes = Vec::new();
-    for (address, mut instance) in here
+    for (address, mut instance) in source_view
         .instances()?
         .into_iter()
         .filter(|(address, _)| used.contains(address) && !known.contains(&renamed(address)))

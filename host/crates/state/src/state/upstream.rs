@@ -13,9 +13,9 @@ use redb::Database;
 
 use super::{Backend, State};
 use crate::commit::Commit;
-use crate::open::Readable;
+use crate::open::ReadHandle;
 use crate::system::locked;
-use crate::view::{Source, View};
+use crate::view::{View, ViewSource};
 
 /// The other program's state.
 #[doc(hidden)]
@@ -116,13 +116,13 @@ impl Follower {
             _ => Applied::new(pending, &stored)?,
         };
         let Applied { commit, tables, .. } = last.insert(applied);
-        let source = Source::Provisional {
+        let source = ViewSource::Provisional {
             stored: Box::new(stored),
             commit: commit.clone(),
             past: OnceLock::new(),
         };
         View::new(
-            Readable::Memory(tables.clone()),
+            ReadHandle::Memory(tables.clone()),
             state.name.as_ref(),
             source,
         )

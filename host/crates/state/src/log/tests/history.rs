@@ -94,12 +94,12 @@ fn the_history_of_2000_transactions_takes_at_most_50_requests() {
     count(&store, 1..=1);
     // Six entries for each transaction, as a replacement writes them.
     let log = Log::remote(
-        Client::new(Arc::new(store.clone()), "test", TERM),
+        StoreClient::new(Arc::new(store.clone()), "test", TERM),
         TERM,
         Machine::new().context(&[]),
     )
     .unwrap();
-    let mut session = Session::lock(&log, "apply").unwrap();
+    let mut session = LogSession::lock(&log, "apply").unwrap();
     for transaction in 2..=2000 {
         let record = Some((
             state::TransactionRecord {

@@ -15,9 +15,9 @@ use std::time::Duration;
 use pravo_model::Address;
 use pravo_model::state::{Change, StateError, TransactionRecord};
 
-use super::{SavedRun, Unrecorded, written};
+use super::{SavedRun, UnrecordedFile, written_address};
 use crate::commit::Commit;
-use crate::log::Context;
+use crate::log::StateContext;
 use crate::operator::{Notice, Warning};
 use crate::system::locked;
 use crate::view::View;
@@ -27,14 +27,14 @@ const REMEMBERED: usize = 1000;
 const WAIT_FOR_SPACE: Duration = Duration::from_millis(500);
 
 pub(crate) struct Journal {
-    context: Context,
+    context: StateContext,
     /// The ID that the file is named after.
     id: String,
-    entries: Mutex<Entries>,
+    entries: Mutex<JournalContents>,
 }
 
 #[derive(Default)]
-struct Entries {
+struct JournalContents {
     transaction: u64,
     seen: Vec<(u64, u64)>,
     /// The changes of the commits that the state has acknowledged.
@@ -56,10 +56,10 @@ struct Entries {
 
 impl Journal {
     /// `view` is the state before the transaction.
-    pub(crate) fn new(context: &Context, id: &str, view: &View) -> Result<Self, StateError> {
-        let entries = Entries {
+    pub(crate) fn new(context: &StateContext, id: &str, view: &View) -> Result<Self, StateError> {
+        let entries = JournalContents {
             seen: view.latest_transactions(REMEMBERED)?,
-            ..Entries::default()
+            ..JournalContents::default()
         };
         Ok(Self {
             context: context.clone(),
@@ -149,7 +149,7 @@ impl Journal {
     /// because the results exist nowhere else.
     pub(crate) fn save_before_exit(&self) {
         let (entries, operator) = (&mut *locked(&self.entries), &self.context.operator);
-        let is_full = |saved: &io::Result<()>| {
+        let is_disk_full = |saved: &io::Result<()>| {
             saved.as_ref().is_err_and(|error| {
                 matches!(
                     error.kind(),
@@ -158,7 +158,7 @@ impl Journal {
             })
         };
         let mut saved = self.save(entries);
-        if is_full(&saved) && !operator.is_interrupted() {
+        if is_disk_full(&saved) && !operator.is_interrupted() {
             operator.warn(Warning {
                 code: "state.disk_full",
                 message: format!(
@@ -170,14 +170,14 @@ impl Journal {
                     .to_owned(),
             });
         }
-        while is_full(&saved) && !operator.is_interrupted() {
+        while is_disk_full(&saved) && !operator.is_interrupted() {
             std::thread::sleep(WAIT_FOR_SPACE);
             saved = self.save(entries);
         }
         self.report(entries, saved);
     }
 
-    fn report(&self, entries: &mut Entries, saved: io::Result<()>) {
+    fn report(&self, entries: &mut JournalContents, saved: io::Result<()>) {
         let Some(run) = entries.unrecorded() else {
             return;
         };
@@ -194,7 +194,7 @@ impl Journal {
         }
     }
 
-    fn update_file(&self, entries: &mut Entries) -> Result<(), StateError> {
+    fn update_file(&self, entries: &mut JournalContents) -> Result<(), StateError> {
         if !entries.is_on_disk {
             return Ok(());
         }
@@ -202,7 +202,7 @@ impl Journal {
             .map_err(|error| self.file().not_written(&error))
     }
 
-    fn save(&self, entries: &mut Entries) -> io::Result<()> {
+    fn save(&self, entries: &mut JournalContents) -> io::Result<()> {
         let (own, file) = (entries.unrecorded(), self.file());
         let is_needed = own.is_some();
         if is_needed || entries.is_on_disk {
@@ -215,12 +215,12 @@ impl Journal {
         Ok(())
     }
 
-    fn file(&self) -> Unrecorded<'_> {
-        Unrecorded::new(&self.context, &self.id)
+    fn file(&self) -> UnrecordedFile<'_> {
+        UnrecordedFile::new(&self.context, &self.id)
     }
 }
 
-impl Entries {
+impl JournalContents {
     /// `None` if no result is at stake.
     fn unrecorded(&self) -> Option<SavedRun> {
         let commit = |changes| Commit {
@@ -244,7 +244,7 @@ impl Entries {
 
     /// The addresses whose calls have changed their records, or else those whose intents have changed.
     fn results(&self, run: &SavedRun) -> Vec<Address> {
-        let changed = run.changes().filter_map(written);
+        let changed = run.changes().filter_map(written_address);
         let mut addresses =
             BTreeSet::from_iter(changed.filter(|address| self.started.contains(*address)));
         if addresses.is_empty() {

@@ -9,7 +9,7 @@ use pravo_model::state::{
     Timestamp, TransactionRecord,
 };
 
-use super::{SavedRun, Unrecorded, record, written};
+use super::{SavedRun, UnrecordedFile, final_record, written_address};
 use crate::commit::Commit;
 use crate::operator::Notice;
 use crate::view::View;
@@ -17,7 +17,7 @@ use crate::view::View;
 /// Records the saved results that the state is waiting for, in a separate transaction that `write`
 /// makes durable.
 pub(crate) fn recover(
-    files: &[Unrecorded<'_>],
+    files: &[UnrecordedFile<'_>],
     view: &View,
     write: impl FnOnce(Commit, TransactionRecord) -> Result<(), StateError>,
 ) -> Result<(), StateError> {
@@ -27,7 +27,7 @@ pub(crate) fn recover(
     if view.annotation(&AnnotationKey::Frozen.name())?.is_some() {
         return Ok(());
     }
-    let (operator, mut left) = (&first.context.operator, Vec::new());
+    let (operator, mut overtaken_by_file) = (&first.context.operator, Vec::new());
     let mut commit = Commit {
         transaction: last.id.saturating_add(1),
         ..Commit::default()
@@ -46,7 +46,7 @@ pub(crate) fn recover(
                 overtaken.extend(after_other_runs(&run, view, &mut commit.changes)?);
             }
         }
-        left.push(overtaken);
+        overtaken_by_file.push(overtaken);
     }
 
     if !commit.changes.is_empty() {
@@ -62,7 +62,7 @@ pub(crate) fn recover(
             operator.notice(Notice::Recovered(recovered));
         }
     }
-    for (file, overtaken) in files.iter().zip(left) {
+    for (file, overtaken) in files.iter().zip(overtaken_by_file) {
         if !overtaken.is_empty() {
             operator.notice(Notice::Overtaken(addresses(
                 overtaken.iter().flat_map(SavedRun::changes),
@@ -74,7 +74,7 @@ pub(crate) fn recover(
 }
 
 fn addresses<'c>(changes: impl Iterator<Item = &'c Change>) -> Vec<Address> {
-    let all = BTreeSet::from_iter(changes.filter_map(written));
+    let all = BTreeSet::from_iter(changes.filter_map(written_address));
     all.into_iter().cloned().collect()
 }
 
@@ -126,7 +126,7 @@ fn after_other_runs(
         .collect();
     let (results, mut overtaken, earlier) = (run.results(), Vec::new(), changes.len());
     for (&address, result) in &results {
-        let (saved, now) = (record(result), view.record(address)?);
+        let (saved, now) = (final_record(result), view.record(address)?);
         let is_same = attributes(saved) == attributes(now.as_ref());
         let is_awaited = match (intents.get(address), saved.and(now.as_ref())) {
             (Some(transaction), _) => *transaction == run.transaction,

@@ -29,19 +29,19 @@ use pravo_net::login::network::no_retries;
 use url::{Host, Url};
 
 use self::services::{Accounts, LockTable};
-use self::state::Seen;
+use self::state::SeenState;
 use super::endpoint::s3_host;
 use super::{credentials, network, uploads};
 use crate::remote::backend::{
-    Reader, Settings, Shared, TerraformBackend, Updater, at_server, download, find, object_path,
-    owner_path,
+    BackendReader, BackendSettings, BackendUpdater, SharedClients, TerraformBackend, at_server,
+    download, find, object_path, owner_path,
 };
-use crate::remote::bucket::{Prefix, names_after};
+use crate::remote::bucket::{BucketPrefix, names_after};
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::uploads::Uploads;
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, Store, root_cause};
+use crate::remote::{RemoteStore, StoreFault, root_cause};
 
 /// The settings that are only about checks and retries.
 const WITHOUT_EFFECT: [&str; 6] = [
@@ -77,9 +77,9 @@ const VARIABLES: [(&str, &str); 9] = [
 pub(in crate::remote) struct S3 {
     place: String,
     /// At the key without its `.` segments.
-    objects: Objects,
+    objects: StateObjects,
     /// If it has any, the key as it is written, and what may be there.
-    literal: Option<(String, Objects)>,
+    literal: Option<(String, StateObjects)>,
     uses_lock_file: bool,
     lock_table: Option<LockTable>,
     accounts: Option<Accounts>,
@@ -91,11 +91,11 @@ pub(in crate::remote) struct S3 {
     checks_conditions: bool,
     /// Whether this run has taken the lock, and not released it.
     has_lock: AtomicBool,
-    last_seen: Mutex<Option<Seen>>,
+    last_seen: Mutex<Option<SeenState>>,
 }
 
 /// A state and the objects next to it.
-struct Objects {
+struct StateObjects {
     bucket: AmazonS3,
     uploads: Uploads,
     state: Path,
@@ -110,7 +110,7 @@ struct UploadSettings {
 }
 
 impl UploadSettings {
-    fn new(settings: &mut Settings, is_aws: bool) -> Result<Self, String> {
+    fn new(settings: &mut BackendSettings, is_aws: bool) -> Result<Self, String> {
         let mut headers = HeaderMap::new();
         if let Some(acl) = settings.text("acl")? {
             let acl = HeaderValue::try_from(acl).map_err(|_| "acl is not valid")?;
@@ -123,7 +123,7 @@ impl UploadSettings {
     }
 }
 
-impl Objects {
+impl StateObjects {
     fn new(
         builder: AmazonS3Builder,
         connector: Connector,
@@ -145,15 +145,15 @@ impl Objects {
 }
 
 pub(in crate::remote) fn open(
-    settings: &mut Settings,
+    settings: &mut BackendSettings,
     workspace: &str,
-    shared: &Shared<'_>,
+    shared: &SharedClients<'_>,
     environment: &Environment,
 ) -> Result<S3, String> {
     settings.ignore(&WITHOUT_EFFECT);
     let (name, layout) = (settings.required("bucket")?, Layout::new(settings)?);
     let key = layout.key(workspace);
-    let environment = &settings.over(&with_metadata_url(environment), &VARIABLES)?;
+    let environment = &settings.override_variables(&with_metadata_url(environment), &VARIABLES)?;
     let (unread, variables) = (settings.clone(), environment.clone());
     let reload = Box::new(move || {
         login(&mut unread.clone(), &variables).map(|(config, source)| AwsLogin { config, source })
@@ -201,7 +201,7 @@ pub(in crate::remote) fn open(
     let connector = credentials.watching(shared.client(|| Ok(Connector::new(&network)))?);
     let upload = UploadSettings::new(settings, own_endpoint.is_none())?;
     let clean_key = without_dots(&key);
-    let objects = Objects::new(builder.clone(), connector.clone(), &upload, &clean_key)?;
+    let objects = StateObjects::new(builder.clone(), connector.clone(), &upload, &clean_key)?;
     let literal = if key == clean_key {
         None
     } else {
@@ -210,7 +210,7 @@ pub(in crate::remote) fn open(
             credentials,
             region,
         });
-        let objects = Objects::new(builder, connector, &upload, &with_placeholders(&key))?;
+        let objects = StateObjects::new(builder, connector, &upload, &with_placeholders(&key))?;
         Some((key, objects))
     };
     let server = own_endpoint.as_deref().map(without_credentials);
@@ -244,7 +244,7 @@ fn with_metadata_url(environment: &Environment) -> Environment {
     }
 }
 
-fn tags(settings: &mut Settings, name: &str) -> Result<TagSet, String> {
+fn tags(settings: &mut BackendSettings, name: &str) -> Result<TagSet, String> {
     let mut tags = TagSet::default();
     for (key, value) in settings.map(name)? {
         tags.push(&key, &value);
@@ -260,7 +260,7 @@ struct Layout {
 }
 
 impl Layout {
-    fn new(settings: &mut Settings) -> Result<Self, String> {
+    fn new(settings: &mut BackendSettings) -> Result<Self, String> {
         Ok(Self {
             key: settings.required("key")?,
             workspaces: match settings
@@ -300,7 +300,7 @@ fn with_bucket_in_host(url: &str, bucket: &str) -> Option<String> {
 }
 
 fn login(
-    settings: &mut Settings,
+    settings: &mut BackendSettings,
     environment: &Environment,
 ) -> Result<(Config, AwsSource), String> {
     let mut credentials = settings.list("shared_credentials_files")?;
@@ -396,7 +396,7 @@ fn paths(
 /// The endpoints that the settings or the backend's own variables name, by service. Older versions
 /// allowed them without a scheme.
 fn endpoints(
-    settings: &mut Settings,
+    settings: &mut BackendSettings,
     environment: &Environment,
 ) -> Result<Vec<(&'static str, String)>, String> {
     let mut named = settings.map("endpoints")?;
@@ -438,7 +438,7 @@ fn endpoints(
         .collect())
 }
 
-fn role(settings: &mut Settings) -> Result<Role, String> {
+fn role(settings: &mut BackendSettings) -> Result<Role, String> {
     let arn = settings.required("role_arn")?;
     let named = Role::named(arn, settings.text("session_name")?);
     Ok(Role {
@@ -446,12 +446,12 @@ fn role(settings: &mut Settings) -> Result<Role, String> {
         source_identity: settings.text("source_identity")?,
         tags: settings.map("tags")?,
         transitive_tag_keys: settings.list("transitive_tag_keys")?,
-        ..restricted(named, settings)?
+        ..with_role_limits(named, settings)?
     })
 }
 
 /// Adds the settings that both kinds of role have.
-fn restricted(role: Role, settings: &mut Settings) -> Result<Role, String> {
+fn with_role_limits(role: Role, settings: &mut BackendSettings) -> Result<Role, String> {
     let seconds = |text: String| {
         humantime::parse_duration(&text)
             .ok()
@@ -469,7 +469,10 @@ fn restricted(role: Role, settings: &mut Settings) -> Result<Role, String> {
     })
 }
 
-fn web_identity(settings: &mut Settings, environment: &Environment) -> Result<AwsSource, String> {
+fn web_identity(
+    settings: &mut BackendSettings,
+    environment: &Environment,
+) -> Result<AwsSource, String> {
     let arn = settings
         .text_or("role_arn", environment, &["AWS_ROLE_ARN"])?
         .ok_or("assume_role_with_web_identity.role_arn is not set")?;
@@ -487,7 +490,7 @@ fn web_identity(settings: &mut Settings, environment: &Environment) -> Result<Aw
         .map(WebToken::Given)
         .or(file.map(|path| WebToken::File("web_identity_token_file", path)));
     Ok(AwsSource::WebIdentity {
-        role: restricted(named, settings)?,
+        role: with_role_limits(named, settings)?,
         token: token.ok_or("assume_role_with_web_identity has no token")?,
     })
 }
@@ -495,7 +498,7 @@ fn web_identity(settings: &mut Settings, environment: &Environment) -> Result<Aw
 impl S3 {
     /// Some stores and older versions of Terraform drop `.` segments from a key. If they were kept,
     /// the shorter key names another object.
-    async fn stored(&self) -> Result<&Objects, Fault> {
+    async fn stored(&self) -> Result<&StateObjects, StoreFault> {
         let Some((key, literal)) = &self.literal else {
             return Ok(&self.objects);
         };
@@ -529,10 +532,10 @@ impl S3 {
     }
 
     /// The same with a request for each, if the folder has a key such as `a//b`, which fails a listing.
-    async fn probed_workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn probed_workspaces(&self) -> Result<Vec<String>, StoreFault> {
         let (bucket, mut found) = (&self.objects.bucket, Vec::new());
         for name in names_after(bucket, &self.layout.workspaces).await? {
-            let key = object_path(&self.layout.key(&name)).map_err(Fault::Refused)?;
+            let key = object_path(&self.layout.key(&name)).map_err(StoreFault::Refused)?;
             found.extend(find(bucket, &key).await?.map(|_| name));
         }
         Ok(found)
@@ -540,40 +543,40 @@ impl S3 {
 }
 
 #[async_trait]
-impl Reader for S3 {
+impl BackendReader for S3 {
     fn place(&self) -> String {
         self.place.clone()
     }
 
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         let is_default = self.layout.workspaces.strip_suffix('/') == Some(WORKSPACES);
         let names = match self.listed_workspaces().await {
             Err(object_store::Error::InvalidPath { .. }) => self.probed_workspaces().await,
-            listed => listed.map_err(Fault::from),
+            listed => listed.map_err(StoreFault::from),
         };
         match names {
             // As in Terraform: a role that is limited to one folder has only the default workspace.
-            Err(Fault::Forbidden { .. }) if is_default => Ok(Vec::new()),
+            Err(StoreFault::Forbidden { .. }) if is_default => Ok(Vec::new()),
             names => names,
         }
     }
 
-    fn store(&self, name: &str) -> Store {
-        let Objects {
+    fn store(&self, name: &str) -> RemoteStore {
+        let StateObjects {
             bucket, uploads, ..
         } = &self.objects;
-        let objects = Prefix::at(name, Ok(bucket.clone()));
-        Store {
+        let objects = BucketPrefix::at(name, Ok(bucket.clone()));
+        RemoteStore {
             server: self.server.clone(),
             objects: objects.map(|objects| Arc::new(objects.with_uploads(uploads.clone())) as _),
         }
     }
 
-    fn updater(&self) -> Option<&dyn Updater> {
+    fn updater(&self) -> Option<&dyn BackendUpdater> {
         Some(self)
     }
 
-    async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         if let Some(accounts) = &self.accounts {
             accounts.check(&self.objects.bucket).await?;
         }
@@ -584,12 +587,12 @@ impl Reader for S3 {
         self.objects.owner.to_string()
     }
 
-    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn owner(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let stored = self.stored().await?;
         download(&stored.bucket, &stored.owner).await
     }
 
-    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+    async fn set_owner(&self, text: &str) -> Result<(), StoreFault> {
         let stored = self.stored().await?;
         let (uploads, options) = (&stored.uploads, PutOptions::default());
         uploads
@@ -598,7 +601,7 @@ impl Reader for S3 {
             .map(drop)
     }
 
-    async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn lock(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let stored = self.stored().await?;
         if self.uses_lock_file
             && let Some(lock) = download(&stored.bucket, &stored.lock).await?

@@ -14,7 +14,7 @@ use pravo_net::login::{LoginClient, provider};
 
 use super::login::BucketLogin;
 use crate::remote::http::Connector;
-use crate::remote::{Fault, causes};
+use crate::remote::{StoreFault, causes};
 use crate::system::locked;
 
 /// Chooses the login again, from the files as they are now.
@@ -110,17 +110,17 @@ struct Renewing {
 #[async_trait]
 impl HttpService for Renewing {
     async fn call(&self, request: HttpRequest) -> Result<HttpResponse, HttpError> {
-        let sent = request
+        let sent_token = request
             .headers()
             .get("x-amz-security-token")
             .and_then(|token| Some(token.to_str().ok()?.to_owned()));
         let response = self.client.execute(request).await;
         let fault = response.as_ref().err().and_then(|error| {
             causes(error)
-                .find_map(|cause| cause.downcast_ref::<Fault>())
+                .find_map(|cause| cause.downcast_ref::<StoreFault>())
                 .cloned()
         });
-        let Some(Fault::Expired { reason, .. }) = fault else {
+        let Some(StoreFault::Expired { reason, .. }) = fault else {
             return response;
         };
         // Another request may have renewed the keys since this one was signed.
@@ -129,11 +129,11 @@ impl HttpService for Renewing {
                 .credentials
                 .get_credential()
                 .await
-                .is_ok_and(|keys| keys.token != sent);
+                .is_ok_and(|keys| keys.token != sent_token);
         Err(failed(if is_renewed {
-            Fault::Unavailable(reason)
+            StoreFault::Unavailable(reason)
         } else {
-            Fault::Expired {
+            StoreFault::Expired {
                 reason,
                 is_renewable: true,
             }

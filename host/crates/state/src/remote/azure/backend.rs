@@ -14,13 +14,14 @@ use pravo_net::azure::{Cloud, account_key, terraform_credentials};
 use pravo_net::login::network::{Network, no_retries};
 
 use crate::remote::backend::{
-    Reader, Settings, Shared, TerraformBackend, download, find, object_path, owner_path, upload,
+    BackendReader, BackendSettings, SharedClients, TerraformBackend, download, find, object_path,
+    owner_path, upload,
 };
-use crate::remote::bucket::{Prefix, names_after};
+use crate::remote::bucket::{BucketPrefix, names_after};
 use crate::remote::http::Connector;
 use crate::remote::names::{endpoint, label, without_credentials};
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, Store, root_cause};
+use crate::remote::{RemoteStore, StoreFault, root_cause};
 
 /// The settings that are only about writing or waiting, or are obsolete.
 const WITHOUT_EFFECT: [&str; 3] = ["snapshot", "timeout_seconds", "use_microsoft_graph"];
@@ -76,9 +77,9 @@ pub(in crate::remote) struct Azure {
 }
 
 pub(in crate::remote) fn open(
-    settings: &mut Settings,
+    settings: &mut BackendSettings,
     workspace: &str,
-    shared: &Shared<'_>,
+    shared: &SharedClients<'_>,
     environment: &Environment,
 ) -> Result<Azure, String> {
     settings.ignore(&WITHOUT_EFFECT);
@@ -113,9 +114,9 @@ pub(in crate::remote) fn open(
     } else {
         format!("{workspaces}{workspace}")
     })?;
-    let environment = settings.over(environment, &[SERVICE_CONNECTION])?;
+    let environment = settings.override_variables(environment, &[SERVICE_CONNECTION])?;
     let overridden = |environment: Environment, name: &&str| {
-        settings.over(
+        settings.override_variables(
             &environment,
             &[(name, &format!("ARM_{}", name.to_uppercase()))],
         )
@@ -174,38 +175,39 @@ pub(in crate::remote) fn open(
 }
 
 impl Azure {
-    async fn send<'a, T, F: Future<Output = Result<T, Fault>>>(
+    async fn send<'a, T, F: Future<Output = Result<T, StoreFault>>>(
         &'a self,
         request: impl Fn(&'a MicrosoftAzure) -> F,
-    ) -> Result<T, Fault> {
+    ) -> Result<T, StoreFault> {
         match (request(&self.container).await, &self.with_account_key) {
-            (Err(Fault::MissingRole(_)), Some(container)) => request(container).await,
+            (Err(StoreFault::MissingRole(_)), Some(container)) => request(container).await,
             (result, _) => result,
         }
     }
 }
 
 #[async_trait]
-impl Reader for Azure {
+impl BackendReader for Azure {
     fn place(&self) -> String {
         self.place.clone()
     }
 
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         self.send(|container| names_after(container, &self.workspaces))
             .await
     }
 
     /// Like Terraform, this writes with the account's key if the settings allow looking that up.
-    fn store(&self, name: &str) -> Store {
+    fn store(&self, name: &str) -> RemoteStore {
         let container = self.with_account_key.as_ref().unwrap_or(&self.container);
-        Store {
+        RemoteStore {
             server: Some(self.server.clone()),
-            objects: Prefix::at(name, Ok(container.clone())).map(|objects| Arc::new(objects) as _),
+            objects: BucketPrefix::at(name, Ok(container.clone()))
+                .map(|objects| Arc::new(objects) as _),
         }
     }
 
-    async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         self.send(|container| download(container, &self.key)).await
     }
 
@@ -213,17 +215,17 @@ impl Reader for Azure {
         self.owner.to_string()
     }
 
-    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn owner(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         self.send(|container| download(container, &self.owner))
             .await
     }
 
-    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+    async fn set_owner(&self, text: &str) -> Result<(), StoreFault> {
         self.send(|container| upload(container, &self.owner, text))
             .await
     }
 
-    async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn lock(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let Some(blob) = self.send(|container| find(container, &self.key)).await? else {
             return Ok(None);
         };

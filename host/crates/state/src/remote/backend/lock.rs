@@ -8,28 +8,28 @@ use pravo_files::Environment;
 use pravo_model::state::{StateError, StateErrorKind};
 use serde::{Deserialize, Serialize};
 
-use super::{Reader, TerraformBackend};
+use super::{BackendReader, TerraformBackend};
 use crate::crypto::random_id;
 use crate::error::{printable, state_error};
 use crate::holder::Holder;
-use crate::remote::{Client, Fault};
+use crate::remote::{StoreClient, StoreFault};
 
 /// What a lock of pravo has in place of Terraform's version.
 const PROGRAM: &str = "pravo";
 
 /// Each method may be repeated after a lost response.
 #[async_trait]
-pub(crate) trait Updater: Send + Sync {
+pub(crate) trait BackendUpdater: Send + Sync {
     /// Returns the description of the lock if somebody else holds it.
-    async fn take_lock(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault>;
+    async fn take_lock(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault>;
     /// Leaves a lock alone that is not this one.
-    async fn release_lock(&self, claim: &Claim) -> Result<(), Fault>;
+    async fn release_lock(&self, claim: &LockClaim) -> Result<(), StoreFault>;
     /// Returns `false`, and writes nothing, unless the state is still `previous`.
-    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault>;
+    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault>;
     /// Deletes the state and its owner file, if they exist.
-    async fn delete_state(&self) -> Result<(), Fault>;
+    async fn delete_state(&self) -> Result<(), StoreFault>;
     /// Stores a text next to the state, unless that name is taken. Returns the name.
-    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault>;
+    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, StoreFault>;
 }
 
 /// What Terraform stores with a lock, and shows to whoever finds it taken.
@@ -56,12 +56,12 @@ pub(super) fn describe(description: &[u8]) -> String {
 }
 
 /// A lock that this run wants or holds.
-pub(crate) struct Claim {
+pub(crate) struct LockClaim {
     pub(crate) description: String,
     info: String,
 }
 
-impl Claim {
+impl LockClaim {
     /// Whether a lock was taken for the same state of pravo. This run holds that state's own lock, so
     /// the other one has been killed, or is only waiting to write what this run will write too.
     pub(crate) fn may_replace(&self, held: &[u8]) -> bool {
@@ -72,8 +72,8 @@ impl Claim {
 /// The lock of a Terraform state, which is held until it is released.
 #[doc(hidden)]
 pub struct TerraformLock {
-    client: Client<dyn Reader>,
-    claim: Arc<Claim>,
+    client: StoreClient<dyn BackendReader>,
+    claim: Arc<LockClaim>,
 }
 
 impl TerraformBackend {
@@ -90,7 +90,7 @@ impl TerraformBackend {
         if self.0.objects.updater().is_none() {
             return Ok(None);
         }
-        let claim = Claim {
+        let claim = LockClaim {
             description: TerraformLock::description(state, self.place(), environment)?,
             info: info(state),
         };
@@ -150,9 +150,10 @@ impl TerraformLock {
     /// If somebody else holds it, or the backend fails.
     pub fn take(&self) -> Result<(), StateError> {
         let claim = self.claim.clone();
-        let held = self.client.wait("lock", |this| async move {
-            let updater = updater(&this)?;
-            this.retry("put", "lock", || updater.take_lock(&claim))
+        let held = self.client.run_blocking("lock", |client| async move {
+            let updater = updater(&client)?;
+            client
+                .retry("put", "lock", || updater.take_lock(&claim))
                 .await
         });
         match held? {
@@ -165,9 +166,10 @@ impl TerraformLock {
     /// If the backend fails.
     pub fn release(&self) -> Result<(), StateError> {
         let claim = self.claim.clone();
-        self.client.wait("unlock", |this| async move {
-            let updater = updater(&this)?;
-            this.retry("delete", "lock", || updater.release_lock(&claim))
+        self.client.run_blocking("unlock", |client| async move {
+            let updater = updater(&client)?;
+            client
+                .retry("delete", "lock", || updater.release_lock(&claim))
                 .await
         })
     }
@@ -178,8 +180,10 @@ impl TerraformLock {
     /// # Errors
     /// If the backend fails.
     pub fn force_release(&self, id: String) -> Result<Option<bool>, StateError> {
-        self.client.wait("unlock", |this| async move {
-            let held = this.retry("get", "lock", || this.objects.lock()).await?;
+        self.client.run_blocking("unlock", |client| async move {
+            let held = client
+                .retry("get", "lock", || client.objects.lock())
+                .await?;
             let held = held.unwrap_or_default();
             let description: Description = serde_json::from_slice(&held).unwrap_or_default();
             if id.is_empty() || description.id != id {
@@ -187,12 +191,13 @@ impl TerraformLock {
             }
             let is_own = description.version == PROGRAM;
             if !is_own {
-                let claim = Claim {
+                let claim = LockClaim {
                     description: String::from_utf8_lossy(&held).into_owned(),
                     info: description.info,
                 };
-                let updater = updater(&this)?;
-                this.retry("delete", "lock", || updater.release_lock(&claim))
+                let updater = updater(&client)?;
+                client
+                    .retry("delete", "lock", || updater.release_lock(&claim))
                     .await?;
             }
             Ok(Some(is_own))
@@ -208,10 +213,10 @@ impl TerraformLock {
         previous: Option<String>,
         text: String,
     ) -> Result<bool, StateError> {
-        self.client.wait("write", |this| async move {
-            let updater = updater(&this)?;
+        self.client.run_blocking("write", |client| async move {
+            let updater = updater(&client)?;
             let replace = || updater.replace_state(previous.as_deref(), &text);
-            this.retry("put", "state", replace).await
+            client.retry("put", "state", replace).await
         })
     }
 
@@ -221,9 +226,10 @@ impl TerraformLock {
     /// # Errors
     /// If the backend fails.
     pub fn delete_state(&self) -> Result<(), StateError> {
-        self.client.wait("delete", |this| async move {
-            let updater = updater(&this)?;
-            this.retry("delete", "state", || updater.delete_state())
+        self.client.run_blocking("delete", |client| async move {
+            let updater = updater(&client)?;
+            client
+                .retry("delete", "state", || updater.delete_state())
                 .await
         })
     }
@@ -233,16 +239,19 @@ impl TerraformLock {
     /// # Errors
     /// If the backend fails.
     pub fn keep_copy(&self, suffix: String, text: String) -> Result<String, StateError> {
-        let name = self.client.wait("keep a copy of", |this| async move {
-            let updater = updater(&this)?;
-            this.retry("put", "copy", || updater.keep_copy(&suffix, &text))
-                .await
-        });
+        let name = self
+            .client
+            .run_blocking("keep a copy of", |client| async move {
+                let updater = updater(&client)?;
+                client
+                    .retry("put", "copy", || updater.keep_copy(&suffix, &text))
+                    .await
+            });
         name.map(|name| printable(&name))
     }
 }
 
-fn updater(client: &Client<dyn Reader>) -> Result<&dyn Updater, Fault> {
-    let unsupported = || Fault::Refused("pravo cannot write to this backend".to_owned());
+fn updater(client: &StoreClient<dyn BackendReader>) -> Result<&dyn BackendUpdater, StoreFault> {
+    let unsupported = || StoreFault::Refused("pravo cannot write to this backend".to_owned());
     client.objects.updater().ok_or_else(unsupported)
 }

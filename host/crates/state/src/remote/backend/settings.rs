@@ -11,13 +11,13 @@ use crate::remote::variables::{Variables as _, is_false, is_true};
 
 /// Messages name settings, but never quote their values, which may be secrets.
 #[derive(Clone)]
-pub(crate) struct Settings {
+pub(crate) struct BackendSettings {
     values: Map<String, Json>,
     /// The name of the enclosing setting, followed by a dot.
     prefix: String,
 }
 
-impl Settings {
+impl BackendSettings {
     /// Null counts as unset, and so do empty values, except in [`Self::text_or_empty`].
     pub(super) fn new(mut values: Map<String, Json>) -> Self {
         values.retain(|_, value| !(value.is_null() || value.as_array().is_some_and(Vec::is_empty)));
@@ -117,7 +117,7 @@ impl Settings {
     }
 
     /// Overrides variables with the settings that they stand for.
-    pub(crate) fn over(
+    pub(crate) fn override_variables(
         &mut self,
         environment: &Environment,
         variables: &[(&str, &str)],

@@ -9,12 +9,13 @@ use pravo_files::Environment;
 
 use super::{GoogleSource, store};
 use crate::remote::backend::{
-    Reader, Settings, Shared, at_server, download, object_path, owner_path, upload,
+    BackendReader, BackendSettings, SharedClients, at_server, download, object_path, owner_path,
+    upload,
 };
-use crate::remote::bucket::{Prefix, names_after};
+use crate::remote::bucket::{BucketPrefix, names_after};
 use crate::remote::names::{label, without_credentials};
 use crate::remote::variables::Variables as _;
-use crate::remote::{Fault, Store, root_cause};
+use crate::remote::{RemoteStore, StoreFault, root_cause};
 
 const VARIABLES: [(&str, &str); 3] = [
     ("access_token", "GOOGLE_OAUTH_ACCESS_TOKEN"),
@@ -39,9 +40,9 @@ pub(in crate::remote) struct Gcs {
 }
 
 pub(in crate::remote) fn open(
-    settings: &mut Settings,
+    settings: &mut BackendSettings,
     workspace: &str,
-    shared: &Shared<'_>,
+    shared: &SharedClients<'_>,
     environment: &Environment,
 ) -> Result<Gcs, String> {
     if environment.value(&["GOOGLE_ENCRYPTION_KEY"]).is_some() {
@@ -66,7 +67,7 @@ pub(in crate::remote) fn open(
     let object = |extension: &str| object_path(&format!("{folder}{workspace}.{extension}"));
     let (key, lock) = (object("tfstate")?, object("tflock")?);
 
-    let environment = settings.over(environment, &VARIABLES)?;
+    let environment = settings.override_variables(environment, &VARIABLES)?;
     let custom = settings.text_or(
         "storage_custom_endpoint",
         &environment,
@@ -125,12 +126,12 @@ pub(in crate::remote) fn open(
 }
 
 #[async_trait]
-impl Reader for Gcs {
+impl BackendReader for Gcs {
     fn place(&self) -> String {
         self.place.clone()
     }
 
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         let names = names_after(&self.bucket, &self.folder).await?;
         Ok(names
             .iter()
@@ -138,15 +139,15 @@ impl Reader for Gcs {
             .collect())
     }
 
-    fn store(&self, name: &str) -> Store {
-        Store {
+    fn store(&self, name: &str) -> RemoteStore {
+        RemoteStore {
             server: self.server.clone(),
-            objects: Prefix::at(name, Ok(self.bucket.clone()))
+            objects: BucketPrefix::at(name, Ok(self.bucket.clone()))
                 .map(|objects| Arc::new(objects) as _),
         }
     }
 
-    async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         download(&self.bucket, &self.key).await
     }
 
@@ -154,15 +155,15 @@ impl Reader for Gcs {
         self.owner.to_string()
     }
 
-    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn owner(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         download(&self.bucket, &self.owner).await
     }
 
-    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+    async fn set_owner(&self, text: &str) -> Result<(), StoreFault> {
         upload(&self.bucket, &self.owner, text).await
     }
 
-    async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn lock(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         download(&self.bucket, &self.lock).await
     }
 }

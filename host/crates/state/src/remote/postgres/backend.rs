@@ -16,8 +16,8 @@ use super::connect::Connector;
 use super::parameters::Parameters;
 use super::table::{check_schema, quoted};
 use super::{Postgres, describe, texts};
-use crate::remote::backend::{Reader, Settings, Updater};
-use crate::remote::{Fault, MAX_OBJECT, Store, too_large};
+use crate::remote::backend::{BackendReader, BackendSettings, BackendUpdater};
+use crate::remote::{MAX_OBJECT, RemoteStore, StoreFault, too_large};
 
 /// Terraform's driver has other defaults than libpq.
 const DEFAULTS: [(&str, &str); 2] = [("PGHOST", "localhost"), ("PGSSLMODE", "require")];
@@ -39,7 +39,7 @@ pub(in crate::remote) struct Pg {
 }
 
 pub(in crate::remote) fn open(
-    settings: &mut Settings,
+    settings: &mut BackendSettings,
     workspace: &str,
     environment: &Environment,
 ) -> Result<Pg, String> {
@@ -83,13 +83,13 @@ pub(in crate::remote) fn open(
 
 impl Pg {
     /// Selects columns of the workspace's row.
-    async fn select(&self, columns: &str) -> Result<Option<Row>, Fault> {
+    async fn select(&self, columns: &str) -> Result<Option<Row>, StoreFault> {
         let statement = format!("SELECT {columns} FROM {} s WHERE name = $1", self.table);
         Ok(self.query(&statement).await?.pop())
     }
 
     /// Runs a statement whose parameter is the workspace. A table that does not exist has no rows.
-    async fn query(&self, statement: &str) -> Result<Vec<Row>, Fault> {
+    async fn query(&self, statement: &str) -> Result<Vec<Row>, StoreFault> {
         let client = self.connector.connect().await?;
         match client
             .query_typed(statement, &[(&self.workspace, Type::TEXT)])
@@ -102,12 +102,12 @@ impl Pg {
 }
 
 #[async_trait]
-impl Reader for Pg {
+impl BackendReader for Pg {
     fn place(&self) -> String {
         self.place.clone()
     }
 
-    async fn workspaces(&self) -> Result<Vec<String>, Fault> {
+    async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         texts(
             &self
                 .query(&format!("SELECT name FROM {}", self.table))
@@ -115,8 +115,8 @@ impl Reader for Pg {
         )
     }
 
-    fn store(&self, name: &str) -> Store {
-        Store {
+    fn store(&self, name: &str) -> RemoteStore {
+        RemoteStore {
             server: describe(&self.parameters, Some(&self.schema)),
             objects: Postgres::open(self.parameters.clone(), Some(&self.schema), name),
         }
@@ -128,11 +128,11 @@ impl Reader for Pg {
          and DELETE, and USAGE on the sequence public.global_states_id_seq."
     }
 
-    fn updater(&self) -> Option<&dyn Updater> {
+    fn updater(&self) -> Option<&dyn BackendUpdater> {
         Some(self)
     }
 
-    async fn state(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let Some(row) = self
             .select(&format!(
                 "CASE WHEN octet_length(data) > {MAX_OBJECT} THEN NULL ELSE coalesce(data, '') END"
@@ -152,7 +152,7 @@ impl Reader for Pg {
         format!("the row {} of {}", self.workspace, self.owners)
     }
 
-    async fn owner(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn owner(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let statement = format!(
             "SELECT left(owner, 65536) FROM {} WHERE name = $1",
             self.owners
@@ -162,14 +162,14 @@ impl Reader for Pg {
             .map(String::into_bytes))
     }
 
-    async fn set_owner(&self, text: &str) -> Result<(), Fault> {
+    async fn set_owner(&self, text: &str) -> Result<(), StoreFault> {
         let client = self.connector.connect().await?;
         self.owners
             .insert(&client, &self.workspace, text, "UPDATE SET owner = $2")
             .await
     }
 
-    async fn lock(&self) -> Result<Option<Vec<u8>>, Fault> {
+    async fn lock(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let is_locked = "EXISTS (SELECT FROM pg_catalog.pg_locks l JOIN pg_catalog.pg_database d \
                          ON d.oid = l.database
             WHERE d.datname = current_database() AND l.locktype = 'advisory' AND l.granted AND \

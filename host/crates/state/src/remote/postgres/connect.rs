@@ -8,7 +8,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::parameters::{Parameters, Server};
 use super::tls;
-use crate::remote::{Fault, causes, root_cause};
+use crate::remote::{StoreFault, causes, root_cause};
 
 /// Parameters that have no effect, because pravo always uses UTF-8 and supports neither compression
 /// nor Kerberos.
@@ -47,7 +47,7 @@ impl Connector {
             servers.iter().all(|(_, server)| server.is_socket()),
         )?;
         let targets = targets(parameters.take("target_session_attrs").as_deref())?;
-        let common = common(parameters)?;
+        let common = common_config(parameters)?;
         let mut attempts = Vec::new();
         for (target, (password, server)) in targets
             .iter()
@@ -83,7 +83,7 @@ impl Connector {
         Ok(Self { attempts, tls })
     }
 
-    pub(super) async fn connect(&self) -> Result<Client, Fault> {
+    pub(super) async fn connect(&self) -> Result<Client, StoreFault> {
         let mut faults = Vec::new();
         for server in &self.attempts {
             for config in server {
@@ -105,17 +105,17 @@ impl Connector {
         }
         let first = faults
             .iter()
-            .find(|fault| !matches!(fault, Fault::Unavailable(_)))
+            .find(|fault| !matches!(fault, StoreFault::Unavailable(_)))
             .or(faults.first());
         Err(first
             .cloned()
-            .unwrap_or_else(|| Fault::Refused("no server is specified".to_owned())))
+            .unwrap_or_else(|| StoreFault::Refused("no server is specified".to_owned())))
     }
 }
 
-fn fault(error: tokio_postgres::Error) -> Fault {
+fn fault(error: tokio_postgres::Error) -> StoreFault {
     if causes(&error).any(|cause| cause.to_string() == "password missing") {
-        return Fault::Denied(
+        return StoreFault::Denied(
             "the server asks for a password: put it in the url, PGPASSWORD, or ~/.pgpass with \
              mode 0600"
                 .to_owned(),
@@ -136,7 +136,7 @@ fn targets(wanted: Option<&str>) -> Result<&'static [TargetSessionAttrs], String
 }
 
 /// The configuration that all servers share.
-fn common(mut parameters: Parameters) -> Result<Config, String> {
+fn common_config(mut parameters: Parameters) -> Result<Config, String> {
     if parameters
         .take("gssencmode")
         .is_some_and(|mode| mode == "require")

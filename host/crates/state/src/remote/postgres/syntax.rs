@@ -13,8 +13,8 @@ pub(super) fn parse(text: &str) -> Option<Pairs> {
         .strip_prefix("postgres://")
         .or_else(|| text.strip_prefix("postgresql://"))
     {
-        Some(rest) => url(rest)?,
-        None => keywords(text)?,
+        Some(rest) => parse_url(rest)?,
+        None => parse_keywords(text)?,
     };
     pairs.retain(|_, value| !value.is_empty());
     Some(pairs)
@@ -33,7 +33,7 @@ fn is_keyword(text: &str) -> bool {
 
 /// These are not standard URLs: they may name several hosts, or a user and no host, and a password
 /// may contain a `?`.
-fn url(text: &str) -> Option<Pairs> {
+fn parse_url(text: &str) -> Option<Pairs> {
     let (rest, query) = query_start(text).map_or(Some((text, "")), |start| {
         text.get(..start).zip(text.get(start + 1..))
     })?;
@@ -94,7 +94,7 @@ fn query_start(text: &str) -> Option<usize> {
     Some(login + text.get(login..)?.find('?')?)
 }
 
-fn keywords(mut text: &str) -> Option<Pairs> {
+fn parse_keywords(mut text: &str) -> Option<Pairs> {
     let mut pairs = Pairs::new();
     while !text.is_empty() {
         let (key, rest) = text

@@ -11,7 +11,7 @@ use tokio_postgres::Client;
 use tokio_postgres::types::Type;
 
 use crate::error::{printable, state_error};
-use crate::remote::Fault;
+use crate::remote::StoreFault;
 
 const TABLES: &str = "SELECT n.nspname::text, pg_table_is_visible(c.oid),
         has_schema_privilege(n.oid, 'USAGE') AND has_any_column_privilege(c.oid, 'SELECT'), row_security_active(c.oid)
@@ -62,24 +62,24 @@ struct Candidate {
 }
 
 /// Where this role would create a table.
-struct Home {
+struct HomeSchema {
     schema: Option<String>,
     exists: bool,
     may_create: bool,
     role: String,
 }
 
-pub(super) struct Search<'a> {
+pub(super) struct TableSearch<'a> {
     pub(super) client: &'a Client,
     /// The schema in the settings.
     pub(super) schema: Option<&'a str>,
     pub(super) state: &'a str,
 }
 
-impl Search<'_> {
+impl TableSearch<'_> {
     /// Returns the table that holds the state, or that a new state should go into. Fails if the
     /// state may be in a table that this role would overlook.
-    pub(super) async fn find(&self) -> Result<Option<Table>, Fault> {
+    pub(super) async fn find(&self) -> Result<Option<Table>, StoreFault> {
         let is_own = |candidate: &Candidate| {
             self.schema.map_or(candidate.is_on_search_path, |schema| {
                 candidate.table.schema == schema
@@ -112,7 +112,7 @@ impl Search<'_> {
         }
     }
 
-    pub(super) async fn create(&self) -> Result<Table, Fault> {
+    pub(super) async fn create(&self) -> Result<Table, StoreFault> {
         let home = self.home().await?;
         let Some(schema) = home.schema.clone().filter(|_| home.may_create) else {
             return Err(self.cannot_create(&home));
@@ -129,7 +129,7 @@ impl Search<'_> {
         Ok(table)
     }
 
-    async fn candidates(&self) -> Result<Vec<Candidate>, Fault> {
+    async fn candidates(&self) -> Result<Vec<Candidate>, StoreFault> {
         let mut candidates = Vec::new();
         for row in self.client.query_typed(TABLES, &[]).await? {
             let table = Table {
@@ -145,12 +145,12 @@ impl Search<'_> {
         Ok(candidates)
     }
 
-    async fn home(&self) -> Result<Home, Fault> {
+    async fn home(&self) -> Result<HomeSchema, StoreFault> {
         let row = self
             .client
             .query_typed_one(HOME, &[(&self.schema, Type::TEXT)])
             .await?;
-        Ok(Home {
+        Ok(HomeSchema {
             schema: row.try_get(0)?,
             exists: row.try_get(1)?,
             may_create: row.try_get(2)?,
@@ -167,7 +167,7 @@ impl Search<'_> {
             is_filtered,
             ..
         }: &Candidate,
-    ) -> Result<bool, Fault> {
+    ) -> Result<bool, StoreFault> {
         if !is_readable {
             let role = quoted(&self.home().await?.role);
             let help = format!(
@@ -198,7 +198,7 @@ impl Search<'_> {
         Ok(has_rows)
     }
 
-    fn elsewhere(&self, holders: &[Table]) -> Fault {
+    fn elsewhere(&self, holders: &[Table]) -> StoreFault {
         let tables: Vec<String> = holders.iter().map(ToString::to_string).collect();
         let help = "Set $settings.state.postgres.schema to its schema. For a separate state with \
                     the same name, set it to another schema.";
@@ -211,7 +211,7 @@ impl Search<'_> {
         )
     }
 
-    fn cannot_create(&self, Home { schema, role, .. }: &Home) -> Fault {
+    fn cannot_create(&self, HomeSchema { schema, role, .. }: &HomeSchema) -> StoreFault {
         let (role, schema) = (quoted(role), schema.as_deref().map(quoted));
         let place = schema.as_ref().map_or_else(
             || "any schema of its search path".to_owned(),
@@ -235,7 +235,7 @@ impl Search<'_> {
         )
     }
 
-    fn refusal(&self, reason: &str, help: &str) -> Fault {
+    fn refusal(&self, reason: &str, help: &str) -> StoreFault {
         let message = format!("cannot open the state postgres:{}: {reason}", self.state);
         state_error(
             StateErrorKind::System,

@@ -19,7 +19,7 @@ use tokio_postgres_rustls::MakeRustlsConnect;
 
 use super::parameters::Parameters;
 use crate::error::{printable, state_error};
-use crate::remote::{Fault, causes};
+use crate::remote::{StoreFault, causes};
 use crate::system::MAX_SECRET;
 
 /// Consumes the TLS parameters, and returns the transports to try, in order. Unix sockets never use
@@ -170,7 +170,7 @@ fn certificates(
 }
 
 /// Explains a failed handshake. Retrying would not help.
-pub(super) fn fault(error: &tokio_postgres::Error) -> Option<Fault> {
+pub(super) fn fault(error: &tokio_postgres::Error) -> Option<StoreFault> {
     let error = causes(error).find_map(|cause| {
         cause
             .downcast_ref::<io::Error>()?

@@ -7,8 +7,8 @@ use pravo_net::aws::Config;
 use pravo_net::login::{LoginClient, LoginError, LoginFailure};
 use serde_json::{Value as Json, json};
 
-use crate::remote::Fault;
-use crate::remote::backend::{Claim, Settings};
+use crate::remote::StoreFault;
+use crate::remote::backend::{BackendSettings, LockClaim};
 
 struct Service {
     name: &'static str,
@@ -43,7 +43,7 @@ impl Service {
         headers: &[(&str, &str)],
         body: String,
         explain: impl FnOnce(LoginError) -> LoginFailure,
-    ) -> Result<Vec<u8>, Fault> {
+    ) -> Result<Vec<u8>, StoreFault> {
         let mut request = headers
             .iter()
             .fold(
@@ -51,7 +51,7 @@ impl Service {
                 |request, (name, value)| request.header(*name, *value),
             )
             .body(body.clone().into())
-            .map_err(|error| Fault::Refused(error.to_string()))?;
+            .map_err(|error| StoreFault::Refused(error.to_string()))?;
         let credential = bucket.credentials().get_credential().await?;
         AwsAuthorizer::new(&credential, self.name, &self.region)
             .try_authorize(&mut request, None)?;
@@ -81,7 +81,12 @@ impl LockTable {
         })
     }
 
-    async fn call(&self, bucket: &AmazonS3, action: &str, mut query: Json) -> Result<Json, Fault> {
+    async fn call(
+        &self,
+        bucket: &AmazonS3,
+        action: &str,
+        mut query: Json,
+    ) -> Result<Json, StoreFault> {
         if let Some(fields) = query.as_object_mut() {
             fields.insert("TableName".to_owned(), json!(self.table));
         }
@@ -100,10 +105,10 @@ impl LockTable {
                 )
             });
         serde_json::from_slice(&answer.await?)
-            .map_err(|_| Fault::Refused("the server did not respond like DynamoDB".to_owned()))
+            .map_err(|_| StoreFault::Refused("the server did not respond like DynamoDB".to_owned()))
     }
 
-    pub(super) async fn read(&self, bucket: &AmazonS3) -> Result<Option<Vec<u8>>, Fault> {
+    pub(super) async fn read(&self, bucket: &AmazonS3) -> Result<Option<Vec<u8>>, StoreFault> {
         let query = json!({"Key": {"LockID": {"S": self.id}}, "ConsistentRead": true});
         let answer = self.call(bucket, "GetItem", query).await?;
         Ok(answer.get("Item").map(|item| {
@@ -118,8 +123,8 @@ impl LockTable {
     pub(super) async fn take(
         &self,
         bucket: &AmazonS3,
-        claim: &Claim,
-    ) -> Result<Option<Vec<u8>>, Fault> {
+        claim: &LockClaim,
+    ) -> Result<Option<Vec<u8>>, StoreFault> {
         let Err(fault) = self.put(bucket, claim, claim.description.as_bytes()).await else {
             return Ok(None);
         };
@@ -141,7 +146,12 @@ impl LockTable {
     }
 
     /// Fails if there is a lock other than `earlier`.
-    async fn put(&self, bucket: &AmazonS3, claim: &Claim, earlier: &[u8]) -> Result<(), Fault> {
+    async fn put(
+        &self,
+        bucket: &AmazonS3,
+        claim: &LockClaim,
+        earlier: &[u8],
+    ) -> Result<(), StoreFault> {
         let query = json!({
             "Item": {"LockID": {"S": self.id}, "Info": {"S": claim.description}},
             "ConditionExpression": "attribute_not_exists(LockID) OR Info = :earlier",
@@ -150,7 +160,11 @@ impl LockTable {
         self.call(bucket, "PutItem", query).await.map(drop)
     }
 
-    pub(super) async fn release(&self, bucket: &AmazonS3, claim: &Claim) -> Result<(), Fault> {
+    pub(super) async fn release(
+        &self,
+        bucket: &AmazonS3,
+        claim: &LockClaim,
+    ) -> Result<(), StoreFault> {
         let query = json!({
             "Key": {"LockID": {"S": self.id}},
             "ConditionExpression": "Info = :own",
@@ -179,7 +193,7 @@ impl LockTable {
     }
 
     /// The MD5 digest of the state that was written last. As in Terraform, a malformed one counts as none.
-    pub(super) async fn digest(&self, bucket: &AmazonS3) -> Result<Option<String>, Fault> {
+    pub(super) async fn digest(&self, bucket: &AmazonS3) -> Result<Option<String>, StoreFault> {
         let query = json!({"Key": {"LockID": {"S": self.digest_id()}}, "ConsistentRead": true});
         let answer = self.call(bucket, "GetItem", query).await?;
         Ok(answer
@@ -189,12 +203,16 @@ impl LockTable {
             .map(str::to_ascii_lowercase))
     }
 
-    pub(super) async fn set_digest(&self, bucket: &AmazonS3, digest: &str) -> Result<(), Fault> {
+    pub(super) async fn set_digest(
+        &self,
+        bucket: &AmazonS3,
+        digest: &str,
+    ) -> Result<(), StoreFault> {
         let query = json!({"Item": {"LockID": {"S": self.digest_id()}, "Digest": {"S": digest}}});
         self.call(bucket, "PutItem", query).await.map(drop)
     }
 
-    pub(super) async fn delete_digest(&self, bucket: &AmazonS3) -> Result<(), Fault> {
+    pub(super) async fn delete_digest(&self, bucket: &AmazonS3) -> Result<(), StoreFault> {
         let query = json!({"Key": {"LockID": {"S": self.digest_id()}}});
         self.call(bucket, "DeleteItem", query).await.map(drop)
     }
@@ -209,7 +227,7 @@ pub(super) struct Accounts {
 
 impl Accounts {
     pub(super) fn new(
-        settings: &mut Settings,
+        settings: &mut BackendSettings,
         config: &Config,
         client: &LoginClient,
     ) -> Result<Option<Self>, String> {
@@ -225,7 +243,7 @@ impl Accounts {
         }))
     }
 
-    pub(super) async fn check(&self, bucket: &AmazonS3) -> Result<(), Fault> {
+    pub(super) async fn check(&self, bucket: &AmazonS3) -> Result<(), StoreFault> {
         let headers = [("Content-Type", "application/x-www-form-urlencoded")];
         let query = "Action=GetCallerIdentity&Version=2011-06-15".to_owned();
         let answer = self.service.post(bucket, &headers, query, |failure| {
@@ -234,12 +252,12 @@ impl Accounts {
         let account = String::from_utf8_lossy(&answer.await?)
             .split_once("<Account>")
             .and_then(|(_, rest)| Some(rest.split_once("</Account>")?.0.to_owned()))
-            .ok_or_else(|| Fault::Refused("the server did not respond like STS".to_owned()))?;
+            .ok_or_else(|| StoreFault::Refused("the server did not respond like STS".to_owned()))?;
         let is_allowed = self.allowed.is_empty() || self.allowed.contains(&account);
         if is_allowed && !self.forbidden.contains(&account) {
             return Ok(());
         }
-        Err(Fault::Refused(format!(
+        Err(StoreFault::Refused(format!(
             "the credentials belong to the account {account:?}, which the backend does not allow"
         )))
     }

@@ -11,10 +11,10 @@ use object_store::Attribute;
 
 use super::services::LockTable;
 use super::update::json_upload;
-use super::{Objects, S3};
+use super::{S3, StateObjects};
 use crate::remote::backend::find;
 use crate::remote::uploads::expecting;
-use crate::remote::{Fault, Version};
+use crate::remote::{StoreFault, Version};
 use crate::system::locked;
 
 /// The name of that metadata.
@@ -24,7 +24,7 @@ const PATIENCE: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_secs(2);
 
 /// The state as it was last read or written. A missing one is empty, and has no version.
-pub(super) struct Seen {
+pub(super) struct SeenState {
     hash: blake3::Hash,
     version: Option<Version>,
 }
@@ -38,7 +38,7 @@ struct Download {
 }
 
 impl Download {
-    async fn of(stored: &Objects) -> Result<Self, Fault> {
+    async fn of(stored: &StateObjects) -> Result<Self, StoreFault> {
         let Some(found) = find(&stored.bucket, &stored.state).await? else {
             return Ok(Self::default());
         };
@@ -55,7 +55,7 @@ impl Download {
 }
 
 impl S3 {
-    pub(super) async fn read_state(&self) -> Result<Option<Vec<u8>>, Fault> {
+    pub(super) async fn read_state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
         let (stored, begun) = (self.stored().await?, Instant::now());
         loop {
             let found = Download::of(stored).await?;
@@ -74,7 +74,7 @@ impl S3 {
     }
 
     /// Returns whether the state may be used. Under the lock, this also completes an interrupted write.
-    async fn settle_digest(&self, table: &LockTable, found: &Download) -> Result<bool, Fault> {
+    async fn settle_digest(&self, table: &LockTable, found: &Download) -> Result<bool, StoreFault> {
         let (bucket, has_lock) = (&self.objects.bucket, self.has_lock.load(Ordering::Relaxed));
         let expected = match table.digest(bucket).await {
             Ok(Some(expected)) => expected,
@@ -94,7 +94,11 @@ impl S3 {
     }
 
     /// Returns `false`, and writes nothing, unless the state is still `previous`.
-    pub(super) async fn write_state(&self, previous: &[u8], next: &[u8]) -> Result<bool, Fault> {
+    pub(super) async fn write_state(
+        &self,
+        previous: &[u8],
+        next: &[u8],
+    ) -> Result<bool, StoreFault> {
         let stored = self.stored().await?;
         let seen = locked(&self.last_seen).take();
         let mut written = None;
@@ -127,11 +131,11 @@ impl S3 {
     /// Returns `None` unless the state has the expected version.
     async fn upload(
         &self,
-        stored: &Objects,
+        stored: &StateObjects,
         expected: Option<Version>,
         previous: &[u8],
         next: &[u8],
-    ) -> Result<Option<Version>, Fault> {
+    ) -> Result<Option<Version>, StoreFault> {
         let mut options = json_upload(expecting(expected.as_ref()), &self.state_tags);
         if self.lock_table.is_some() {
             let name = Attribute::Metadata(REPLACES.into());
@@ -142,7 +146,7 @@ impl S3 {
 
     fn remember(&self, state: &[u8], version: Option<Version>) {
         let hash = blake3::hash(state);
-        *locked(&self.last_seen) = Some(Seen { hash, version });
+        *locked(&self.last_seen) = Some(SeenState { hash, version });
     }
 }
 
@@ -150,10 +154,10 @@ fn digest(state: &[u8]) -> String {
     format!("{:x}", Md5::digest(state))
 }
 
-fn mismatch(table: &LockTable, state: &[u8]) -> Fault {
+fn mismatch(table: &LockTable, state: &[u8]) -> StoreFault {
     let item = table.digest_place();
     if state.is_empty() {
-        return Fault::explained(
+        return StoreFault::explained(
             "it is missing or empty, although DynamoDB has a digest of it",
             format!(
                 "Without the state, everything would be created again. Restore it from the bucket's \
@@ -161,7 +165,7 @@ fn mismatch(table: &LockTable, state: &[u8]) -> Fault {
             ),
         );
     }
-    Fault::explained(
+    StoreFault::explained(
         "it does not match its digest in DynamoDB",
         format!(
             "It may be out of date, or was replaced by hand. Try again in a minute. If you are sure \

@@ -6,10 +6,10 @@ use async_trait::async_trait;
 use object_store::path::Path;
 use object_store::{Attribute, Attributes, ObjectStoreExt as _, PutMode, PutOptions, TagSet};
 
-use super::{Objects, S3};
-use crate::remote::backend::{Claim, Updater, download, find, object_path};
+use super::{S3, StateObjects};
+use crate::remote::backend::{BackendUpdater, LockClaim, download, find, object_path};
 use crate::remote::uploads::expecting;
-use crate::remote::{Fault, Version};
+use crate::remote::{StoreFault, Version};
 
 pub(super) fn json_upload(mode: PutMode, tags: &TagSet) -> PutOptions {
     PutOptions {
@@ -20,8 +20,8 @@ pub(super) fn json_upload(mode: PutMode, tags: &TagSet) -> PutOptions {
     }
 }
 
-impl Objects {
-    async fn read(&self, key: &Path) -> Result<Option<(Vec<u8>, Version)>, Fault> {
+impl StateObjects {
+    async fn read(&self, key: &Path) -> Result<Option<(Vec<u8>, Version)>, StoreFault> {
         let Some(found) = find(&self.bucket, key).await? else {
             return Ok(None);
         };
@@ -32,7 +32,7 @@ impl Objects {
         Ok(Some((found.bytes().await?.into(), version)))
     }
 
-    async fn delete(&self, key: &Path) -> Result<(), Fault> {
+    async fn delete(&self, key: &Path) -> Result<(), StoreFault> {
         match self.bucket.delete(key).await {
             Err(object_store::Error::NotFound { .. }) => Ok(()),
             deleted => Ok(deleted?),
@@ -46,14 +46,14 @@ impl Objects {
         bytes: &[u8],
         mode: PutMode,
         tags: &TagSet,
-    ) -> Result<bool, Fault> {
+    ) -> Result<bool, StoreFault> {
         let options = json_upload(mode, tags);
         Ok(self.uploads.put(key, bytes, options).await?.is_some())
     }
 }
 
 impl S3 {
-    async fn take_lock_file(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
+    async fn take_lock_file(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let (stored, own) = (self.stored().await?, claim.description.as_bytes());
         if self.has_lock.load(Ordering::Relaxed)
             && download(&stored.bucket, &stored.lock).await?.as_deref() == Some(own)
@@ -67,11 +67,13 @@ impl S3 {
         match stored.read(&stored.lock).await? {
             Some((held, _)) if !claim.may_replace(&held) => Ok(Some(held)),
             Some((_, version)) if write(expecting(Some(&version))).await? => Ok(None),
-            _ => Err(Fault::Unavailable("the lock keeps changing".to_owned())),
+            _ => Err(StoreFault::Unavailable(
+                "the lock keeps changing".to_owned(),
+            )),
         }
     }
 
-    async fn release_lock_file(&self, claim: &Claim) -> Result<(), Fault> {
+    async fn release_lock_file(&self, claim: &LockClaim) -> Result<(), StoreFault> {
         let stored = self.stored().await?;
         let held = download(&stored.bucket, &stored.lock).await?;
         if held.is_some_and(|held| held == claim.description.as_bytes()) {
@@ -80,7 +82,7 @@ impl S3 {
         Ok(())
     }
 
-    async fn take_both_locks(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
+    async fn take_both_locks(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         if self.uses_lock_file
             && let Some(held) = self.take_lock_file(claim).await?
         {
@@ -98,15 +100,15 @@ impl S3 {
 }
 
 #[async_trait]
-impl Updater for S3 {
-    async fn take_lock(&self, claim: &Claim) -> Result<Option<Vec<u8>>, Fault> {
+impl BackendUpdater for S3 {
+    async fn take_lock(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let held = self.take_both_locks(claim).await;
         self.has_lock
             .store(matches!(held, Ok(None)), Ordering::Relaxed);
         held
     }
 
-    async fn release_lock(&self, claim: &Claim) -> Result<(), Fault> {
+    async fn release_lock(&self, claim: &LockClaim) -> Result<(), StoreFault> {
         self.has_lock.store(false, Ordering::Relaxed);
         if let Some(table) = &self.lock_table {
             table.release(&self.objects.bucket, claim).await?;
@@ -117,13 +119,13 @@ impl Updater for S3 {
         Ok(())
     }
 
-    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault> {
+    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault> {
         self.write_state(previous.unwrap_or_default().as_bytes(), text.as_bytes())
             .await
     }
 
     /// The digest goes first: if it were left behind, the state would count as lost.
-    async fn delete_state(&self) -> Result<(), Fault> {
+    async fn delete_state(&self) -> Result<(), StoreFault> {
         let stored = self.stored().await?;
         if let Some(table) = &self.lock_table {
             table.delete_digest(&self.objects.bucket).await?;
@@ -132,9 +134,9 @@ impl Updater for S3 {
         stored.delete(&stored.owner).await
     }
 
-    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault> {
+    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, StoreFault> {
         let stored = self.stored().await?;
-        let key = object_path(&format!("{}{suffix}", stored.state)).map_err(Fault::Refused)?;
+        let key = object_path(&format!("{}{suffix}", stored.state)).map_err(StoreFault::Refused)?;
         stored
             .write_json(&key, text.as_bytes(), PutMode::Create, &self.state_tags)
             .await?;

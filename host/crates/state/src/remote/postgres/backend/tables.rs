@@ -9,8 +9,8 @@ use tokio_postgres::types::Type;
 use tokio_postgres::{Client, Error};
 
 use crate::error::printable;
-use crate::remote::Fault;
-use crate::remote::backend::Settings;
+use crate::remote::StoreFault;
+use crate::remote::backend::BackendSettings;
 use crate::remote::postgres::table::quoted;
 use crate::remote::variables::is_true;
 
@@ -29,7 +29,10 @@ pub(super) struct Setup {
 }
 
 impl Setup {
-    pub(super) fn new(settings: &mut Settings, environment: &Environment) -> Result<Self, String> {
+    pub(super) fn new(
+        settings: &mut BackendSettings,
+        environment: &Environment,
+    ) -> Result<Self, String> {
         let index = settings
             .text_or("index_name", environment, &["PG_INDEX_NAME"])?
             .unwrap_or_else(|| "states_by_name".to_owned());
@@ -51,7 +54,7 @@ impl Setup {
         client: &Client,
         schema: &str,
         table: &str,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), StoreFault> {
         let schema = quoted(schema);
         let query =
             format!("SELECT to_regnamespace($1) IS NULL, to_regclass('{SEQUENCE}') IS NULL");
@@ -85,8 +88,8 @@ impl Setup {
     }
 }
 
-fn skipped(kind: &str, name: &str) -> Fault {
-    Fault::explained(
+fn skipped(kind: &str, name: &str) -> StoreFault {
+    StoreFault::explained(
         format!("there is no {kind} {name}, and skip_{kind}_creation is set"),
         "Check schema_name. For a new backend, run once without that setting, as a role that may create it.",
     )
@@ -113,7 +116,7 @@ impl OwnTable {
         name: &str,
         text: &str,
         on_conflict: &str,
-    ) -> Result<(), Fault> {
+    ) -> Result<(), StoreFault> {
         let statement =
             format!("INSERT INTO {self} VALUES ($1, $2) ON CONFLICT (name) DO {on_conflict}");
         let insert = || async {
@@ -141,7 +144,7 @@ impl fmt::Display for OwnTable {
     }
 }
 
-async fn create(client: &Client, table: &str, statements: &[String]) -> Result<(), Fault> {
+async fn create(client: &Client, table: &str, statements: &[String]) -> Result<(), StoreFault> {
     match client.batch_execute(&statements.join("; ")).await {
         Err(error) if error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE) => {}
         created => return Ok(created?),
@@ -152,7 +155,7 @@ async fn create(client: &Client, table: &str, statements: &[String]) -> Result<(
     let role = quoted(row.try_get(0)?);
     let grant = format!("GRANT SELECT, INSERT, UPDATE, DELETE ON {table} TO {role}");
     let shown = Vec::from_iter(statements.iter().chain([&grant]).map(|one| printable(one)));
-    Err(Fault::explained(
+    Err(StoreFault::explained(
         format!("there is no table {table}, and the role {role} may not create it"),
         format!("Ask an administrator to run: {}", shown.join("; ")),
     ))

@@ -10,8 +10,8 @@ use tokio_postgres::{Client, Error};
 
 use super::Pg;
 use super::tables::is_missing_table;
-use crate::remote::Fault;
-use crate::remote::backend::{Claim, Updater};
+use crate::remote::StoreFault;
+use crate::remote::backend::{BackendUpdater, LockClaim};
 
 const TERRAFORMS_CREATION_KEY: i64 = -1;
 
@@ -75,17 +75,17 @@ async fn unlock_all(client: Client) {
         .await;
 }
 
-fn connected(session: &mut Option<Session>) -> Result<&mut Session, Fault> {
+fn connected(session: &mut Option<Session>) -> Result<&mut Session, StoreFault> {
     let reason = "the connection that held its lock was lost";
     session
         .as_mut()
         .filter(|session| !session.client.is_closed())
-        .ok_or_else(|| Fault::explained(reason, "Check the network."))
+        .ok_or_else(|| StoreFault::explained(reason, "Check the network."))
 }
 
 #[async_trait]
-impl Updater for Pg {
-    async fn take_lock(&self, _: &Claim) -> Result<Option<Vec<u8>>, Fault> {
+impl BackendUpdater for Pg {
+    async fn take_lock(&self, _: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let mut lock = self.lock.lock().await;
         if let Some(session) = &*lock
             && session.client.batch_execute("SELECT").await.is_ok()
@@ -123,14 +123,14 @@ impl Updater for Pg {
         Ok(None)
     }
 
-    async fn release_lock(&self, _: &Claim) -> Result<(), Fault> {
+    async fn release_lock(&self, _: &LockClaim) -> Result<(), StoreFault> {
         if let Some(session) = self.lock.lock().await.take() {
             unlock_all(session.client).await;
         }
         Ok(())
     }
 
-    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, Fault> {
+    async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault> {
         let mut lock = self.lock.lock().await;
         let Session { client, has_row } = connected(&mut lock)?;
         let (table, previous) = (&self.table, previous.unwrap_or_default());
@@ -166,7 +166,7 @@ impl Updater for Pg {
         Ok(true)
     }
 
-    async fn delete_state(&self) -> Result<(), Fault> {
+    async fn delete_state(&self) -> Result<(), StoreFault> {
         let mut lock = self.lock.lock().await;
         let client = &connected(&mut lock)?.client;
         for table in [self.table.clone(), self.owners.to_string()] {
@@ -182,7 +182,7 @@ impl Updater for Pg {
         Ok(())
     }
 
-    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, Fault> {
+    async fn keep_copy(&self, suffix: &str, text: &str) -> Result<String, StoreFault> {
         let client = self.connector.connect().await?;
         let name = format!("{}{suffix}", self.workspace);
         self.copies.insert(&client, &name, text, "NOTHING").await?;
