@@ -85,7 +85,8 @@ async fn creations(store: &RedbStore, count: u64) -> Result<()> {
     let begun = Instant::now();
     let tasks: Vec<_> = (0..IN_FLIGHT)
         .map(|_| {
-            let (writer, next) = (writer.clone(), next.clone());
+            let writer = writer.clone();
+            let next = next.clone();
             tokio::spawn(async move {
                 loop {
                     let i = next.fetch_add(1, Ordering::Relaxed);
@@ -167,7 +168,8 @@ fn heads(store: &RedbStore) -> Result<()> {
 fn main() -> Result<()> {
     let mut arguments = std::env::args().skip(1);
     let mut number = |usual: u64| arguments.next().map_or(Ok(usual), |text| text.parse());
-    let (count, records) = (number(5_000)?, number(100_000)?);
+    let count = number(5_000)?;
+    let records = number(100_000)?;
     if let Some(path) = arguments.next() {
         return heads(&RedbStore::new(path)?);
     }

@@ -113,7 +113,12 @@ fn json_line(value: &impl Serialize) -> io::Result<Vec<u8>> {
 /// The ID of the current boot, if the system provides one.
 fn boot_id() -> Option<String> {
     let id = fs::read_to_string("/proc/sys/kernel/random/boot_id").ok()?;
-    Some(id.trim().to_owned()).filter(|id| !id.is_empty())
+    let id = id.trim();
+    if id.is_empty() {
+        None
+    } else {
+        Some(id.to_owned())
+    }
 }
 
 /// The calls that the previous run noted.
@@ -130,9 +135,13 @@ impl CallNotes {
             .strip_suffix('\n')?
             .split_once('\n')
             .unwrap_or((text.trim_end(), ""));
-        let header: NotesHeader = serde_json::from_str(header)
-            .ok()
-            .filter(|header: &NotesHeader| Some(&header.boot) == boot_id().as_ref())?;
+
+        // After a reboot, notes that had not reached the disk are missing.
+        let header: NotesHeader = serde_json::from_str(header).ok()?;
+        if Some(&header.boot) != boot_id().as_ref() {
+            return None;
+        }
+
         let called = calls
             .lines()
             .map(serde_json::from_str)

@@ -41,9 +41,8 @@ impl Tables<'_> {
             Change::Put(record) => self.put(*record, transaction)?,
             Change::Remove(address) => self.remove(&address, transaction)?,
             Change::Move { from, to } => {
-                return Ok(self
-                    .relocate(&from, &to, transaction)?
-                    .then_some((from, to)));
+                let has_moved = self.relocate(&from, &to, transaction)?;
+                return Ok(has_moved.then_some((from, to)));
             }
             Change::Head(address, head) => self.replace_head(&address, *head)?,
             Change::Open(intent) => self.open_intent(*intent, transaction)?,
@@ -235,9 +234,13 @@ impl Tables<'_> {
         to: &Address,
         transaction: TransactionId,
     ) -> Result<bool, StorageFailure> {
-        let Some(head) = self.stored_head(from)?.filter(|_| from != to) else {
+        let Some(head) = self.stored_head(from)? else {
             return Ok(false);
         };
+        if from == to {
+            return Ok(false);
+        }
+
         let body = self
             .records
             .get(from.as_str())?
@@ -459,25 +462,27 @@ impl Tables<'_> {
 struct DependencyRenamer<'m> {
     moves: &'m [(Address, Address)],
     /// The moves from each address, in order.
-    from: HashMap<&'m Address, Vec<usize>>,
+    moves_from: HashMap<&'m Address, Vec<usize>>,
     /// Many records share a junction, so each junction is processed only once.
-    known: HashMap<JunctionId, Dependencies>,
-    /// The last large set that was renamed address by address, before and after.
-    base: (Dependencies, Dependencies),
+    renamed_junctions: HashMap<JunctionId, Dependencies>,
+    /// The last large set that was renamed address by address.
+    base_before: Dependencies,
+    /// The result of renaming `base_before`.
+    base_after: Dependencies,
 }
 
 impl<'m> DependencyRenamer<'m> {
     fn new(moves: &'m [(Address, Address)]) -> Self {
-        let mut from: HashMap<&Address, Vec<usize>> = HashMap::new();
-        moves
-            .iter()
-            .enumerate()
-            .for_each(|(index, (old, _))| from.entry(old).or_default().push(index));
+        let mut moves_from: HashMap<&Address, Vec<usize>> = HashMap::new();
+        for (index, (old, _)) in moves.iter().enumerate() {
+            moves_from.entry(old).or_default().push(index);
+        }
         Self {
             moves,
-            from,
-            known: HashMap::new(),
-            base: Default::default(),
+            moves_from,
+            renamed_junctions: HashMap::new(),
+            base_before: Dependencies::default(),
+            base_after: Dependencies::default(),
         }
     }
 
@@ -485,36 +490,39 @@ impl<'m> DependencyRenamer<'m> {
         let Parts::Junction(junction) = dependencies.parts() else {
             return self.rename_each(dependencies.iter());
         };
-        if let Some(known) = self.known.get(&junction.id()) {
+        if let Some(known) = self.renamed_junctions.get(&junction.id()) {
             return known.clone();
         }
+
         let new = self.rename_from_base(dependencies).unwrap_or_else(|| {
-            self.base = (dependencies.clone(), self.rename_each(dependencies.iter()));
-            self.base.1.clone()
+            self.base_before = dependencies.clone();
+            self.base_after = self.rename_each(dependencies.iter());
+            self.base_after.clone()
         });
-        self.known.insert(junction.id(), new.clone());
+        self.renamed_junctions.insert(junction.id(), new.clone());
         new
     }
 
     /// Renames only the addresses in which a set differs from the base, if those are few.
     fn rename_from_base(&self, dependencies: &Dependencies) -> Option<Dependencies> {
-        let (before, after) = &self.base;
+        let before = &self.base_before;
+        let after = &self.base_after;
         // If two addresses of the base have become one, leaving out either must not remove it.
         if before.len() != after.len() || before.len().abs_diff(dependencies.len()) > FEW {
             return None;
         }
-        let (added, removed) = (
-            dependencies.difference(before),
-            before.difference(dependencies),
-        );
-        (removed.len() <= FEW).then(|| {
-            removed
-                .iter()
-                .fold(after.clone(), |all, old| {
-                    all.without(self.final_address(old))
-                })
-                .union(&self.rename_each(&added))
-        })
+
+        let added = dependencies.difference(before);
+        let removed = before.difference(dependencies);
+        if removed.len() > FEW {
+            return None;
+        }
+
+        let mut renamed = after.clone();
+        for old in removed.iter() {
+            renamed = renamed.without(self.final_address(old));
+        }
+        Some(renamed.union(&self.rename_each(&added)))
     }
 
     fn rename_each<'a>(&self, addresses: impl IntoIterator<Item = &'a Address>) -> Dependencies {
@@ -526,16 +534,17 @@ impl<'m> DependencyRenamer<'m> {
 
     /// The address of a record after all moves.
     fn final_address<'a>(&'a self, address: &'a Address) -> &'a Address {
-        let (mut at, mut after) = (address, 0);
-        while let Some(index) = self
-            .from
-            .get(at)
-            .and_then(|indexes| indexes.iter().find(|index| **index >= after))
-            && let Some((_, to)) = self.moves.get(*index)
+        let mut current = address;
+        // Moves happen in order, so a record is affected only by those after its previous move.
+        let mut next_move = 0;
+        while let Some(indexes) = self.moves_from.get(current)
+            && let Some(&index) = indexes.iter().find(|index| **index >= next_move)
+            && let Some((_, to)) = self.moves.get(index)
         {
-            (at, after) = (to, index + 1);
+            current = to;
+            next_move = index + 1;
         }
-        at
+        current
     }
 }
 

@@ -95,9 +95,13 @@ fn common_prefix_length(one: &str, other: &str) -> usize {
         .unwrap_or(0)
 }
 
+// The first byte of a head has these flags, the status (bits 2 and 3) and the kind (bits 4 and 5).
 const HAS_FINGERPRINT: u8 = 1;
 const HAS_DEPOSED: u8 = 2;
 const HAS_JUNCTION: u8 = 64;
+const STATUS_SHIFT: u8 = 2;
+const STATUS_MASK: u8 = 3;
+const KIND_SHIFT: u8 = 4;
 
 fn write_addresses(encoder: &mut Encoder, owner: &str, addresses: &[Address]) {
     encoder.list(addresses, |encoder, address| {
@@ -177,24 +181,28 @@ fn write_head(encoder: &mut Encoder, owner: &str, head: &Head) {
         Kind::Data => 1,
         Kind::Ephemeral => 2,
     };
-    let flags = if head.fingerprint.is_some() {
-        HAS_FINGERPRINT
-    } else {
-        0
-    } | if head.has_deposed { HAS_DEPOSED } else { 0 };
-    let junction = if matches!(head.dependencies.parts(), Parts::Junction(_)) {
-        HAS_JUNCTION
-    } else {
-        0
-    };
-    encoder.byte(flags | status << 2 | kind << 4 | junction);
+    let has_junction = matches!(head.dependencies.parts(), Parts::Junction(_));
+
+    let mut flags = (status << STATUS_SHIFT) | (kind << KIND_SHIFT);
+    if head.fingerprint.is_some() {
+        flags |= HAS_FINGERPRINT;
+    }
+    if head.has_deposed {
+        flags |= HAS_DEPOSED;
+    }
+    if has_junction {
+        flags |= HAS_JUNCTION;
+    }
+    encoder.byte(flags);
+
     if let Some(Fingerprint(bytes)) = head.fingerprint {
         encoder.raw(&bytes);
     }
     encoder.number(head.read_at.0);
-    match junction {
-        0 => write_addresses(encoder, owner, listed_addresses(&head.dependencies)),
-        _ => write_junction(encoder, &head.dependencies),
+    if has_junction {
+        write_junction(encoder, &head.dependencies);
+    } else {
+        write_addresses(encoder, owner, listed_addresses(&head.dependencies));
     }
 }
 
@@ -204,13 +212,13 @@ fn read_head(
     context: &DecodeContext<'_>,
 ) -> Result<Head, DecodeError> {
     let flags = decoder.byte()?;
-    let status = match flags >> 2 & 3 {
+    let status = match (flags >> STATUS_SHIFT) & STATUS_MASK {
         0 => Status::Ready,
         1 => Status::Tainted,
         2 => Status::Uncertain,
         _ => return Err(DecodeError("a status is unknown")),
     };
-    let kind = match (flags & !HAS_JUNCTION) >> 4 {
+    let kind = match (flags & !HAS_JUNCTION) >> KIND_SHIFT {
         0 => Kind::Resource,
         1 => Kind::Data,
         2 => Kind::Ephemeral,

@@ -87,21 +87,22 @@ fn expected_length(header: &[u8; LENGTH]) -> Option<u64> {
     if header.get(MAGIC.len())? & UNCLEAN != 0 {
         return None;
     }
-    let [page, header_pages, max_pages, full, trailing] = [
-        number(12)?,
-        number(16)?,
-        number(20)?,
-        number(24)?,
-        number(28)?,
-    ];
-    let full_pages = full.checked_mul(header_pages.checked_add(max_pages)?)?;
-    let trailing_pages = if trailing > 0 {
-        header_pages + trailing
+
+    let page_size = number(12)?;
+    let header_pages = number(16)?;
+    let max_pages = number(20)?;
+    let full_regions = number(24)?;
+    let trailing_data_pages = number(28)?;
+
+    // The file has one page for this header, the full regions, and possibly a shorter last region.
+    let full_pages = full_regions.checked_mul(header_pages.checked_add(max_pages)?)?;
+    let trailing_pages = if trailing_data_pages > 0 {
+        header_pages + trailing_data_pages
     } else {
         0
     };
     full_pages
         .checked_add(trailing_pages)?
         .checked_add(1)?
-        .checked_mul(page)
+        .checked_mul(page_size)
 }

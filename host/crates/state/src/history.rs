@@ -67,7 +67,11 @@ pub(crate) fn drop_until(write: &WriteTransaction, until: u64) -> Result<u64, St
     set_start(write, start)?;
     let junctions = JunctionCache::default();
     let mut tables = Tables::open(write, &junctions)?;
-    let (mut needed, mut next_address) = (BTreeSet::new(), String::new());
+
+    // Find the version of each address that was current at the start. The rows are read backwards,
+    // so that is the first one of the address that is not after the start.
+    let mut needed = BTreeSet::new();
+    let mut last_address = String::new();
     for row in tables.history.iter()?.rev() {
         let (key, entry) = row?;
         let (address, transaction) = key.value();

@@ -41,12 +41,12 @@ impl TableImage {
         transaction: &ReadTransaction,
         extent: ImageExtent,
     ) -> Result<Self, StorageFailure> {
+        let history_tables: &[&dyn ImageTable] = match extent {
+            ImageExtent::Current => &[],
+            ImageExtent::WithHistory => &HISTORY_TABLES,
+        };
         let mut encoder = Encoder::default();
-        for table in CURRENT_TABLES.iter().chain(
-            HISTORY_TABLES
-                .iter()
-                .filter(|_| extent == ImageExtent::WithHistory),
-        ) {
+        for table in CURRENT_TABLES.iter().chain(history_tables) {
             encoder.bytes(&table.dump(transaction)?);
         }
         Ok(Self(encoder.finish()))
@@ -126,7 +126,8 @@ impl<K: Key + Column, V: Column> ImageTable for TableDefinition<'_, K, V> {
 
     fn restore(&self, transaction: &WriteTransaction, rows: &[u8]) -> Result<(), StorageFailure> {
         transaction.delete_table(*self)?;
-        let (mut table, mut decoder) = (transaction.open_table(*self)?, Decoder::new(rows));
+        let mut table = transaction.open_table(*self)?;
+        let mut decoder = Decoder::new(rows);
         while !decoder.is_at_end() {
             let (key, value) = <(K, V)>::read(&mut decoder)
                 .map_err(StorageFailure::broken("a row", self.name()))?;

@@ -81,13 +81,14 @@ impl FileLock {
                         .map_err(|error| system_error("lock", state, &error))?;
                     return crate::open::repair(state).map(|()| held);
                 }
-                Err(TryLockError::WouldBlock)
-                    if begun.elapsed() < WAIT_FOR_WRITER
-                        || begun.elapsed() < WAIT_FOR_READERS && is_held_by_readers(&path) =>
-                {
+                Err(TryLockError::WouldBlock) => {
+                    let may_wait = begun.elapsed() < WAIT_FOR_WRITER
+                        || (begun.elapsed() < WAIT_FOR_READERS && is_held_by_readers(&path));
+                    if !may_wait {
+                        return Err(refused(state, &mut file));
+                    }
                     pause();
                 }
-                Err(TryLockError::WouldBlock) => return Err(refused(state, &mut file)),
                 Err(TryLockError::Error(error))
                     if error.kind() == std::io::ErrorKind::Unsupported =>
                 {
@@ -119,17 +120,24 @@ fn is_held_by_readers(path: &Path) -> bool {
     File::open(path).is_ok_and(|file| file.try_lock_shared().is_ok())
 }
 
+/// Blocks writers until it is dropped, if the lock file could be locked.
+pub(crate) struct PausedWriters {
+    _lock_file: Option<File>,
+}
+
 /// Briefly blocks writers, without recording a holder. Returns `None` if a writer is active.
-pub(crate) fn pause_writers(state: &Path) -> Option<Option<File>> {
+pub(crate) fn pause_writers(state: &Path) -> Option<PausedWriters> {
     // If the lock file is missing or cannot be opened, writers are not blocked. The copy is
     // verified anyway.
     let Ok(file) = File::open(path(state)) else {
-        return Some(None);
+        return Some(PausedWriters { _lock_file: None });
     };
     match file.try_lock_shared() {
-        Ok(()) => Some(Some(file)),
+        Ok(()) => Some(PausedWriters {
+            _lock_file: Some(file),
+        }),
         Err(TryLockError::WouldBlock) => None,
-        Err(TryLockError::Error(_)) => Some(None),
+        Err(TryLockError::Error(_)) => Some(PausedWriters { _lock_file: None }),
     }
 }
 

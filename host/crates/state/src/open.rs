@@ -302,9 +302,9 @@ pub(crate) fn replace_with(
     path: &Path,
     make: impl FnOnce(&Path) -> Result<(), StateError>,
 ) -> Result<(), StateError> {
-    let (new, failed) = (sidecar::path(path, ".pravo-new"), |error| {
-        system_error("create", path, &error)
-    });
+    let new = sidecar::path(path, ".pravo-new");
+    let failed = |error| system_error("create", path, &error);
+
     // An interrupted run may have left one behind. Unlike `.new`, this is not a suffix that a user
     // would choose.
     let _ = fs::remove_file(&new);

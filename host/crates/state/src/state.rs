@@ -396,7 +396,9 @@ impl StateStore for State {
             self.allow_writing()?;
             return upstream.lock(self, command);
         }
-        let (lock, view) = (self.lock_even_if_frozen(command)?, self.usable_view()?);
+
+        let lock = self.lock_even_if_frozen(command)?;
+        let view = self.usable_view()?;
         if let Backend::Tables(file) = &self.backend {
             self.recover_into(file, &view)?;
         }

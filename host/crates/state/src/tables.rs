@@ -131,7 +131,8 @@ pub(crate) fn dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
     addresses: &[&str],
 ) -> Result<BTreeSet<String>, redb::StorageError> {
-    let (mut found, mut visited_junctions) = (BTreeSet::new(), HashSet::new());
+    let mut found = BTreeSet::new();
+    let mut visited_junctions = HashSet::new();
     let mut to_visit: Vec<String> = addresses
         .iter()
         .map(|address| (*address).to_owned())

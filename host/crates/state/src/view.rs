@@ -108,10 +108,8 @@ impl View {
         let view = catch_panics(|| {
             let transaction = opened.begin()?;
             let key = Header::read(&transaction.open_table(META)?, PRUNED_FORMAT)?.key;
-            let (heads, records) = (
-                transaction.open_table(HEADS)?,
-                transaction.open_table(RECORDS)?,
-            );
+            let heads = transaction.open_table(HEADS)?;
+            let records = transaction.open_table(RECORDS)?;
             let junctions = optional(transaction.open_table(JUNCTIONS))?;
             Ok(Self {
                 transaction,
@@ -324,10 +322,7 @@ impl View {
         let history = self.transaction.open_table(HISTORY)?;
         let mut entries = Vec::new();
         for entry in self.transaction.open_table(WRITTEN)?.range((first, "")..)? {
-            let (key, ()) = {
-                let (key, value) = entry?;
-                (key, value.value())
-            };
+            let (key, _) = entry?;
             let (transaction, text) = key.value();
             if transaction > until {
                 break;

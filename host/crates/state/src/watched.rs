@@ -27,7 +27,8 @@ impl FileStamp {
     /// `None` if there is no file.
     pub(crate) fn of(path: &Path) -> Result<Option<Self>, StateError> {
         let read = File::open(path).and_then(|file| {
-            let (inode, mut header) = (file.metadata()?.ino(), Vec::new());
+            let inode = file.metadata()?.ino();
+            let mut header = Vec::new();
             file.take(HEADER_BYTES).read_to_end(&mut header)?;
             Ok(Self { inode, header })
         });

@@ -31,7 +31,14 @@ type Reply = oneshot::Sender<Result<(), StateError>>;
 
 enum Message {
     Commit(Vec<Change>, Vec<Annotation>, Reply),
-    Finish(TransactionRecord, Vec<Annotation>, Reply),
+    Finish(FinishRequest),
+}
+
+/// The request to end the transaction.
+struct FinishRequest {
+    outcome: TransactionRecord,
+    annotations: Vec<Annotation>,
+    reply: Reply,
 }
 
 /// The destination of commits. It holds the lock until it is dropped.
@@ -101,11 +108,10 @@ impl Writer {
             begun: Timestamp::now().0,
             ..TransactionRecord::default()
         };
-        let (calls, commits, (sender, receiver)) = (
-            Arc::new(calls),
-            Arc::new(AtomicU64::new(0)),
-            mpsc::channel(),
-        );
+
+        let calls = Arc::new(calls);
+        let commits = Arc::new(AtomicU64::new(0));
+        let (sender, receiver) = mpsc::channel();
         let journal = sink.journal().inspect(|journal| journal.begin(&begun));
         let thread = WriterThread {
             sink,
@@ -224,8 +230,14 @@ impl StateWriter for Writer {
         outcome: TransactionRecord,
         annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
-        self.send(|reply| Message::Finish(outcome, annotations, reply))
-            .await
+        self.send(|reply| {
+            Message::Finish(FinishRequest {
+                outcome,
+                annotations,
+                reply,
+            })
+        })
+        .await
     }
 }
 
@@ -241,9 +253,11 @@ struct WriterThread {
 
 impl WriterThread {
     fn run(mut self, receiver: &Receiver<Message>) {
-        let finished = self
-            .serve(receiver)
-            .map(|(outcome, annotations, reply)| (self.finish(outcome, annotations), reply));
+        let finished = self.serve(receiver).map(|request| {
+            let result = self.finish(request.outcome, request.annotations);
+            (result, request.reply)
+        });
+
         // After a failed commit, keep the notes, because there may be intents that could not be
         // withdrawn.
         if self.failed.is_none() {
@@ -259,17 +273,14 @@ impl WriterThread {
     }
 
     /// Writes commits until the transaction is finished or the writer is dropped.
-    fn serve(
-        &mut self,
-        receiver: &Receiver<Message>,
-    ) -> Option<(TransactionRecord, Vec<Annotation>, Reply)> {
+    fn serve(&mut self, receiver: &Receiver<Message>) -> Option<FinishRequest> {
         let mut finish = None;
         while finish.is_none() {
             let is_first = self.commits.load(Ordering::Relaxed) == 0;
-            let (mut commit, mut replies) = (
-                self.commit_of(is_first.then(|| self.begun.clone())),
-                Vec::new(),
-            );
+            let mut commit = self.commit_of(is_first.then(|| self.begun.clone()));
+            let mut replies = Vec::new();
+
+            // Wait for one message, and then add all others that have already arrived.
             for message in std::iter::once(receiver.recv().ok()?)
                 .chain(receiver.try_iter())
                 .take(MAX_BATCH)
@@ -280,8 +291,8 @@ impl WriterThread {
                         commit.annotations.extend(annotations);
                         replies.push(reply);
                     }
-                    Message::Finish(outcome, annotations, reply) => {
-                        finish = Some((outcome, annotations, reply));
+                    Message::Finish(request) => {
+                        finish = Some(request);
                         break;
                     }
                 }
@@ -289,9 +300,9 @@ impl WriterThread {
             if !replies.is_empty() {
                 let result = self.commit(commit);
                 // A caller that has stopped waiting does not need the result.
-                replies
-                    .into_iter()
-                    .for_each(|reply| _ = reply.send(result.clone()));
+                for reply in replies {
+                    let _ = reply.send(result.clone());
+                }
             }
         }
         finish
@@ -336,7 +347,9 @@ impl WriterThread {
     }
 
     fn check_for_loss(&self) {
-        if let Some(journal) = self.sink.journal().filter(|_| self.sink.has_lost_commits()) {
+        if let Some(journal) = self.sink.journal()
+            && self.sink.has_lost_commits()
+        {
             journal.mark_lost();
         }
     }

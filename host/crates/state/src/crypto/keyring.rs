@@ -24,16 +24,15 @@ impl Keyring {
     pub(super) fn new(seals: &Seals, secrets: &[&[u8]]) -> Result<Self, StateError> {
         let mut encoder = Encoder::default();
         encoder.list(&seals.all().collect::<Vec<_>>(), |encoder, seal| {
-            encoder.option(
-                if let Seal::Encryption(key) = seal {
-                    Some(**key)
-                } else {
-                    None
-                },
-                Encoder::array,
-            );
+            let key = match seal {
+                Seal::Encryption(key) => Some(**key),
+                Seal::Checksum => None,
+            };
+            encoder.option(key, Encoder::array);
         });
-        let (plain, salt) = (Zeroizing::new(encoder.finish()), random()?);
+        let plain = Zeroizing::new(encoder.finish());
+
+        let salt = random()?;
         let slots = secrets
             .iter()
             .map(|secret| derive(secret, &salt)?.seal(CONTEXT, &plain))

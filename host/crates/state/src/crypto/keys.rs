@@ -94,13 +94,14 @@ impl Keys {
         }
         let mut available = Vec::new();
         for (index, (source, secret)) in self.sources.iter().enumerate() {
-            if (secret.get().is_some() || !matches!(source, KeySource::Command(_)))
-                && let Ok(secret) = self.secret(source, secret)
-            {
+            let needs_command = secret.get().is_none() && matches!(source, KeySource::Command(_));
+            if !needs_command && let Ok(secret) = self.secret(source, secret) {
                 available.push(self.stretch(keyring, index, secret)?);
             }
         }
-        Ok(keyring.slots_beyond(&available) > self.sources.len() - available.len())
+
+        let unavailable = self.sources.len() - available.len();
+        Ok(keyring.slots_beyond(&available) > unavailable)
     }
 
     /// Creates a keyring that each of the keys opens. Returns `None` if the seals contain no key.
@@ -114,13 +115,13 @@ impl Keys {
     pub(crate) fn all(&self) -> Result<Vec<&[u8]>, StateError> {
         let help = "To encrypt a state, every key in its encryption.keys must be available. After \
                     that, one is enough.";
-        let usable = |(source, secret): (_, Result<_, &str>)| {
-            self.check_repeatable(
-                source,
-                secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?,
-            )
-        };
-        self.secrets().map(usable).collect()
+        let mut secrets = Vec::new();
+        for (source, secret) in self.secrets() {
+            let secret =
+                secret.map_err(|why| state_error(StateErrorKind::System, why.to_owned(), help))?;
+            secrets.push(self.check_repeatable(source, secret)?);
+        }
+        Ok(secrets)
     }
 
     /// Runs a key's command again to check that its output is stable. Data that was encrypted with
@@ -153,12 +154,16 @@ impl Keys {
         }
         let mut reasons = Vec::new();
         for (index, (source, secret)) in self.secrets().enumerate() {
-            match secret.map(|secret| keyring.open(&self.stretch(keyring, index, secret)?)) {
-                Ok(opened) => match opened? {
-                    Some(seals) => return Ok(seals),
-                    None => reasons.push(format!("{} is the wrong key", describe(source))),
-                },
-                Err(why) => reasons.push(why.to_owned()),
+            let secret = match secret {
+                Ok(secret) => secret,
+                Err(why) => {
+                    reasons.push(why.to_owned());
+                    continue;
+                }
+            };
+            match keyring.open(&self.stretch(keyring, index, secret)?)? {
+                Some(seals) => return Ok(seals),
+                None => reasons.push(format!("{} is the wrong key", describe(source))),
             }
         }
         let help = "Provide a key that it was encrypted with. To add a new key, run pravo state \

@@ -22,13 +22,13 @@ const PUT_INSTANCE: u8 = 6;
 const REMOVE_INSTANCE: u8 = 7;
 
 pub(crate) fn write_commit(encoder: &mut Encoder, commit: &Commit) {
-    let (mut seen, mut junctions) = (HashSet::new(), Vec::new());
-    commit
-        .changes
-        .iter()
-        .filter_map(dependencies)
-        .for_each(|set| collect_junctions(set, &mut seen, &mut junctions));
+    let mut seen = HashSet::new();
+    let mut junctions = Vec::new();
+    for set in commit.changes.iter().filter_map(dependencies) {
+        collect_junctions(set, &mut seen, &mut junctions);
+    }
     encoder.list(&junctions, |encoder, halves| encoder.bytes(halves));
+
     encoder.number(commit.transaction);
     encoder.option(commit.image.as_ref(), |encoder, image| {
         encoder.bytes(&image.0)
@@ -142,7 +142,8 @@ fn read_change(
     decoder: &mut Decoder<'_>,
     context: &DecodeContext<'_>,
 ) -> Result<Change, DecodeError> {
-    let (tag, address) = (decoder.byte()?, read_address(decoder)?);
+    let tag = decoder.byte()?;
+    let address = read_address(decoder)?;
     Ok(match tag {
         PUT => Change::Put(Box::new(read_record(decoder, address, context)?)),
         REMOVE => Change::Remove(address),

@@ -31,7 +31,8 @@ pub(crate) struct Purged {
 }
 
 pub(crate) fn purge(write: &WriteTransaction, secret: &Secret) -> Result<Purged, StorageFailure> {
-    let (junctions, mut purged) = (JunctionCache::default(), Purged::default());
+    let junctions = JunctionCache::default();
+    let mut purged = Purged::default();
     let mut tables = Tables::open(write, &junctions)?;
     let used = purged.check_records(&tables, secret)?;
     purged.remove_instances(&mut tables, &used, secret)?;
@@ -76,19 +77,19 @@ fn redact_reports(write: &WriteTransaction, secret: &Secret) -> Result<(), Stora
             });
         }
     }
-    let (mut annotations, mut redacted) = (write.open_table(ANNOTATIONS)?, Vec::new());
+
+    let mut annotations = write.open_table(ANNOTATIONS)?;
+    let mut redacted = Vec::new();
     for row in annotations.iter()? {
         let (name, value) = row?;
         if let Some((key, _)) = AnnotationKey::in_history(name.value())
             && secret.is_in(value.value())
             && let Ok(mut report) = serde_json::from_slice::<serde_json::Value>(value.value())
         {
-            match (
-                key,
-                report
-                    .get_mut("instances")
-                    .and_then(|kept| kept.as_array_mut()),
-            ) {
+            let instances = report
+                .get_mut("instances")
+                .and_then(|kept| kept.as_array_mut());
+            match (key, instances) {
                 (AnnotationKey::Ledger(_), Some(kept)) => {
                     kept.retain(|instance| !secret.is_in(instance.to_string()))
                 }
@@ -110,7 +111,9 @@ fn in_an_address() -> String {
 
 impl Purged {
     fn obstacle_if(&mut self, holds_secret: bool, describe: impl FnOnce() -> String) {
-        self.obstacles.extend(holds_secret.then(describe));
+        if holds_secret {
+            self.obstacles.insert(describe());
+        }
     }
 
     /// Checks the current records and open intents, and returns the provider instances that they
@@ -132,16 +135,15 @@ impl Purged {
             used.insert(record.instance);
         };
         for address in tables.addresses()? {
-            tables
-                .record(&address)?
-                .into_iter()
-                .for_each(|record| check(record, "the current record of"));
+            if let Some(record) = tables.record(&address)? {
+                check(record, "the current record of");
+            }
         }
-        tables
-            .open_intents()?
-            .into_iter()
-            .filter_map(|(_, intent)| intent.record)
-            .for_each(|record| check(*record, "the unfinished change of"));
+        for (_, intent) in tables.open_intents()? {
+            if let Some(record) = intent.record {
+                check(*record, "the unfinished change of");
+            }
+        }
         Ok(used)
     }
 
@@ -219,12 +221,15 @@ impl Purged {
         write: &WriteTransaction,
         secret: &Secret,
     ) -> Result<(), StorageFailure> {
-        let (mut annotations, mut redacted) = (write.open_table(ANNOTATIONS)?, Vec::new());
+        let mut annotations = write.open_table(ANNOTATIONS)?;
+        let mut redacted = Vec::new();
         for row in annotations.iter()? {
             let (name, value) = row?;
-            let imported = ImportedObject::from_annotation(name.value(), value.value());
-            let imported = imported.filter(|imported| is_in_object(&imported.object, secret));
-            redacted.extend(imported.map(|imported| (name.value().to_owned(), imported)));
+            if let Some(imported) = ImportedObject::from_annotation(name.value(), value.value())
+                && is_in_object(&imported.object, secret)
+            {
+                redacted.push((name.value().to_owned(), imported));
+            }
         }
         for (name, mut imported) in redacted {
             redact(&mut imported.object, secret);
@@ -290,8 +295,9 @@ fn redact(object: &mut Object, secret: &Secret) {
 /// Replaces the JSON strings that contain the secret. The JSON is not parsed, so numbers keep all
 /// their digits.
 fn without_strings(json: &[u8], secret: &Secret) -> Vec<u8> {
-    let (mut redacted, mut string_start, mut is_escaped) =
-        (Vec::with_capacity(json.len()), None, false);
+    let mut redacted = Vec::with_capacity(json.len());
+    let mut string_start = None;
+    let mut is_escaped = false;
     for &byte in json {
         redacted.push(byte);
         if byte == b'"' && !is_escaped {

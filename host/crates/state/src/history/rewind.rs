@@ -34,7 +34,10 @@ pub(crate) fn rewind(
     }
     let junctions = JunctionCache::default();
     let mut tables = Tables::open(write, &junctions)?;
-    let (mut earlier, mut mixed) = (BTreeMap::<Address, AddressHistory>::new(), BTreeSet::new());
+
+    // Cut each history off at `at`, and file it under the address that the record had then.
+    let mut earlier = BTreeMap::<Address, AddressHistory>::new();
+    let mut mixed = BTreeSet::new();
     for (address, mut past) in read_histories(&tables)? {
         let is_mixed = past.drop_foreign_removal(at, tables.record(&address)?.is_some());
         let later_moves = past.moves.split_off(&(at + 1));
@@ -179,24 +182,23 @@ fn follow_moves(all: &mut BTreeMap<Address, AddressHistory>) {
                 .insert(*transaction, address.clone());
         }
     }
-    for past in all.values_mut().filter(|_| !moves.is_empty()) {
+    if moves.is_empty() {
+        return;
+    }
+
+    for past in all.values_mut() {
         if let Some((written, Some(record))) = past.versions.iter_mut().next_back() {
-            let moved = |old: &Address| {
-                Some(
-                    moves
-                        .get(old)?
-                        .range(written.saturating_add(1)..)
-                        .next()?
-                        .1
-                        .clone(),
-                )
+            let new_address = |old: &Address| {
+                let (_, new) = moves.get(old)?.range(written.saturating_add(1)..).next()?;
+                Some(new.clone())
             };
-            let renamed = record
+            let renamed: Dependencies = record
                 .head
                 .dependencies
                 .iter()
-                .map(|old| moved(old).unwrap_or_else(|| old.clone()));
-            record.head.dependencies = Dependencies::from_iter(renamed);
+                .map(|old| new_address(old).unwrap_or_else(|| old.clone()))
+                .collect();
+            record.head.dependencies = renamed;
         }
     }
 }

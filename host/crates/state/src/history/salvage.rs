@@ -59,7 +59,8 @@ pub(crate) fn salvage(
         .into_iter()
         .map(|address| Change::Put(Box::new(lost_version(address))))
         .collect();
-    let (replayed, mut junctions) = (in_memory([0; 32])?, JunctionCache::default());
+    let replayed = in_memory([0; 32])?;
+    let mut junctions = JunctionCache::default();
     let mut commits = std::iter::once(Commit {
         transaction: start,
         changes: placeholders,
@@ -84,7 +85,10 @@ pub(crate) fn salvage(
 
 /// The addresses that may have had an object before their first change.
 fn changed_from_unknown(commits: &[Commit]) -> BTreeSet<Address> {
-    let (mut seen, mut unknown, mut creating) = (BTreeSet::new(), BTreeSet::new(), HashMap::new());
+    let mut seen = BTreeSet::new();
+    let mut unknown = BTreeSet::new();
+    // For each address, the last transaction that has opened an intent to create it.
+    let mut creating = HashMap::new();
     for commit in commits {
         for change in &commit.changes {
             let (address, is_new) = match change {

@@ -62,16 +62,20 @@ impl Secret {
     pub(crate) fn is_in(&self, bytes: impl AsRef<[u8]>) -> bool {
         let mut text = bytes.as_ref().to_vec();
         for _ in 0..MAX_NESTING {
-            if self.is_literally_in(&text)
-                || text.contains(&b'%')
-                    && self.is_literally_in(&percent_decode(&text).collect::<Vec<_>>())
+            if self.is_literally_in(&text) {
+                return true;
+            }
+            if text.contains(&b'%')
+                && self.is_literally_in(&percent_decode(&text).collect::<Vec<_>>())
             {
                 return true;
             }
-            match unescaped(&text) {
-                inner if inner.len() < text.len() => text = inner,
-                _ => break,
+
+            let inner = unescaped(&text);
+            if inner.len() >= text.len() {
+                break;
             }
+            text = inner;
         }
         false
     }

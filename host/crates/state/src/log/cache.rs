@@ -44,10 +44,11 @@ impl Cache {
     }
 
     fn path(&self, name: &str) -> Option<PathBuf> {
-        let file = entry_number(name).map(|number| number.to_string());
-        Some(self.0.as_ref()?.join(
-            file.or_else(|| Some(name.strip_prefix(SNAPSHOTS)?.strip_prefix('/')?.to_owned()))?,
-        ))
+        let file = match entry_number(name) {
+            Some(number) => number.to_string(),
+            None => name.strip_prefix(SNAPSHOTS)?.strip_prefix('/')?.to_owned(),
+        };
+        Some(self.0.as_ref()?.join(file))
     }
 
     pub(super) fn get(&self, name: &str) -> Option<Vec<u8>> {
@@ -122,7 +123,11 @@ fn set_aside(path: &Path) {
 
 fn former_number(name: &str) -> Option<u64> {
     let (number, hash) = name.split_once('.')?;
-    number.parse().ok().filter(|_| is_hash(hash))
+    if is_hash(hash) {
+        number.parse().ok()
+    } else {
+        None
+    }
 }
 
 fn is_hash(name: &str) -> bool {

@@ -32,7 +32,9 @@ impl LogSession {
             self.replica.manifest.snapshot.clone()
         };
         self.publish(written, obsolete, |manifest| {
-            (manifest.snapshot, manifest.segments, manifest.awaited) = (snapshot, segments, None)
+            manifest.snapshot = snapshot;
+            manifest.segments = segments;
+            manifest.awaited = None;
         })
     }
 
@@ -42,7 +44,8 @@ impl LogSession {
     ) -> Result<String, StateError> {
         let name = snapshot_name(self.replica.tip.number, &random_id()?);
         let snapshot = self.replica.tip.snapshot(&self.image()?);
-        (self.replica.snapshot_cost, self.replica.entries_cost) = (snapshot.len(), 0);
+        self.replica.snapshot_cost = snapshot.len();
+        self.replica.entries_cost = 0;
         self.store(&name, snapshot, None)?;
         written.push(name.clone());
         Ok(name)
@@ -80,14 +83,9 @@ impl LogSession {
     /// same folder, so an object counts only if it is named like a snapshot and has this log's
     /// seal.
     pub(super) fn orphans(&self) -> Result<Vec<String>, StateError> {
+        let names = self.log.client.list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?;
         let mut own = Vec::new();
-        for name in self
-            .log
-            .client
-            .list(SNAPSHOTS, format!("{SNAPSHOTS}/0"))?
-            .into_iter()
-            .filter(|name| is_snapshot_name(name))
-        {
+        for name in names.into_iter().filter(|name| is_snapshot_name(name)) {
             let is_sealed =
                 |object: StoredObject| self.replica.open(&self.log, &name, &object.bytes).is_ok();
             if !self.replica.manifest.objects().any(|named| *named == name)

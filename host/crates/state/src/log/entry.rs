@@ -86,7 +86,8 @@ impl LogTip {
         if decoder.array()? != self.hash {
             return Err(DecodeError("it does not follow the entry before it"));
         }
-        let (_run, commit) = (decoder.text()?, read_commit(&mut decoder)?);
+        let _run = decoder.text()?;
+        let commit = read_commit(&mut decoder)?;
         decoder.finish().map(|()| commit)
     }
 

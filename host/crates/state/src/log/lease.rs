@@ -112,17 +112,17 @@ impl LeaseStore {
         if before.as_ref().is_some_and(|status| !status.lapsed) {
             return Err(self.refusal(before));
         }
-        let (sent, bytes, is_first) = (uptime(), self.bytes(Some(holder))?, found.is_none());
-        let mut version =
-            match self
-                .client
-                .put(LEASE, bytes.clone(), found.map(|found| found.version))?
-            {
-                PutOutcome::Written(version) => version,
-                PutOutcome::Conflict(winner) => {
-                    return Err(self.refusal(self.status_of(winner.as_ref())?));
-                }
-            };
+
+        let sent = uptime();
+        let bytes = self.bytes(Some(holder))?;
+        let is_first = found.is_none();
+        let expected = found.map(|found| found.version);
+        let mut version = match self.client.put(LEASE, bytes.clone(), expected)? {
+            PutOutcome::Written(version) => version,
+            PutOutcome::Conflict(winner) => {
+                return Err(self.refusal(self.status_of(winner.as_ref())?));
+            }
+        };
         if is_first {
             version = self.probe_true_condition(&bytes, version)?;
         }
@@ -213,15 +213,15 @@ impl LeaseStore {
             return Ok(None);
         };
         let holder = self.status_of(Some(&found))?.map(|status| status.holder);
-        match self.rewrite(
-            holder.as_ref().map_or("", |holder| &holder.origin.run),
-            found.version,
-            None,
-        )? {
-            Some(_) => Ok(holder),
-            None => self
-                .status()?
-                .map_or(Ok(None), |next| Err(self.refusal(Some(next)))),
+        let run = holder.as_ref().map_or("", |holder| &holder.origin.run);
+        if self.rewrite(run, found.version, None)?.is_some() {
+            return Ok(holder);
+        }
+
+        // That run has lost or released the lease in the meantime.
+        match self.status()? {
+            Some(next) => Err(self.refusal(Some(next))),
+            None => Ok(None),
         }
     }
 
@@ -264,7 +264,8 @@ impl HeldLease {
     /// Returns `false` if the lease is no longer this run's. An expired one can be renewed, because
     /// whoever takes it over changes its version.
     fn renew(&self) -> bool {
-        let (mut version, sent) = (locked(&self.version), uptime());
+        let mut version = locked(&self.version);
+        let sent = uptime();
         let run = &self.holder.origin.run;
         let Ok(renewed) = self
             .leases
@@ -272,9 +273,18 @@ impl HeldLease {
         else {
             return true;
         };
+
         let mut until = locked(&self.until);
-        *until = until.and(renewed.as_ref()).map(|_| sent + self.leases.term);
-        renewed.map(|renewed| *version = renewed).is_some()
+        let Some(renewed) = renewed else {
+            *until = None;
+            return false;
+        };
+        // Once a call has been refused, a renewal does not make the lease valid again.
+        if until.is_some() {
+            *until = Some(sent + self.leases.term);
+        }
+        *version = renewed;
+        true
     }
 
     fn renew_until(&self, stopped: &mpsc::Receiver<()>) {
@@ -341,7 +351,8 @@ pub(crate) struct Lease {
 
 impl Lease {
     fn start(held: HeldLease) -> Result<Self, StateError> {
-        let (held, (stop, stopped)) = (Arc::new(held), mpsc::channel());
+        let held = Arc::new(held);
+        let (stop, stopped) = mpsc::channel();
         let validity = LeaseValidity(held.clone());
         let thread = std::thread::Builder::new()
             .name("pravo-lease".to_owned())

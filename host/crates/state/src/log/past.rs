@@ -9,6 +9,7 @@ use super::entry::{LogTip, entry_name};
 use super::replica::Replica;
 use super::rescue::offer_rescue;
 use super::walk::EntryWalk;
+use crate::commit::Commit;
 use crate::error::state_error;
 use crate::history::salvage;
 use crate::image::TableImage;
@@ -16,6 +17,12 @@ use crate::junctions::JunctionCache;
 use crate::open::ReadHandle;
 use crate::operator::Warning;
 use crate::view::{View, ViewSource};
+
+/// The last gap in a log, and the commits after it.
+struct GapInHistory {
+    last_missing: u64,
+    later_commits: Vec<Commit>,
+}
 
 impl Log {
     /// Returns the state at `tip` with its history. `current` returns the same state without
@@ -35,9 +42,12 @@ impl Log {
     /// Replays the log up to the end of a transaction. `None` if entries are missing, or if the log
     /// begins later because the state was moved, restored or pruned.
     pub(crate) fn replay_until(&self, transaction: u64) -> Result<Option<View>, StateError> {
-        let (replica, mut junctions) = (Replica::empty(self)?, JunctionCache::default());
+        let replica = Replica::empty(self)?;
+        let mut junctions = JunctionCache::default();
         let tables = self.catch_panics(|| Ok(replica.database.begin_write()?))?;
-        let (first, mut tip) = (replica.manifest.first, replica.tip);
+
+        let first = replica.manifest.first;
+        let mut tip = replica.tip;
         for entry in EntryWalk::new(self, &replica, first..=replica.last_number(self)?) {
             let (number, entry) = entry?;
             if number != tip.number + 1 {
@@ -77,31 +87,40 @@ impl Log {
                 "Run the command again.",
             ));
         }
-        let (transaction, mut junctions) = (
-            self.catch_panics(|| Ok(replica.database.begin_write()?))?,
-            JunctionCache::default(),
-        );
+
+        let transaction = self.catch_panics(|| Ok(replica.database.begin_write()?))?;
+        let mut junctions = JunctionCache::default();
         let first = replica.manifest.first;
-        // The last missing entry, and the commits after it.
-        let (mut tip, mut gap) = (replica.tip, None);
+        let mut tip = replica.tip;
+        let mut gap = None;
         for entry in EntryWalk::new(self, replica, first..=end.number).with_known_end() {
             let (number, entry) = entry?;
             if number > tip.number + 1 {
-                gap = Some((number - 1, Vec::new()));
+                gap = Some(GapInHistory {
+                    last_missing: number - 1,
+                    later_commits: Vec::new(),
+                });
             }
             if number > tip.number + 1 || number == first {
                 tip = LogTip::before(number, &entry);
             }
             let commit = replica.commit_after(self, tip, &entry)?;
             tip = tip.after(&entry);
-            gap.take_if(|_| commit.image.is_some());
+
+            // An image replaces all tables, so the entries before it are not needed.
+            if commit.image.is_some() {
+                gap = None;
+            }
             match &mut gap {
-                Some((_, commits)) => commits.push(commit),
+                Some(gap) => gap.later_commits.push(commit),
                 None => self.catch_panics(|| commit.apply(&transaction, &mut junctions))?,
             }
         }
         if tip.number < end.number {
-            gap = Some((end.number, Vec::new()));
+            gap = Some(GapInHistory {
+                last_missing: end.number,
+                later_commits: Vec::new(),
+            });
         } else if tip != end {
             return Err(self.damaged(format!(
                 "{} is not the entry that was read before",
@@ -109,16 +128,20 @@ impl Log {
             )));
         }
         self.catch_panics(|| Ok(transaction.commit()?))?;
-        let Some((missing, commits)) = gap else {
+        let Some(GapInHistory {
+            last_missing,
+            later_commits,
+        }) = gap
+        else {
             return replica.view(self, ViewSource::Whole);
         };
         let current = current()?;
-        let (database, start) = self.catch_panics(|| salvage(&current, commits))?;
+        let (database, start) = self.catch_panics(|| salvage(&current, later_commits))?;
         if start > 0 {
             let message = format!(
                 "the state {} has lost {}: its history starts after transaction {start}",
                 self.client.state,
-                entry_name(missing)
+                entry_name(last_missing)
             );
             let help = "The current records are complete. Restore the missing objects, or discard \
                         that history with pravo state prune --before";

@@ -28,13 +28,8 @@ impl Log {
     pub(crate) fn rekey(self: &Arc<Self>, command: &str, seal: Seal) -> Result<(), StateError> {
         let mut session = LogSession::lock(self, command)?;
         let entries = session.replica.manifest.erased + 1..session.replica.tip.number + 1;
-        let mut segments: Vec<String> = session
-            .replica
-            .manifest
-            .segments
-            .iter()
-            .map(|segment| segment.name.clone())
-            .collect();
+        let mut segments = session.segment_names();
+
         // Check everything first: a damaged object would stop every attempt at the same point, with
         // the keys half changed.
         in_parallel(entries.clone(), |name| {
@@ -46,13 +41,7 @@ impl Log {
         if segments.iter().any(|name| self.is_unusable(name)) {
             // It must not stay behind with the earlier key.
             session.checkpoint(false)?;
-            segments = session
-                .replica
-                .manifest
-                .segments
-                .iter()
-                .map(|segment| segment.name.clone())
-                .collect();
+            segments = session.segment_names();
             segments
                 .iter()
                 .try_for_each(|name| session.unsealed(name).map(drop))?;
@@ -70,6 +59,14 @@ impl Log {
 }
 
 impl LogSession {
+    fn segment_names(&self) -> Vec<String> {
+        let segments = &self.replica.manifest.segments;
+        segments
+            .iter()
+            .map(|segment| segment.name.clone())
+            .collect()
+    }
+
     /// Returns the plaintext of an object, unless it is missing or pruned.
     fn unsealed(&self, name: &str) -> Result<Option<(Vec<u8>, Version)>, StateError> {
         let object = self
@@ -77,20 +74,18 @@ impl LogSession {
             .client
             .get(name)?
             .filter(|object| object.bytes != TOMBSTONE);
-        object
-            .map(|object| {
-                Ok((
-                    self.replica.open(&self.log, name, &object.bytes)?,
-                    object.version,
-                ))
-            })
-            .transpose()
+        let Some(object) = object else {
+            return Ok(None);
+        };
+        let plain = self.replica.open(&self.log, name, &object.bytes)?;
+        Ok(Some((plain, object.version)))
     }
 
     fn reseal(&self, name: &str) -> Result<(), StateError> {
-        self.unsealed(name)?.map_or(Ok(()), |(plain, version)| {
-            self.store(name, plain, Some(version))
-        })
+        match self.unsealed(name)? {
+            Some((plain, version)) => self.store(name, plain, Some(version)),
+            None => Ok(()),
+        }
     }
 
     fn use_seals(&mut self, seals: Seals) -> Result<(), StateError> {

@@ -41,10 +41,10 @@ impl Replica {
     /// Reads the log, continuing from an earlier replica if that is still valid.
     pub(super) fn load(log: &Log, earlier: Option<Self>) -> Result<Self, StateError> {
         let manifest = Manifest::read(log)?;
-        let fits = |Self { manifest: old, .. }: &Self| {
-            (&old.id, &old.keyring, old.first) == (&manifest.id, &manifest.keyring, manifest.first)
+        let is_same_log = |Self { manifest: old, .. }: &Self| {
+            old.id == manifest.id && old.keyring == manifest.keyring && old.first == manifest.first
         };
-        let mut replica = match earlier.filter(fits) {
+        let mut replica = match earlier.filter(is_same_log) {
             Some(earlier) => Self {
                 manifest,
                 ..earlier
@@ -65,10 +65,8 @@ impl Replica {
     fn of(log: &Log, manifest: Manifest) -> Result<Self, StateError> {
         // A cache from before the state was encrypted is removed even if no key is available.
         let cache = Cache::open(log, &manifest);
-        let (seals, database) = (
-            manifest.seals(log)?,
-            Arc::new(log.catch_panics(|| open::in_memory(log.new_key.get()))?),
-        );
+        let seals = manifest.seals(log)?;
+        let database = Arc::new(log.catch_panics(|| open::in_memory(log.new_key.get()))?);
         Ok(Self {
             database,
             tip: LogTip::at(manifest.first - 1),
@@ -109,7 +107,8 @@ impl Replica {
         log.catch_panics(|| {
             open::transact(&self.database, |transaction| image.restore(transaction))
         })?;
-        (self.tip, self.snapshot_cost) = (tip, bytes.len());
+        self.tip = tip;
+        self.snapshot_cost = bytes.len();
         Ok(())
     }
 
@@ -133,10 +132,8 @@ impl Replica {
         if last > 0 && self.manifest.version.is_none() {
             return Err(log.damaged("it has entries, but its manifest is missing"));
         }
-        let (transaction, mut junctions) = (
-            log.catch_panics(|| Ok(self.database.begin_write()?))?,
-            JunctionCache::default(),
-        );
+        let transaction = log.catch_panics(|| Ok(self.database.begin_write()?))?;
+        let mut junctions = JunctionCache::default();
         let before = self.clone();
         for entry in EntryWalk::new(log, &before, self.tip.number + 1..=last) {
             let (number, entry) = entry.map_err(offer_rescue)?;
@@ -204,9 +201,11 @@ impl Replica {
         may_be_cached: impl Fn(&str) -> bool,
     ) -> Result<Vec<Option<Vec<u8>>>, StateError> {
         let cached = |name: &String| {
-            may_be_cached(name)
-                .then(|| self.cached(log, name))
-                .flatten()
+            if may_be_cached(name) {
+                self.cached(log, name)
+            } else {
+                None
+            }
         };
         let mut found: Vec<_> = names.iter().map(cached).collect();
         let misses: Vec<_> = names

@@ -52,7 +52,9 @@ impl Log {
         else {
             return Ok(None);
         };
-        let (first, mut addresses) = (replica.tip.number + 1, BTreeSet::new());
+
+        let first = replica.tip.number + 1;
+        let mut addresses = BTreeSet::new();
         for entry in EntryWalk::new(self, replica, first..=replica.expected) {
             let (number, entry) = entry?;
             let commit = LogTip::before(number, &entry)
@@ -146,31 +148,36 @@ impl Replica {
     /// commits. A store that has gone back in time does not know that it lacks them. Runs that have
     /// only taken the lock since then have reused their numbers, but changed nothing.
     pub(super) fn continue_from_cache(&mut self, log: &Log) -> Result<Vec<Commit>, StateError> {
-        let (former, is_complete) = (
-            self.cache.former_entries(),
-            self.tip.number >= self.expected,
-        );
-        // The tips with the current tables, each with the empty entries of the cache that lead to it.
-        let mut tips = Vec::from_iter(
-            self.equal_tips(log)?
-                .into_iter()
-                .map(|tip| (tip, Vec::new())),
-        );
+        let former = self.cache.former_entries();
+        let is_complete = self.tip.number >= self.expected;
+
+        // The tips at which the tables are as they are now, each with the empty entries of the cache
+        // that lead to it.
+        let mut tips: Vec<_> = self
+            .equal_tips(log)?
+            .into_iter()
+            .map(|tip| (tip, Vec::new()))
+            .collect();
         let mut commits = Vec::new();
         while let Some((tip, before)) = tips.pop() {
-            let (number, name) = (tip.number + 1, entry_name(tip.number + 1));
+            let number = tip.number + 1;
+            let name = entry_name(number);
             let copies = (former.get(&number).into_iter().flatten())
                 .filter_map(|path| self.open(log, &name, &std::fs::read(path).ok()?).ok());
-            for entry in Vec::from_iter(self.cached(log, &name).into_iter().chain(copies)) {
+            let candidates: Vec<_> = self.cached(log, &name).into_iter().chain(copies).collect();
+            for entry in candidates {
                 let Ok(commit) = self.commit_after(log, tip, &entry) else {
                     continue;
                 };
-                let (next, mut entries) = (tip.after(&entry), before.clone());
+                let next = tip.after(&entry);
+                let mut entries = before.clone();
                 entries.push((number, entry));
                 if commit != Commit::default() {
                     locked(&log.rescued).extend(entries);
                     commits.push(commit);
-                    (self.tip, tips) = (next, vec![(next, Vec::new())]);
+                    // The tables have changed, so the search continues only from here.
+                    self.tip = next;
+                    tips = vec![(next, Vec::new())];
                     break;
                 } else if tips.iter().all(|(known, _)| *known != next) {
                     tips.push((next, entries));
@@ -186,7 +193,8 @@ impl Replica {
 
     /// The tip, and those before the empty entries that the log ends with.
     fn equal_tips(&self, log: &Log) -> Result<Vec<LogTip>, StateError> {
-        let (mut tip, mut tips) = (self.tip, vec![self.tip]);
+        let mut tip = self.tip;
+        let mut tips = vec![tip];
         while tip.number > self.manifest.first
             && let Some(Some(entry)) = self.fetch_readable(log, &[entry_name(tip.number)])?.pop()
             && let before = LogTip::before(tip.number, &entry)

@@ -30,7 +30,10 @@ impl LogSession {
             image: Some(image),
             ..Commit::default()
         })?;
-        let (first, mut written) = (self.replica.tip.number, Vec::new());
+
+        // Make the new entry the first one, and drop the earlier snapshots and segments.
+        let first = self.replica.tip.number;
+        let mut written = Vec::new();
         let earlier = self
             .orphans()?
             .into_iter()
@@ -38,14 +41,16 @@ impl LogSession {
             .collect();
         let snapshot = self.write_snapshot(&mut written)?;
         self.publish(written, earlier, |manifest| {
-            (manifest.first, manifest.snapshot, manifest.segments) =
-                (first, Some(snapshot), Vec::new())
+            manifest.first = first;
+            manifest.snapshot = Some(snapshot);
+            manifest.segments = Vec::new();
         })?;
         let unknown = in_parallel(self.replica.manifest.erased + 1..first, |name| {
             self.erase(name)
         })?;
         self.update_manifest(|manifest| {
-            (manifest.erased, manifest.is_pruning) = (first - 1, false)
+            manifest.erased = first - 1;
+            manifest.is_pruning = false;
         })?;
         Ok(unknown)
     }
@@ -74,7 +79,9 @@ impl LogSession {
     /// Gives a new log the ID of one that was lost or replaced, so that the saved results and
     /// caches of that log are found.
     pub(crate) fn adopt(&mut self, id: Option<String>) {
-        if let Some(id) = id.filter(|_| self.replica.manifest.version.is_none()) {
+        if let Some(id) = id
+            && self.replica.manifest.version.is_none()
+        {
             self.replica.manifest.id = id;
         }
     }
@@ -85,7 +92,8 @@ impl LogSession {
     pub(crate) fn skip_used_numbers(&mut self) {
         if self.replica.manifest.version.is_none() {
             let skipped = (Timestamp::now().0 / 10).clamp(1, MAX_FIRST);
-            (self.replica.manifest.first, self.replica.manifest.erased) = (skipped + 1, skipped);
+            self.replica.manifest.first = skipped + 1;
+            self.replica.manifest.erased = skipped;
             self.replica.tip = LogTip::at(skipped);
         }
     }
@@ -96,7 +104,8 @@ pub(super) fn in_parallel<T: Send>(
     numbers: Range<u64>,
     work: impl Fn(String) -> Result<Option<T>, StateError> + Sync,
 ) -> Result<Vec<T>, StateError> {
-    let (work, mut results) = (&work, Vec::new());
+    let work = &work;
+    let mut results = Vec::new();
     for first in numbers.clone().step_by(WINDOW) {
         let window: Result<Vec<_>, _> = std::thread::scope(|scope| {
             let threads: Vec<_> = (first..numbers.end)

@@ -55,10 +55,10 @@ impl LogSession {
         &self,
         written: &mut Vec<String>,
     ) -> Result<Vec<Segment>, StateError> {
-        let (mut segments, tip) = (
-            self.replica.manifest.segments.clone(),
-            self.replica.tip.number,
-        );
+        let mut segments = self.replica.manifest.segments.clone();
+        let tip = self.replica.tip.number;
+
+        // An unusable segment is written again, together with all later ones.
         let unusable = segments
             .iter()
             .position(|segment| self.log.is_unusable(&segment.name));
@@ -67,7 +67,7 @@ impl LogSession {
             .last()
             .map_or(self.replica.manifest.first, |segment| segment.last + 1);
         if matches!(self.log.locking, Locking::File(_))
-            || unusable.is_none() && first + MIN_ENTRIES > tip + 1
+            || (unusable.is_none() && first + MIN_ENTRIES > tip + 1)
         {
             return Ok(segments);
         }
@@ -78,13 +78,18 @@ impl LogSession {
         }) {
             first = absorbed.first;
         }
-        let (mut entries, mut bytes, mut previous_tip) = (Vec::new(), 0, None::<LogTip>);
+
+        let mut entries = Vec::new();
+        let mut bytes = 0;
+        let mut previous_tip: Option<LogTip> = None;
         for entry in EntryWalk::new(&self.log, &self.replica, first..=tip).with_known_end() {
             let (number, entry) = entry?;
-            let before = previous_tip.filter(|previous_tip| previous_tip.number + 1 == number);
+
+            // Entries may come from the cache, so check that their hashes form a chain up to the tip.
+            let before = previous_tip.filter(|previous| previous.number + 1 == number);
             let after = LogTip::before(number, &entry).after(&entry);
             if before.is_some_and(|before| !before.is_followed_by(&entry))
-                || number == tip && after != self.replica.tip
+                || (number == tip && after != self.replica.tip)
             {
                 self.replica.cache.clear();
                 return Err(self.log.damaged(format!(
@@ -98,7 +103,8 @@ impl LogSession {
                     written,
                 )?);
             }
-            (previous_tip, bytes) = (Some(after), bytes + entry.len());
+            previous_tip = Some(after);
+            bytes += entry.len();
             entries.push((number, entry));
         }
         segments.extend(self.write_segment(&entries, bytes, written)?);

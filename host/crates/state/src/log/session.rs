@@ -8,7 +8,7 @@ use pravo_model::state::{
 use redb::ReadableDatabase as _;
 
 use super::cache::Cache;
-use super::entry::entry_name;
+use super::entry::{LogTip, entry_name};
 use super::lease::{Lease, LeaseValidity};
 use super::manifest::{MANIFEST, Manifest};
 use super::replica::Replica;
@@ -105,7 +105,8 @@ impl LogSession {
         let view = self
             .replica
             .view(&self.log, crate::view::ViewSource::Whole)?;
-        let (mut changes, mut used_notes) = (Vec::new(), Vec::new());
+        let mut changes = Vec::new();
+        let mut used_notes = Vec::new();
         let mut intents = view.intents()?;
         intents.sort_by_key(|intent| intent.transaction);
         for of_run in intents.chunk_by(|one, other| one.transaction == other.transaction) {
@@ -187,8 +188,9 @@ impl LogSession {
         if let Err(error) = self.store_entry(&entry, &sealed) {
             self.has_lost_entries =
                 error.kind == StateErrorKind::Locked && !self.has_last_entry().unwrap_or(false);
-            // The junctions know of rows that are now rolled back.
-            (self.unconfirmed, self.junctions) = (Some((entry, sealed)), JunctionCache::default());
+            // The cache has junctions whose rows are now rolled back.
+            self.junctions = JunctionCache::default();
+            self.unconfirmed = Some((entry, sealed));
             return Err(error);
         }
         let mut known = locked(&log.known);
@@ -219,24 +221,16 @@ impl LogSession {
     /// While the lease holds, it is enough that the previous entry is still there. Unlike the manifest,
     /// that also reveals a store that has lost only the latest writes.
     fn store_entry(&self, entry: &[u8], sealed: &[u8]) -> Result<(), StateError> {
-        let (log, tip) = (&self.log, self.replica.tip.after(entry));
+        let log = &self.log;
+        let tip = self.replica.tip.after(entry);
         let name = entry_name(tip.number);
         let version = self.put(&name, sealed.to_vec(), None)?;
+
         if let Some(lease) = self.validity()
             && let is_continued = self.has_last_entry()?
             && !(is_continued && self.written.is_some() && lease.is_current())
         {
             let now = Manifest::read(log)?;
-            let is_followed = || {
-                let next = self
-                    .replica
-                    .fetch(log, &[entry_name(tip.number + 1)], |_| false);
-                next.is_ok_and(|mut next| {
-                    next.pop()
-                        .flatten()
-                        .is_some_and(|next| tip.is_followed_by(&next))
-                })
-            };
             if now.id != self.replica.manifest.id {
                 // The other log would treat this entry as corruption.
                 log.client.delete(name)?;
@@ -246,9 +240,9 @@ impl LogSession {
                     log.client.put(&name, TOMBSTONE.to_vec(), Some(version))?;
                 }
                 return Err(self.replaced());
-            } else if now.entries >= tip.number && !is_followed() {
+            } else if now.entries >= tip.number && !self.is_followed(tip) {
                 return Err(self.taken_over(&name));
-            } else if !is_continued && !is_followed() {
+            } else if !is_continued && !self.is_followed(tip) {
                 // Readers would stop at the gap before this entry.
                 log.client.delete(name)?;
                 return Err(went_back(log.name()));
@@ -256,6 +250,18 @@ impl LogSession {
         }
         self.replica.cache.put(&name, sealed);
         Ok(())
+    }
+
+    /// Whether the store has an entry that continues the log from `tip`. A failed read counts as no.
+    fn is_followed(&self, tip: LogTip) -> bool {
+        let name = entry_name(tip.number + 1);
+        let Ok(mut fetched) = self.replica.fetch(&self.log, &[name], |_| false) else {
+            return false;
+        };
+        fetched
+            .pop()
+            .flatten()
+            .is_some_and(|next| tip.is_followed_by(&next))
     }
 
     /// Whether the last entry that this session has written, if any, is still in the store.
@@ -373,10 +379,8 @@ impl StateLock for LogSession {
                 ..Commit::default()
             })?;
         }
-        let (transaction, notes) = (
-            self.next_transaction()?,
-            self.log.notes(&self.holder.origin.run),
-        );
+        let transaction = self.next_transaction()?;
+        let notes = self.log.notes(&self.holder.origin.run);
         let calls = std::fs::create_dir_all(self.log.local_directory())
             .and_then(|()| CallRecorder::begin(&notes, transaction));
         let calls =

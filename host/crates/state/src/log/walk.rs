@@ -53,11 +53,12 @@ impl<'a> EntryWalk<'a> {
     }
 
     fn read_some(&mut self) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
-        let (log, replica, first) = (self.log, self.replica, self.next);
-        if let Some(entry) = (Some(first) != self.uncached && !log.is_partial)
-            .then(|| replica.cached(log, &entry_name(first)))
-            .flatten()
-        {
+        let log = self.log;
+        let replica = self.replica;
+        let first = self.next;
+
+        let may_use_cache = Some(first) != self.uncached && !log.is_partial;
+        if may_use_cache && let Some(entry) = replica.cached(log, &entry_name(first)) {
             self.next += 1;
             return Ok(vec![(first, entry)]);
         }

@@ -86,7 +86,8 @@ impl LogSink {
     }
 
     fn append_patiently(&mut self, commit: &Commit) -> Result<(), StateError> {
-        let (client, outage) = (self.session.log.client.clone(), &self.outage);
+        let client = self.session.log.client.clone();
+        let outage = &self.outage;
         // Only a remote store can come back.
         if self.session.validity().is_some() {
             client.set_patience(Some(outage.clone()));

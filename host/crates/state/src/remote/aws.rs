@@ -82,7 +82,9 @@ fn open(
             .with_endpoint(endpoint(&url)?)
             .with_virtual_hosted_style_request(is_in_host);
     }
-    let (settings, environment) = (bucket.clone(), config.environment.clone());
+
+    let settings = bucket.clone();
+    let environment = config.environment.clone();
     let reload = Box::new(move || choose_login(&settings, read_config(&settings, &environment)?));
     let credentials = credentials(
         choose_login(bucket, config)?,

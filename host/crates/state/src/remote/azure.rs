@@ -74,9 +74,10 @@ struct Target {
 impl Target {
     fn new(bucket: &Bucket, config: &Config, environment: &Environment) -> Self {
         let account_of_cli = || {
-            environment
-                .value(&["AZURE_STORAGE_ACCOUNT"])
-                .filter(|_| !config.is_on(AzureConfigKey::UseEmulator))
+            if config.is_on(AzureConfigKey::UseEmulator) {
+                return None;
+            }
+            environment.value(&["AZURE_STORAGE_ACCOUNT"])
         };
         let account = bucket
             .account

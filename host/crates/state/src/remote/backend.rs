@@ -128,7 +128,8 @@ impl TerraformBackend {
             }
         };
         settings.finish()?;
-        let (place, advice) = (printable(&reader.place()), reader.advice());
+        let place = printable(&reader.place());
+        let advice = reader.advice();
         Ok(Self(
             StoreClient::of(reader, &place, TIMEOUT).with_backend_advice(advice),
         ))

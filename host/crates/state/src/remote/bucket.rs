@@ -112,13 +112,13 @@ impl ObjectStorage for BucketPrefix {
             version: found.meta.version.clone(),
         };
         // A missing Last-Modified is reported as 1970, and both times are truncated to seconds.
-        let now = found
-            .extensions
-            .get::<StoreTime>()
-            .filter(|_| found.meta.last_modified.timestamp() > 0);
-        let age = now
-            .and_then(|now| now.0.duration_since(found.meta.last_modified.into()).ok())
-            .unwrap_or_default();
+        let has_last_modified = found.meta.last_modified.timestamp() > 0;
+        let age = match found.extensions.get::<StoreTime>() {
+            Some(StoreTime(now)) if has_last_modified => now
+                .duration_since(found.meta.last_modified.into())
+                .unwrap_or_default(),
+            _ => Duration::ZERO,
+        };
         Ok(Some(StoredObject {
             bytes: found.bytes().await?.into(),
             version,

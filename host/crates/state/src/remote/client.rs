@@ -244,7 +244,9 @@ impl<Store: ?Sized> StoreClient<Store> {
         name: &str,
         attempt: impl Fn() -> F,
     ) -> Result<T, StoreFault> {
-        let (begun, mut pause, mut attempts) = (Instant::now(), FIRST_PAUSE, 0);
+        let begun = Instant::now();
+        let mut pause = FIRST_PAUSE;
+        let mut attempts = 0;
         loop {
             attempts += 1;
             tracing::debug!(request, name, attempts, "asking the backend");
@@ -277,7 +279,9 @@ impl<Store: ?Sized> StoreClient<Store> {
                 Err(StoreFault::Archived(_)) => return Err(StoreFault::Archived(name.to_owned())),
                 _ => return result,
             };
-            let (waited, patience) = (begun.elapsed(), locked(&self.patience).clone());
+
+            let waited = begun.elapsed();
+            let patience = locked(&self.patience).clone();
             let is_patient = patience.is_some_and(|patience| patience.keeps_trying(fault, waited));
             let may_retry = fault.is_transient()
                 && waited < self.timeout
@@ -301,10 +305,12 @@ impl<Store: ?Sized> StoreClient<Store> {
         let runtime = RUNTIME
             .as_ref()
             .map_err(|error| self.error(doing, StoreFault::Refused(error.to_string())))?;
-        let ((sender, receiver), request) = (mpsc::channel(), request(self.clone()));
+        let (sender, receiver) = mpsc::channel();
+        let request = request(self.clone());
         let interrupt = self.watch_first_contact();
         runtime.spawn(async move {
-            let (request, interrupt) = (pin!(request), pin!(interrupt));
+            let request = pin!(request);
+            let interrupt = pin!(interrupt);
             let result = match select(request, interrupt).await {
                 Either::Left((result, _)) => result,
                 Either::Right((fault, _)) => Err(fault),
@@ -321,14 +327,17 @@ impl<Store: ?Sized> StoreClient<Store> {
 
     /// Says that a store has not answered yet, and completes if the run is interrupted before it has.
     fn watch_first_contact(&self) -> BoxFuture<'static, StoreFault> {
-        let (operator, state) = (self.operator.clone(), self.state.clone());
+        let operator = self.operator.clone();
+        let state = self.state.clone();
         let has_answered = self.has_answered.clone();
         Box::pin(async move {
             tokio::time::sleep(SLOW_FIRST_CONTACT).await;
             let waiting = || {
-                operator
-                    .as_ref()
-                    .filter(|_| !has_answered.load(Ordering::Relaxed))
+                if has_answered.load(Ordering::Relaxed) {
+                    None
+                } else {
+                    operator.as_ref()
+                }
             };
             if let Some(operator) = waiting() {
                 operator.note(&format!(

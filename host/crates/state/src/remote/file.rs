@@ -118,7 +118,8 @@ impl ObjectStorage for FileObjects {
 
     async fn list(&self, folder: &str, after: &str) -> Result<Vec<String>, StoreFault> {
         // `0` is the character after `/`.
-        let (first, end) = (format!("{after}\0"), format!("{folder}0"));
+        let first = format!("{after}\0");
+        let end = format!("{folder}0");
         Ok(self.read(|table| {
             table
                 .range(first.as_str()..end.as_str())?

@@ -41,14 +41,16 @@ impl Request {
     /// What to grant. The query is not shown, because it may hold a signature.
     pub(super) fn advice(&self) -> String {
         let query = url::form_urlencoded::parse(self.uri.query().unwrap_or_default().as_bytes());
-        let query = Vec::from_iter(query);
+        let query: Vec<_> = query.collect();
         let parameter = |name| query.iter().find(|(key, _)| key == name);
         let is_listing = parameter("list-type").or(parameter("comp")).is_some();
         let key = match parameter("prefix") {
             Some((_, prefix)) if is_listing => prefix.clone(),
             _ => percent_decode_str(self.uri.path().trim_start_matches('/')).decode_utf8_lossy(),
         };
-        let (key, permission) = (printable(&key), self.permission(is_listing));
+
+        let key = printable(&key);
+        let permission = self.permission(is_listing);
         let mut advice = if is_listing {
             format!("The credentials need {permission} for the prefix {key:?}.")
         } else {

@@ -40,8 +40,10 @@ pub(super) struct KeyInBucket {
 
 impl KeyInBucket {
     pub(super) async fn search(&self) -> Vec<Trace> {
-        let (store, key) = (&*self.bucket, &self.key);
-        let (workspaces, azure_prefix) = (Path::from(WORKSPACES), format!("{key}{WORKSPACES}"));
+        let store = &*self.bucket;
+        let key = &self.key;
+        let workspaces = Path::from(WORKSPACES);
+        let azure_prefix = format!("{key}{WORKSPACES}");
         let parent = Path::from_iter(key.parts().take(key.parts().count().saturating_sub(1)));
         let first_azure = Path::parse(&azure_prefix).unwrap_or_else(|_| key.clone());
         let is_s3_workspace = |name: &str| name.splitn(3, '/').nth(2) == Some(key.as_ref());

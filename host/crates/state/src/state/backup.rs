@@ -49,6 +49,14 @@ pub struct Backup {
     pub gap: Option<Gap>,
 }
 
+/// What a backup file contains.
+struct BackupContents {
+    /// The ID of the log that the backup was taken from, if the state had one.
+    log_id: Option<String>,
+    image: TableImage,
+    last: TransactionId,
+}
+
 impl State {
     /// Returns the contents of a backup file and the last transaction in it. It takes no lock.
     ///
@@ -182,7 +190,11 @@ impl State {
         what: &str,
         mark: fn(Head) -> Head,
     ) -> Result<TransactionId, StateError> {
-        let (log_id, image, last) = self.read_backup(backup, what)?;
+        let BackupContents {
+            log_id,
+            image,
+            last,
+        } = self.read_backup(backup, what)?;
         let heads = crate::view::of_image(&image, what.as_ref())?
             .heads()?
             .into_iter();
@@ -242,11 +254,7 @@ impl State {
         ))
     }
 
-    fn read_backup(
-        &self,
-        backup: &[u8],
-        what: &str,
-    ) -> Result<(Option<String>, TableImage, TransactionId), StateError> {
+    fn read_backup(&self, backup: &[u8], what: &str) -> Result<BackupContents, StateError> {
         let Some(contents) = backup.strip_prefix(MAGIC.as_bytes()) else {
             return Err(match backup.strip_prefix(BACKUP_MAGIC) {
                 Some([b'2'..=b'9', ..]) => state_error(
@@ -268,7 +276,11 @@ impl State {
         let view = crate::view::of_image(&image, what.as_ref())?;
         view.records()?;
         let last = view.last_transaction()?.ok_or_else(|| damaged(what))?;
-        Ok((log_id, image, TransactionId(last.id)))
+        Ok(BackupContents {
+            log_id,
+            image,
+            last: TransactionId(last.id),
+        })
     }
 }
 

@@ -70,7 +70,8 @@ impl State {
         let view = self.usable_view()?;
         self.cutoff(&view, request)?;
         if request.dry_run {
-            return Ok(self.prepare_prune(&view, request, Origin::default())?.1);
+            let (_, pruned) = self.prepare_prune(&view, request, Origin::default())?;
+            return Ok(pruned);
         }
         drop(view);
         if let Storage::File(_) = self.storage() {
@@ -113,10 +114,9 @@ impl State {
         let old = view.transactions()?.into_iter().take_while(|run| {
             time_limit.is_some_and(|time_limit| run.ended.unwrap_or(run.begun) <= time_limit)
         });
-        Ok(old
-            .last()
-            .map_or(0, |run| run.id)
-            .max(request.before.unwrap_or(0).saturating_sub(1)))
+        let until_by_age = old.last().map_or(0, |run| run.id);
+        let until_by_number = request.before.unwrap_or(0).saturating_sub(1);
+        Ok(until_by_age.max(until_by_number))
     }
 
     /// The new tables, unless there is nothing to do.
@@ -136,7 +136,10 @@ impl State {
         if dropped == 0 && request.secret.is_none() && !is_unfinished {
             return Ok((None, Pruned::default()));
         }
-        let (transaction, now) = (self.last_transaction(view)? + 1, Timestamp::now().0);
+
+        // The prune is recorded as a transaction of its own.
+        let transaction = self.last_transaction(view)? + 1;
+        let now = Timestamp::now().0;
         let record = TransactionRecord {
             command: COMMAND.to_owned(),
             begun: now,
@@ -157,36 +160,23 @@ impl State {
         let edited = view.image()?.edited(|tables| {
             commit.apply(tables, &mut JunctionCache::default())?;
             let start = history::drop_until(tables, until)?;
-            Ok((
-                start,
-                request
-                    .secret
-                    .as_ref()
-                    .map(|secret| history::purge(tables, secret))
-                    .transpose()?
-                    .unwrap_or_default(),
-            ))
+            let purged = match &request.secret {
+                Some(secret) => history::purge(tables, secret)?,
+                None => Purged::default(),
+            };
+            Ok((start, purged))
         });
-        let (
-            image,
-            (
-                start,
-                Purged {
-                    redacted,
-                    instances,
-                    obstacles,
-                },
-            ),
-        ) = edited.map_err(|failure| failure.about(self.name.as_ref()))?;
-        if !obstacles.is_empty() {
-            return Err(still_held(&obstacles));
+        let (image, (start, purged)) =
+            edited.map_err(|failure| failure.about(self.name.as_ref()))?;
+        if !purged.obstacles.is_empty() {
+            return Err(still_held(&purged.obstacles));
         }
         let pruned = Pruned {
             is_rewritten: true,
             dropped,
             start,
-            purged: redacted,
-            kept_instances: instances,
+            purged: purged.redacted,
+            kept_instances: purged.instances,
             unknown_objects: Vec::new(),
         };
         Ok((Some(image), pruned))

@@ -33,7 +33,10 @@ impl State {
         if matches!(self.backend, Backend::Tables(_)) && self.kept_files()?.own.is_empty() {
             return Ok(Vec::new());
         }
-        let (_lock, mut left) = (self.lock(StateCommand::Recover.name())?, Vec::new());
+
+        // Taking the lock records every result that can be recorded.
+        let _lock = self.lock(StateCommand::Recover.name())?;
+        let mut left = Vec::new();
         for file in self.unrecorded(&self.view_even_if_frozen()?)? {
             left.extend(file.records()?);
             if discard {

@@ -37,7 +37,9 @@ impl State {
         target.keys().all()?;
         // Taking a lock writes to a log, so run all checks before that as well.
         self.progress(target)?;
-        let (lock, mut destination) = (self.lock_even_if_frozen(MOVE)?, target.exclusive(MOVE)?);
+
+        let lock = self.lock_even_if_frozen(MOVE)?;
+        let mut destination = target.exclusive(MOVE)?;
         let arrival = Arrival::Move {
             from: self.name.clone(),
         };
@@ -74,8 +76,10 @@ impl State {
             help: format!("{} {advice}", error.help).trim_start().to_owned(),
             ..error
         })?;
-        self.log_id()
-            .inspect(|id| remove_cache(&self.context.root, id));
+
+        if let Some(id) = self.log_id() {
+            remove_cache(&self.context.root, &id);
+        }
         Ok(())
     }
 
@@ -110,10 +114,9 @@ impl State {
                 error
             }
         })?;
-        let (has_same_key, target_last) = (
-            source_view.key() == target_view.key(),
-            target_view.last_transaction()?,
-        );
+
+        let has_same_key = source_view.key() == target_view.key();
+        let target_last = target_view.last_transaction()?;
         let is_free = match &target_last {
             None => true,
             // This is the frozen copy that remained when this state moved away from there.
@@ -155,12 +158,12 @@ impl State {
 
     /// The image that the destination receives, which is no longer frozen.
     fn unfrozen_image(&self) -> Result<TableImage, StateError> {
-        let (view, mut annotations) = (self.view_even_if_frozen()?, Frozen::annotation(None));
+        let view = self.view_even_if_frozen()?;
+        let mut annotations = Frozen::annotation(None);
         if let Some(id) = self.log_id() {
-            annotations.push(
-                AnnotationKey::EarlierLogs
-                    .set(Some(json_bytes(&(&earlier_logs(&view)? | &[id].into())))),
-            );
+            let mut logs = earlier_logs(&view)?;
+            logs.insert(id);
+            annotations.push(AnnotationKey::EarlierLogs.set(Some(json_bytes(&logs))));
         }
         self.annotated(&view, annotations)
     }

@@ -53,13 +53,21 @@ impl State {
             _ => self.lock_even_if_frozen(COMMAND)?,
         };
         let target_lock = target.lock(COMMAND)?;
-        let (source_view, target_view) =
-            (self.view_even_if_frozen()?, target.view_even_if_frozen()?);
+        let source_view = self.view_even_if_frozen()?;
+        let target_view = target.view_even_if_frozen()?;
+
+        // A frozen source is accepted only in order to finish the same transfer.
         let resumed_id = match &Frozen::of(self, &source_view)? {
             None => None,
             Some(Frozen::Giving {
-                id, from: a, to: b, ..
-            }) if (a, b) == (from, to) && target_view.annotation(&receipt(id))?.is_some() => {
+                id,
+                from: frozen_from,
+                to: frozen_to,
+                ..
+            }) if frozen_from == from
+                && frozen_to == to
+                && target_view.annotation(&receipt(id))?.is_some() =>
+            {
                 Some(id.clone())
             }
             Some(frozen) => return Err(frozen.refusal(self)),
@@ -85,6 +93,7 @@ impl State {
         }
         let arrivals = arrivals(records, &source_view, &target_view, from, to)?;
         drop((source_view, target_view));
+
         let source_writer = source_lock.write()?;
         if !is_taken {
             let target_writer = target_lock.write()?;
@@ -177,9 +186,11 @@ fn arrivals(
         .map(|record| record.address.clone())
         .collect();
     let moved = |address: &Address| {
-        address
-            .rebase(from, to)
-            .filter(|_| leaving.contains(address))
+        if leaving.contains(address) {
+            address.rebase(from, to)
+        } else {
+            None
+        }
     };
     let renamed = |address: &Address| address.rebase(from, to).unwrap_or_else(|| address.clone());
     let known: BTreeSet<Address> = target_view
@@ -201,7 +212,8 @@ fn arrivals(
         changes.push(Change::PutInstance(renamed(&address), Box::new(instance)));
     }
     for mut record in records {
-        (record.address, record.instance) = (renamed(&record.address), renamed(&record.instance));
+        record.address = renamed(&record.address);
+        record.instance = renamed(&record.instance);
         record.head.dependencies = record.head.dependencies.iter().filter_map(moved).collect();
         record.head.fingerprint = None;
         changes.push(Change::Put(Box::new(record)));

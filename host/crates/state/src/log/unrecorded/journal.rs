@@ -116,7 +116,8 @@ impl Journal {
     /// Notes that the state has everything.
     pub(crate) fn clear(&self) -> Result<(), StateError> {
         let entries = &mut *locked(&self.entries);
-        (entries.pending, entries.waiting) = (Vec::new(), Vec::new());
+        entries.pending = Vec::new();
+        entries.waiting = Vec::new();
         self.update_file(entries)
     }
 
@@ -148,15 +149,9 @@ impl Journal {
     /// Saves for the last time. If the disk is full, this waits for as long as the user lets it,
     /// because the results exist nowhere else.
     pub(crate) fn save_before_exit(&self) {
-        let (entries, operator) = (&mut *locked(&self.entries), &self.context.operator);
-        let is_disk_full = |saved: &io::Result<()>| {
-            saved.as_ref().is_err_and(|error| {
-                matches!(
-                    error.kind(),
-                    ErrorKind::StorageFull | ErrorKind::QuotaExceeded
-                )
-            })
-        };
+        let entries = &mut *locked(&self.entries);
+        let operator = &self.context.operator;
+
         let mut saved = self.save(entries);
         if is_disk_full(&saved) && !operator.is_interrupted() {
             operator.warn(Warning {
@@ -203,7 +198,8 @@ impl Journal {
     }
 
     fn save(&self, entries: &mut JournalContents) -> io::Result<()> {
-        let (own, file) = (entries.unrecorded(), self.file());
+        let own = entries.unrecorded();
+        let file = self.file();
         let is_needed = own.is_some();
         if is_needed || entries.is_on_disk {
             let mut runs = file.read().map_err(io::Error::other)?;
@@ -220,6 +216,15 @@ impl Journal {
     }
 }
 
+fn is_disk_full(saved: &io::Result<()>) -> bool {
+    saved.as_ref().is_err_and(|error| {
+        matches!(
+            error.kind(),
+            ErrorKind::StorageFull | ErrorKind::QuotaExceeded
+        )
+    })
+}
+
 impl JournalContents {
     /// `None` if no result is at stake.
     fn unrecorded(&self) -> Option<SavedRun> {
@@ -228,7 +233,8 @@ impl JournalContents {
             changes,
             ..Commit::default()
         };
-        let lost = self.stored.iter().filter(|_| self.is_lost).cloned();
+        let lost: &[Vec<Change>] = if self.is_lost { &self.stored } else { &[] };
+        let lost = lost.iter().cloned();
         let pending = self.pending.iter().map(|pending| Commit {
             annotations: pending.annotations.clone(),
             ..commit(without_intents(&pending.changes))
@@ -245,8 +251,9 @@ impl JournalContents {
     /// The addresses whose calls have changed their records, or else those whose intents have changed.
     fn results(&self, run: &SavedRun) -> Vec<Address> {
         let changed = run.changes().filter_map(written_address);
-        let mut addresses =
-            BTreeSet::from_iter(changed.filter(|address| self.started.contains(*address)));
+        let mut addresses: BTreeSet<_> = changed
+            .filter(|address| self.started.contains(*address))
+            .collect();
         if addresses.is_empty() {
             addresses.extend(run.changes().filter_map(|change| match change {
                 Change::Close(address, _) => self.open.get(address),

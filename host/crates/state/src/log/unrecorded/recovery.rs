@@ -27,7 +27,9 @@ pub(crate) fn recover(
     if view.annotation(&AnnotationKey::Frozen.name())?.is_some() {
         return Ok(());
     }
-    let (operator, mut overtaken_by_file) = (&first.context.operator, Vec::new());
+
+    let operator = &first.context.operator;
+    let mut overtaken_by_file = Vec::new();
     let mut commit = Commit {
         transaction: last.id.saturating_add(1),
         ..Commit::default()
@@ -50,7 +52,8 @@ pub(crate) fn recover(
     }
 
     if !commit.changes.is_empty() {
-        let (recovered, now) = (addresses(commit.changes.iter()), Timestamp::now().0);
+        let recovered = addresses(commit.changes.iter());
+        let now = Timestamp::now().0;
         let record = TransactionRecord {
             command: StateCommand::Recover.name().to_owned(),
             begun: now,
@@ -74,7 +77,7 @@ pub(crate) fn recover(
 }
 
 fn addresses<'c>(changes: impl Iterator<Item = &'c Change>) -> Vec<Address> {
-    let all = BTreeSet::from_iter(changes.filter_map(written_address));
+    let all: BTreeSet<_> = changes.filter_map(written_address).collect();
     all.into_iter().cloned().collect()
 }
 
@@ -124,9 +127,13 @@ fn after_other_runs(
     let intents: HashMap<_, _> = intents
         .map(|intent| (intent.address, intent.transaction.0))
         .collect();
-    let (results, mut overtaken, earlier) = (run.results(), Vec::new(), changes.len());
+
+    let results = run.results();
+    let mut overtaken = Vec::new();
+    let length_before = changes.len();
     for (&address, result) in &results {
-        let (saved, now) = (final_record(result), view.record(address)?);
+        let saved = final_record(result);
+        let now = view.record(address)?;
         let is_same = attributes(saved) == attributes(now.as_ref());
         let is_awaited = match (intents.get(address), saved.and(now.as_ref())) {
             (Some(transaction), _) => *transaction == run.transaction,
@@ -147,25 +154,28 @@ fn after_other_runs(
     }
 
     // A result taints the resources whose replacement it triggers.
-    let has_results = changes.len() > earlier;
-    for change in run.changes().filter(|_| has_results) {
-        if let Change::Head(address, head) = change
-            && head.status == Status::Tainted
-            && !intents.contains_key(address)
-            && !results.contains_key(address)
-            && let Some(now) = view.record(address)?
-            && now.transaction.0 <= run.transaction
-        {
-            let head = Head {
-                status: Status::Tainted,
-                ..now.head
-            };
-            changes.push(Change::Head(address.clone(), Box::new(head)));
+    let has_results = changes.len() > length_before;
+    if has_results {
+        for change in run.changes() {
+            if let Change::Head(address, head) = change
+                && head.status == Status::Tainted
+                && !intents.contains_key(address)
+                && !results.contains_key(address)
+                && let Some(now) = view.record(address)?
+                && now.transaction.0 <= run.transaction
+            {
+                let head = Head {
+                    status: Status::Tainted,
+                    ..now.head
+                };
+                changes.push(Change::Head(address.clone(), Box::new(head)));
+            }
         }
     }
+
     Ok((!overtaken.is_empty()).then(|| SavedRun {
         transaction: run.transaction,
-        seen: Vec::from_iter(run.seen.last().copied()),
+        seen: run.seen.last().copied().into_iter().collect(),
         commits: vec![Commit {
             transaction: run.transaction,
             changes: overtaken,

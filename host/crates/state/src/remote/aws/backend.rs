@@ -151,15 +151,20 @@ pub(in crate::remote) fn open(
     environment: &Environment,
 ) -> Result<S3, String> {
     settings.ignore(&WITHOUT_EFFECT);
-    let (name, layout) = (settings.required("bucket")?, Layout::new(settings)?);
+    let name = settings.required("bucket")?;
+    let layout = Layout::new(settings)?;
     let key = layout.key(workspace);
     let environment = &settings.override_variables(&with_metadata_url(environment), &VARIABLES)?;
-    let (unread, variables) = (settings.clone(), environment.clone());
+
+    // Logging in consumes settings, so a later login needs a copy from before.
+    let unread = settings.clone();
+    let variables = environment.clone();
     let reload = Box::new(move || {
         login(&mut unread.clone(), &variables).map(|(config, source)| AwsLogin { config, source })
     });
     let (config, source) = login(settings, environment)?;
-    let (network, own_endpoint) = (network(&config)?, config.endpoint("s3")?);
+    let network = network(&config)?;
+    let own_endpoint = config.endpoint("s3")?;
     let client = LoginClient::new(&network);
     let lock_table = settings
         .text("dynamodb_table")?
@@ -171,17 +176,24 @@ pub(in crate::remote) fn open(
     let url = own_endpoint
         .clone()
         .unwrap_or_else(|| format!("https://{}", s3_host(&config)));
-    let in_host = with_bucket_in_host(&url, label("bucket", &name)?).filter(|_| !has_path_style);
+    let bucket_label = label("bucket", &name)?;
+    let in_host = if has_path_style {
+        None
+    } else {
+        with_bucket_in_host(&url, bucket_label)
+    };
     let mut builder = AmazonS3Builder::new()
         .with_bucket_name(&name)
         .with_region(&config.region);
     builder = builder
         .with_virtual_hosted_style_request(in_host.is_some())
         .with_endpoint(endpoint(&in_host.unwrap_or(url))?);
-    let (is_encrypted, kms_key) = (settings.flag("encrypt")?, settings.text("kms_key_id")?);
+
+    let is_encrypted = settings.flag("encrypt")?;
+    let kms_key = settings.text("kms_key_id")?;
     let customer_key =
         settings.text_or("sse_customer_key", environment, &["AWS_SSE_CUSTOMER_KEY"])?;
-    if let Some(customer_key) = customer_key.filter(|_| is_encrypted) {
+    if is_encrypted && let Some(customer_key) = customer_key {
         builder = builder.with_ssec_encryption(customer_key);
     } else if is_encrypted {
         // The bucket's policy may require this of every upload.
@@ -283,7 +295,8 @@ impl Layout {
 }
 
 fn without_dots(key: &str) -> String {
-    Vec::from_iter(key.split('/').filter(|segment| *segment != ".")).join("/")
+    let segments: Vec<_> = key.split('/').filter(|segment| *segment != ".").collect();
+    segments.join("/")
 }
 
 /// `None` if the server has only an address, or if a certificate would not cover the bucket's name.
@@ -366,14 +379,14 @@ fn login(
         }),
         (role, None) => role,
     };
-    Ok((
-        config,
-        role.into_iter()
-            .fold(source, |source, role| AwsSource::Role {
-                role,
-                source: Box::new(source),
-            }),
-    ))
+    let source = match role {
+        Some(role) => AwsSource::Role {
+            role,
+            source: Box::new(source),
+        },
+        None => source,
+    };
+    Ok((config, source))
 }
 
 fn paths(
@@ -400,7 +413,8 @@ fn endpoints(
     environment: &Environment,
 ) -> Result<Vec<(&'static str, String)>, String> {
     let mut named = settings.map("endpoints")?;
-    let mut found = Vec::from_iter(named.remove("sso").map(|url| ("sso", url)));
+    let mut found = Vec::new();
+    found.extend(named.remove("sso").map(|url| ("sso", url)));
     for (service, setting) in [
         ("s3", "endpoint"),
         ("sts", "sts_endpoint"),
@@ -423,19 +437,13 @@ fn endpoints(
             other.escape_debug()
         ));
     }
-    Ok(found
-        .into_iter()
-        .map(|(service, url)| {
-            (
-                service,
-                if url.contains("://") {
-                    url
-                } else {
-                    format!("https://{url}")
-                },
-            )
-        })
-        .collect())
+
+    for (_, url) in &mut found {
+        if !url.contains("://") {
+            *url = format!("https://{url}");
+        }
+    }
+    Ok(found)
 }
 
 fn role(settings: &mut BackendSettings) -> Result<Role, String> {
@@ -520,7 +528,8 @@ impl S3 {
     /// Terraform, this needs no right to read a state.
     async fn listed_workspaces(&self) -> object_store::Result<Vec<String>> {
         let folder = Path::parse(&self.layout.workspaces)?;
-        let (mut objects, mut found) = (self.objects.bucket.list(Some(&folder)), Vec::new());
+        let mut objects = self.objects.bucket.list(Some(&folder));
+        let mut found = Vec::new();
         while let Some(object) = objects.try_next().await? {
             let key = object.location;
             let name = key.prefix_match(&folder).and_then(|mut steps| steps.next());
@@ -533,10 +542,13 @@ impl S3 {
 
     /// The same with a request for each, if the folder has a key such as `a//b`, which fails a listing.
     async fn probed_workspaces(&self) -> Result<Vec<String>, StoreFault> {
-        let (bucket, mut found) = (&self.objects.bucket, Vec::new());
+        let bucket = &self.objects.bucket;
+        let mut found = Vec::new();
         for name in names_after(bucket, &self.layout.workspaces).await? {
             let key = object_path(&self.layout.key(&name)).map_err(StoreFault::Refused)?;
-            found.extend(find(bucket, &key).await?.map(|_| name));
+            if find(bucket, &key).await?.is_some() {
+                found.push(name);
+            }
         }
         Ok(found)
     }
@@ -594,7 +606,8 @@ impl BackendReader for S3 {
 
     async fn set_owner(&self, text: &str) -> Result<(), StoreFault> {
         let stored = self.stored().await?;
-        let (uploads, options) = (&stored.uploads, PutOptions::default());
+        let uploads = &stored.uploads;
+        let options = PutOptions::default();
         uploads
             .put(&stored.owner, text.as_bytes(), options)
             .await

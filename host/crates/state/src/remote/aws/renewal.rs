@@ -79,7 +79,7 @@ fn has_keys_from_file(AwsLogin { config, source }: &AwsLogin) -> bool {
     };
     let profile = &config.profile.all;
     profile.get("aws_access_key_id").as_ref() == Some(&keys.access_key_id)
-        || matches!(source, AwsSource::Role { .. }) && profile.has("source_profile")
+        || (matches!(source, AwsSource::Role { .. }) && profile.has("source_profile"))
 }
 
 impl fmt::Debug for Credentials {

@@ -101,11 +101,10 @@ pub(in crate::remote) fn open(
             ));
         }
     }
-    let (account, name, key) = (
-        settings.required("storage_account_name")?,
-        settings.required("container_name")?,
-        settings.required("key")?,
-    );
+
+    let account = settings.required("storage_account_name")?;
+    let name = settings.required("container_name")?;
+    let key = settings.required("key")?;
     // Terraform lists every blob that starts with `KEYenv:` as a workspace.
     let owner = owner_path(&format!("{key}@{workspace}"))?;
     let workspaces = format!("{key}env:");
@@ -114,19 +113,14 @@ pub(in crate::remote) fn open(
     } else {
         format!("{workspaces}{workspace}")
     })?;
-    let environment = settings.override_variables(environment, &[SERVICE_CONNECTION])?;
-    let overridden = |environment: Environment, name: &&str| {
-        settings.override_variables(
-            &environment,
-            &[(name, &format!("ARM_{}", name.to_uppercase()))],
-        )
-    };
-    let environment = LOGIN_SETTINGS.iter().try_fold(environment, overridden)?;
 
-    let (cloud, network) = (
-        Cloud::from_variable(&environment)?,
-        Network::new("AZURE_", &environment),
-    );
+    let mut environment = settings.override_variables(environment, &[SERVICE_CONNECTION])?;
+    for name in LOGIN_SETTINGS {
+        let variable = format!("ARM_{}", name.to_uppercase());
+        environment = settings.override_variables(&environment, &[(name, &variable)])?;
+    }
+    let cloud = Cloud::from_variable(&environment)?;
+    let network = Network::new("AZURE_", &environment);
     let credentials = terraform_credentials(cloud, &network)?;
     // Terraform does not read this variable, so it counts only for the account that it names, as in
     // the address of an emulator.

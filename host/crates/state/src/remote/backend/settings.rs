@@ -122,16 +122,13 @@ impl BackendSettings {
         environment: &Environment,
         variables: &[(&str, &str)],
     ) -> Result<Environment, String> {
-        variables
-            .iter()
-            .try_fold(environment.clone(), |environment, (name, variable)| {
-                Ok(self
-                    .text(name)?
-                    .into_iter()
-                    .fold(environment, |environment, value| {
-                        environment.with_variable(variable, value)
-                    }))
-            })
+        let mut environment = environment.clone();
+        for (name, variable) in variables {
+            if let Some(value) = self.text(name)? {
+                environment = environment.with_variable(variable, value);
+            }
+        }
+        Ok(environment)
     }
 
     /// Accepts settings that affect neither which state is read nor as whom.

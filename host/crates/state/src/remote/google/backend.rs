@@ -57,15 +57,15 @@ pub(in crate::remote) fn open(
              bucket is there"
         ));
     }
-    let (name, prefix) = (
-        settings.required("bucket")?,
-        settings.text("prefix")?.unwrap_or_default(),
-    );
+
+    let name = settings.required("bucket")?;
+    let prefix = settings.text("prefix")?.unwrap_or_default();
     let folder = format!("{}/", prefix.trim_matches('/'))
         .trim_start_matches('/')
         .to_owned();
     let object = |extension: &str| object_path(&format!("{folder}{workspace}.{extension}"));
-    let (key, lock) = (object("tfstate")?, object("tflock")?);
+    let key = object("tfstate")?;
+    let lock = object("tflock")?;
 
     let environment = settings.override_variables(environment, &VARIABLES)?;
     let custom = settings.text_or(

@@ -53,15 +53,15 @@ pub(in crate::remote) fn open(
     let table = settings
         .text_or("table_name", environment, &["PG_TABLE_NAME"])?
         .unwrap_or_else(|| "states".to_owned());
-    let unset = DEFAULTS
-        .into_iter()
-        .filter(|(name, _)| environment.text(name).is_none());
-    let parameters = Parameters::resolve(
-        &url,
-        &unset.fold(environment.clone(), |all, (name, value)| {
-            all.with_variable(name, value)
-        }),
-    )?;
+
+    let mut with_defaults = environment.clone();
+    for (name, value) in DEFAULTS {
+        if environment.text(name).is_none() {
+            with_defaults = with_defaults.with_variable(name, value);
+        }
+    }
+    let parameters = Parameters::resolve(&url, &with_defaults)?;
+
     let place = format!(
         "{workspace} in {}",
         describe(&parameters, Some(&schema)).unwrap_or_default()

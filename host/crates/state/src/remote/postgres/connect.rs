@@ -29,6 +29,9 @@ const UNSUPPORTED: [&str; 5] = [
     "sslcrldir",
 ];
 
+/// The cause that `tokio_postgres` gives if it has no password to send. It has no error code or type for that.
+const PASSWORD_MISSING: &str = "password missing";
+
 pub(super) struct Connector {
     /// For each server, the configurations to try.
     attempts: Vec<Vec<Config>>,
@@ -114,7 +117,7 @@ impl Connector {
 }
 
 fn fault(error: tokio_postgres::Error) -> StoreFault {
-    if causes(&error).any(|cause| cause.to_string() == "password missing") {
+    if causes(&error).any(|cause| cause.to_string() == PASSWORD_MISSING) {
         return StoreFault::Denied(
             "the server asks for a password: put it in the url, PGPASSWORD, or ~/.pgpass with \
              mode 0600"

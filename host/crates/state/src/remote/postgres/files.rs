@@ -78,9 +78,9 @@ pub(super) fn password(
         .map(PathBuf::from)
         .or_else(|| user_file("PGPASSFILE", ".pgpass", environment))?;
     let path = environment.working_directory().join(path);
-    path.metadata()
-        .ok()
-        .filter(|file| file.permissions().mode() & 0o077 == 0)?;
+    if path.metadata().ok()?.permissions().mode() & 0o077 != 0 {
+        return None;
+    }
     pravo_files::read_text(&path, MAX_SECRET)
         .ok()?
         .lines()
@@ -96,7 +96,8 @@ fn user_file(variable: &str, in_home: &str, environment: &Environment) -> Option
 }
 
 fn password_of(line: &str, wanted: [&str; 4]) -> Option<String> {
-    let (mut fields, mut characters) = (vec![String::new()], line.chars());
+    let mut fields = vec![String::new()];
+    let mut characters = line.chars();
     while let Some(character) = characters.next() {
         match character {
             ':' => fields.push(String::new()),
@@ -104,15 +105,16 @@ fn password_of(line: &str, wanted: [&str; 4]) -> Option<String> {
             other => fields.last_mut()?.push(other),
         }
     }
-    fields
-        .get(4)
-        .filter(|_| {
-            fields
-                .iter()
-                .zip(wanted)
-                .all(|(field, wanted)| field == "*" || field == wanted)
-        })
-        .cloned()
+
+    let is_match = fields
+        .iter()
+        .zip(wanted)
+        .all(|(field, wanted)| field == "*" || field == wanted);
+    if is_match {
+        fields.get(4).cloned()
+    } else {
+        None
+    }
 }
 
 #[cfg(test)]

@@ -122,8 +122,15 @@ impl Parameters {
     }
 
     pub(super) fn servers(&self) -> Result<Vec<Server>, String> {
-        let [hosts, addresses, ports] = ["host", "hostaddr", "port"]
-            .map(|key| Vec::from_iter(self.get(key).into_iter().flat_map(|list| list.split(','))));
+        let list = |key| -> Vec<&str> {
+            self.get(key)
+                .into_iter()
+                .flat_map(|list| list.split(','))
+                .collect()
+        };
+        let hosts = list("host");
+        let addresses = list("hostaddr");
+        let ports = list("port");
         let count = hosts.len().max(addresses.len()).max(1);
         if ![0, count].contains(&hosts.len())
             || ![0, count].contains(&addresses.len())
@@ -131,28 +138,32 @@ impl Parameters {
         {
             return Err("host, hostaddr and port list different numbers of servers".to_owned());
         }
-        let server = |index| {
-            let at = |list: &[&str], index: usize| {
-                list.get(index)
-                    .map(|item| item.trim().to_owned())
-                    .filter(|item| !item.is_empty())
+
+        let at = |list: &[&str], index: usize| {
+            list.get(index)
+                .map(|item| item.trim().to_owned())
+                .filter(|item| !item.is_empty())
+        };
+        let mut servers = Vec::new();
+        for index in 0..count {
+            let port_index = if ports.len() == 1 { 0 } else { index };
+            let port = match at(&ports, port_index) {
+                Some(port) => port
+                    .parse()
+                    .map_err(|_| "its port is not a number from 1 to 65535")?,
+                None => DEFAULT_PORT,
             };
-            let port = at(&ports, if ports.len() == 1 { 0 } else { index })
-                .map_or(Ok(DEFAULT_PORT), |port| port.parse());
-            let (port, address) = (
-                port.map_err(|_| "its port is not a number from 1 to 65535")?,
-                at(&addresses, index),
-            );
+            let address = at(&addresses, index);
             let host = at(&hosts, index)
                 .or_else(|| address.clone())
                 .or_else(|| local_socket(port));
-            Ok(Server {
+            servers.push(Server {
                 host: host.ok_or("no server is specified: set its url, or PGHOST")?,
                 address,
                 port,
-            })
-        };
-        (0..count).map(server).collect()
+            });
+        }
+        Ok(servers)
     }
 
     /// The explicit password, or else the server's entry in the password file.

@@ -34,22 +34,27 @@ fn is_keyword(text: &str) -> bool {
 /// These are not standard URLs: they may name several hosts, or a user and no host, and a password
 /// may contain a `?`.
 fn parse_url(text: &str) -> Option<Pairs> {
-    let (rest, query) = query_start(text).map_or(Some((text, "")), |start| {
-        text.get(..start).zip(text.get(start + 1..))
-    })?;
+    let (rest, query) = match query_start(text) {
+        Some(start) => (text.get(..start)?, text.get(start + 1..)?),
+        None => (text, ""),
+    };
     let (authority, database) = split(rest, '/');
     let (login, servers) = authority.rsplit_once('@').unwrap_or(("", authority));
     let (user, password) = split(login, ':');
+
     let servers = servers.split(',').map(|server| {
-        server
-            .rsplit_once(':')
-            .filter(|_| !server.ends_with(']'))
-            .unwrap_or((server, ""))
+        // The colons in `[::1]` do not start a port.
+        if server.ends_with(']') {
+            return (server, "");
+        }
+        server.rsplit_once(':').unwrap_or((server, ""))
     });
     let (hosts, ports): (Vec<&str>, Vec<&str>) = servers
         .map(|(host, port)| (host.trim_matches(['[', ']']), port))
         .unzip();
-    let (hosts, ports) = (hosts.join(","), ports.join(","));
+    let hosts = hosts.join(",");
+    let ports = ports.join(",");
+
     let parts = [
         ("user", user),
         ("password", password),
@@ -101,10 +106,13 @@ fn parse_keywords(mut text: &str) -> Option<Pairs> {
             .split_once('=')
             .map(|(key, rest)| (key.trim_end(), rest.trim_start()))
             .filter(|(key, _)| is_keyword(key))?;
-        let (is_quoted, rest) = rest
-            .strip_prefix('\'')
-            .map_or((false, rest), |rest| (true, rest));
-        let (mut value, mut characters) = (String::new(), rest.chars());
+        let (is_quoted, rest) = match rest.strip_prefix('\'') {
+            Some(rest) => (true, rest),
+            None => (false, rest),
+        };
+
+        let mut value = String::new();
+        let mut characters = rest.chars();
         loop {
             match characters.next() {
                 Some('\\') => value.extend(characters.next()),

@@ -92,7 +92,7 @@ impl TableSearch<'_> {
         }
         let own = own.into_iter().next();
         if let Some(own) = &own
-            && (others.is_empty() && own.is_readable && !own.is_filtered
+            && ((others.is_empty() && own.is_readable && !own.is_filtered)
                 || self.holds_state(own).await?)
         {
             return Ok(Some(own.table.clone()));
@@ -114,8 +114,9 @@ impl TableSearch<'_> {
 
     pub(super) async fn create(&self) -> Result<Table, StoreFault> {
         let home = self.home().await?;
-        let Some(schema) = home.schema.clone().filter(|_| home.may_create) else {
-            return Err(self.cannot_create(&home));
+        let schema = match &home.schema {
+            Some(schema) if home.may_create => schema.clone(),
+            _ => return Err(self.cannot_create(&home)),
         };
         if !home.exists {
             self.client
@@ -212,7 +213,8 @@ impl TableSearch<'_> {
     }
 
     fn cannot_create(&self, HomeSchema { schema, role, .. }: &HomeSchema) -> StoreFault {
-        let (role, schema) = (quoted(role), schema.as_deref().map(quoted));
+        let role = quoted(role);
+        let schema = schema.as_deref().map(quoted);
         let place = schema.as_ref().map_or_else(
             || "any schema of its search path".to_owned(),
             |schema| format!("the schema {schema}"),

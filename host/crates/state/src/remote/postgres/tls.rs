@@ -53,14 +53,16 @@ pub(super) fn configure(
             other => return Err(format!("{other:?} is not a value of sslmode")),
         };
     let check = if only_sockets { Check::Nothing } else { check };
-    let connector = connector(parameters, check, authority.filter(|_| !is_system))
+    let authority = if is_system { None } else { authority };
+    let connector = connector(parameters, check, authority)
         .map_err(|error| format!("cannot set up TLS: {error}"))?;
     Ok((modes, connector))
 }
 
 /// The file that a parameter names, or else the one in `~/.postgresql` if it exists.
 fn file(parameters: &mut Parameters, key: &str, default: &str) -> Option<PathBuf> {
-    let (named, environment) = (parameters.take(key), &parameters.environment);
+    let named = parameters.take(key);
+    let environment = &parameters.environment;
     let in_home = || {
         Some(environment.home()?.join(".postgresql").join(default))
             .filter(|path| environment.working_directory().join(path).exists())
@@ -124,14 +126,12 @@ fn identity(
     parameters: &mut Parameters,
     provider: &CryptoProvider,
 ) -> Result<Option<CertifiedKey>, Box<dyn Error>> {
-    let (chain, key) = (
-        file(parameters, "sslcert", "postgresql.crt"),
-        file(parameters, "sslkey", "postgresql.key"),
-    );
-    let (mode, _) = (
-        parameters.take("sslcertmode"),
-        parameters.take("sslpassword"),
-    );
+    let chain = file(parameters, "sslcert", "postgresql.crt");
+    let key = file(parameters, "sslkey", "postgresql.key");
+    let mode = parameters.take("sslcertmode");
+    // Encrypted keys are not supported, so the password is only consumed.
+    parameters.take("sslpassword");
+
     let (chain, key) = match (mode.as_deref().unwrap_or("allow"), chain.zip(key)) {
         ("disable", _) | ("allow", None) => return Ok(None),
         ("allow", Some(files)) => files,

@@ -56,7 +56,8 @@ impl Download {
 
 impl S3 {
     pub(super) async fn read_state(&self) -> Result<Option<Vec<u8>>, StoreFault> {
-        let (stored, begun) = (self.stored().await?, Instant::now());
+        let stored = self.stored().await?;
+        let begun = Instant::now();
         loop {
             let found = Download::of(stored).await?;
             if let Some(table) = &self.lock_table
@@ -75,7 +76,8 @@ impl S3 {
 
     /// Returns whether the state may be used. Under the lock, this also completes an interrupted write.
     async fn settle_digest(&self, table: &LockTable, found: &Download) -> Result<bool, StoreFault> {
-        let (bucket, has_lock) = (&self.objects.bucket, self.has_lock.load(Ordering::Relaxed));
+        let bucket = &self.objects.bucket;
+        let has_lock = self.has_lock.load(Ordering::Relaxed);
         let expected = match table.digest(bucket).await {
             Ok(Some(expected)) => expected,
             Err(fault) if has_lock => return Err(fault),

@@ -54,7 +54,8 @@ impl StateObjects {
 
 impl S3 {
     async fn take_lock_file(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
-        let (stored, own) = (self.stored().await?, claim.description.as_bytes());
+        let stored = self.stored().await?;
+        let own = claim.description.as_bytes();
         if self.has_lock.load(Ordering::Relaxed)
             && download(&stored.bucket, &stored.lock).await?.as_deref() == Some(own)
         {

@@ -61,7 +61,8 @@ impl Setup {
         let row = client
             .query_typed_one(&query, &[(&schema, Type::TEXT)])
             .await?;
-        let (lacks_schema, lacks_sequence): (bool, bool) = (row.try_get(0)?, row.try_get(1)?);
+        let lacks_schema: bool = row.try_get(0)?;
+        let lacks_sequence: bool = row.try_get(1)?;
         if !self.creates_table {
             return Err(skipped("table", table));
         }
@@ -154,7 +155,11 @@ async fn create(client: &Client, table: &str, statements: &[String]) -> Result<(
         .await?;
     let role = quoted(row.try_get(0)?);
     let grant = format!("GRANT SELECT, INSERT, UPDATE, DELETE ON {table} TO {role}");
-    let shown = Vec::from_iter(statements.iter().chain([&grant]).map(|one| printable(one)));
+    let shown: Vec<_> = statements
+        .iter()
+        .chain([&grant])
+        .map(|statement| printable(statement))
+        .collect();
     Err(StoreFault::explained(
         format!("there is no table {table}, and the role {role} may not create it"),
         format!("Ask an administrator to run: {}", shown.join("; ")),

@@ -133,7 +133,8 @@ impl BackendUpdater for Pg {
     async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault> {
         let mut lock = self.lock.lock().await;
         let Session { client, has_row } = connected(&mut lock)?;
-        let (table, previous) = (&self.table, previous.unwrap_or_default());
+        let table = &self.table;
+        let previous = previous.unwrap_or_default();
         let statement = if *has_row {
             format!(
                 "UPDATE {table} SET data = $2 WHERE name = $1 AND coalesce(data, '') IN ($2, $3) \
