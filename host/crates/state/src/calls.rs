@@ -31,7 +31,7 @@ struct NotesHeader {
     boot: String,
 }
 
-/// The notes of a running transaction.
+/// Writes the notes of a running transaction.
 #[derive(Debug)]
 pub(crate) struct CallRecorder {
     path: PathBuf,

@@ -30,8 +30,8 @@ impl Tables<'_> {
         self.update_dependents(&moved)
     }
 
-    /// Applies one change. For a move, returns the addresses so that the caller can update the
-    /// dependents.
+    /// Applies one change. If a record has moved, returns its old and new address, so that the
+    /// caller can update the dependents.
     fn apply_one(
         &mut self,
         change: Change,
@@ -99,6 +99,7 @@ impl Tables<'_> {
             .map_err(StorageFailure::broken("the record", address.as_str()))
     }
 
+    /// Writes the head `new`, and replaces the edges of `old` with those of `new`.
     fn write_head(
         &mut self,
         address: &Address,
@@ -147,6 +148,8 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Adds to the history that `transaction` has written `record`, or has removed it if that is
+    /// `None`.
     fn add_history_entry(
         &mut self,
         address: &Address,
@@ -191,6 +194,7 @@ impl Tables<'_> {
         self.add_history_entry(address, transaction, None)
     }
 
+    /// Deletes a record and its edges, and leaves its history as it is.
     fn remove_current(&mut self, address: &Address, head: &Head) -> Result<(), StorageFailure> {
         self.link(address, &head.dependencies, &Dependencies::default())?;
         self.heads.remove(address.as_str())?;
@@ -198,6 +202,7 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Replaces the head of a record, if the record exists. This adds no history entry.
     fn replace_head(&mut self, address: &Address, mut head: Head) -> Result<(), StorageFailure> {
         let Some(old) = self.stored_head(address)? else {
             return Ok(());
@@ -227,7 +232,8 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Moves a record, and returns whether it existed. `follow` updates its dependents.
+    /// Moves a record with its history and its intents. Returns `false` if there was nothing to
+    /// move. [`Self::update_dependents`] must be called afterwards.
     fn relocate(
         &mut self,
         from: &Address,
@@ -248,11 +254,14 @@ impl Tables<'_> {
             .unwrap_or_default();
         let entries = self.history_of(from)?;
         self.remove_current(from, &head)?;
+
+        // A record that is already at the new address is replaced.
         if let Some(replaced) = self.stored_head(to)? {
             // No transaction has the ID 0, so the body is always copied.
             self.copy_body_into_history(to, TransactionId(0))?;
             self.remove_current(to, &replaced)?;
         }
+
         self.write_head(to, None, &head)?;
         self.records.insert(to.as_str(), body.as_slice())?;
         self.relocate_history(from, to, entries)?;
@@ -269,6 +278,7 @@ impl Tables<'_> {
         }
         let mut renamer = DependencyRenamer::new(moves);
         let moved: Vec<&str> = moves.iter().map(|(from, _)| from.as_str()).collect();
+
         for dependent in dependents(&self.dependents, &moved)? {
             let dependent = encode::decode_address(&dependent)
                 .map_err(StorageFailure::broken("an edge", dependent.as_str()))?;
@@ -284,6 +294,7 @@ impl Tables<'_> {
         self.relocate_instances(&mut renamer)
     }
 
+    /// All versions of a record with their transactions, oldest first. `None` is a removal.
     pub(crate) fn history_of(
         &self,
         address: &Address,
@@ -331,8 +342,8 @@ impl Tables<'_> {
         Ok(())
     }
 
-    /// Records the address that a record had before a transaction. Its earlier moves go with it,
-    /// like its history.
+    /// Records the address that a record had before a transaction. The record's earlier moves are
+    /// filed under the new address, like its history.
     fn note_move(
         &mut self,
         from: &Address,
@@ -390,6 +401,7 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Replaces `from` with `to` in all open intents, both as their address and as a dependency.
     fn relocate_intents(&mut self, from: &Address, to: &Address) -> Result<(), StorageFailure> {
         let mut intents = self.open_intents()?;
         // The moved intents come last, because they replace any that were open at the new address.
@@ -405,6 +417,7 @@ impl Tables<'_> {
                     record.address = to.clone();
                 }
             }
+
             if new != old {
                 self.store_junctions(
                     &new.record
@@ -423,6 +436,7 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Updates the dependencies of provider instances after records have moved.
     fn relocate_instances(
         &mut self,
         renamer: &mut DependencyRenamer<'_>,
@@ -447,6 +461,7 @@ impl Tables<'_> {
                 ));
             }
         }
+
         for (address, instance) in changed {
             self.store_junctions(&instance.dependencies)?;
             self.instances.insert(
@@ -461,7 +476,7 @@ impl Tables<'_> {
 /// Applies a list of moves to sets of addresses.
 struct DependencyRenamer<'m> {
     moves: &'m [(Address, Address)],
-    /// The moves from each address, in order.
+    /// For each address, the indexes of the moves that start there, in ascending order.
     moves_from: HashMap<&'m Address, Vec<usize>>,
     /// Many records share a junction, so each junction is processed only once.
     renamed_junctions: HashMap<JunctionId, Dependencies>,
@@ -503,7 +518,8 @@ impl<'m> DependencyRenamer<'m> {
         new
     }
 
-    /// Renames only the addresses in which a set differs from the base, if those are few.
+    /// Renames a set that differs from the base in few addresses, by renaming only the differences.
+    /// Returns `None` for any other set.
     fn rename_from_base(&self, dependencies: &Dependencies) -> Option<Dependencies> {
         let before = &self.base_before;
         let after = &self.base_after;

@@ -156,8 +156,8 @@ impl<'a> Decoder<'a> {
         }
     }
 
-    /// Every element takes at least one byte, so a list cannot have more elements than there are
-    /// bytes left.
+    /// Reads a list. Every element takes at least one byte, so a list that claims more elements
+    /// than there are bytes left is rejected.
     pub(crate) fn list<T>(
         &mut self,
         mut read: impl FnMut(&mut Self) -> Result<T, DecodeError>,

@@ -15,7 +15,7 @@ pub(crate) struct Commit {
     /// Replaces all tables before the changes are applied. It is either a new state with its
     /// fingerprint key, or a state that moved here.
     pub(crate) image: Option<TableImage>,
-    /// 0 outside of a transaction.
+    /// The ID of the transaction, or 0 outside of a transaction.
     pub(crate) transaction: u64,
     pub(crate) changes: Vec<Change>,
     pub(crate) annotations: Vec<Annotation>,
@@ -24,6 +24,7 @@ pub(crate) struct Commit {
 }
 
 impl Commit {
+    /// Writes this commit to the tables. The caller commits the database's transaction.
     pub(crate) fn apply(
         self,
         tables: &WriteTransaction,
@@ -33,10 +34,12 @@ impl Commit {
             image.restore(tables)?;
             *junctions = JunctionCache::default();
         }
+
         if !self.changes.is_empty() {
             Tables::open(tables, junctions)?
                 .apply(self.changes, TransactionId(self.transaction))?;
         }
+
         for (name, value) in &self.annotations {
             let mut table = tables.open_table(ANNOTATIONS)?;
             match value {
@@ -44,6 +47,7 @@ impl Commit {
                 None => table.remove(name.as_str())?,
             };
         }
+
         if let Some((record, origin)) = &self.record {
             tables.open_table(TRANSACTIONS)?.insert(
                 self.transaction,

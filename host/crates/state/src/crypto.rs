@@ -31,7 +31,7 @@ pub(crate) fn random<const N: usize>() -> Result<[u8; N], StateError> {
     Ok(bytes)
 }
 
-/// Sixteen hexadecimal digits.
+/// Returns a random ID of sixteen hexadecimal digits.
 pub(crate) fn random_id() -> Result<String, StateError> {
     Ok(format!("{:016x}", u64::from_le_bytes(random()?)))
 }
@@ -49,6 +49,7 @@ impl Seal {
         Ok(Self::Encryption(Zeroizing::new(random()?)))
     }
 
+    /// Returns `plain` with a checksum in front, or encrypted with a nonce in front.
     pub(crate) fn seal(&self, context: &str, plain: &[u8]) -> Result<Vec<u8>, StateError> {
         let Self::Encryption(key) = self else {
             return Ok([checksum(context, plain).as_bytes(), plain].concat());
@@ -64,6 +65,8 @@ impl Seal {
         Ok([&nonce[..], &sealed.map_err(failed)?].concat())
     }
 
+    /// Reverses [`Self::seal`]. Returns `None` if the bytes were modified, or were sealed with
+    /// another key or context.
     fn open(&self, context: &str, sealed: &[u8]) -> Option<Vec<u8>> {
         match self {
             Self::Checksum => sealed
@@ -131,7 +134,7 @@ impl NewKey {
         })
     }
 
-    /// Only the first choice counts.
+    /// Uses `key` in place of the random key. Only the first choice counts.
     pub(crate) fn choose(&self, key: [u8; 32]) {
         self.chosen.get_or_init(|| key);
     }

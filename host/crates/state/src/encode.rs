@@ -43,7 +43,7 @@ impl<'a> DecodeContext<'a> {
     }
 }
 
-/// Only for plain structs, whose serialization cannot fail.
+/// Serializes a value as JSON. Use it only for plain structs, whose serialization cannot fail.
 pub(crate) fn json_bytes(value: &impl serde::Serialize) -> Vec<u8> {
     serde_json::to_vec(value).unwrap_or_default()
 }
@@ -57,6 +57,7 @@ fn read_address(decoder: &mut Decoder<'_>) -> Result<Address, DecodeError> {
     decode_address(decoder.text()?)
 }
 
+/// Writes the ID of the junction, or nothing if the dependencies are a plain list.
 fn write_junction(encoder: &mut Encoder, dependencies: &Dependencies) {
     if let Parts::Junction(junction) = dependencies.parts() {
         encoder.raw(&junction.id().0);
@@ -83,6 +84,7 @@ pub(crate) fn listed_addresses(dependencies: &Dependencies) -> &[Address] {
     }
 }
 
+/// The length in bytes of the longest common prefix that ends between two characters.
 fn common_prefix_length(one: &str, other: &str) -> usize {
     let shared = one
         .bytes()
@@ -103,6 +105,7 @@ const STATUS_SHIFT: u8 = 2;
 const STATUS_MASK: u8 = 3;
 const KIND_SHIFT: u8 = 4;
 
+/// Writes addresses, each without the prefix that it shares with `owner`.
 fn write_addresses(encoder: &mut Encoder, owner: &str, addresses: &[Address]) {
     encoder.list(addresses, |encoder, address| {
         let text = address.as_str();
@@ -224,6 +227,7 @@ fn read_head(
         2 => Kind::Ephemeral,
         _ => return Err(DecodeError("a kind is unknown")),
     };
+
     let fingerprint = match flags & HAS_FINGERPRINT {
         0 => None,
         _ => Some(Fingerprint(
@@ -238,6 +242,7 @@ fn read_head(
         0 => read_addresses(decoder, owner, context)?,
         _ => read_junction(decoder, context)?,
     };
+
     Ok(Head {
         fingerprint,
         read_at,
@@ -463,6 +468,8 @@ pub(crate) fn decode_instance(
         sensitive: decoder.list(read_path)?,
         dependencies: decoder.list(read_address)?.into_iter().collect(),
     };
+
+    // If the dependencies are a junction, the list above is empty and the junction's ID follows.
     if !decoder.is_at_end() {
         instance.dependencies = read_junction(&mut decoder, context)?;
     }

@@ -7,7 +7,8 @@ use pravo_model::state::{StateError, StateErrorKind};
 
 use crate::codec::DecodeError;
 
-/// An internal error that does not know yet which state it is about.
+/// A failure of the database or of decoding, which does not say yet which state it concerns.
+/// [`Self::about`] adds the state.
 #[derive(Debug, thiserror::Error)]
 pub(crate) enum StorageFailure {
     #[error(transparent)]
@@ -56,6 +57,8 @@ from_redb!(
 );
 
 impl StorageFailure {
+    /// Returns a function for `map_err`, which says in which table and row a decoding error
+    /// occurred.
     pub(crate) fn broken(
         table: &'static str,
         key: impl Into<String>,
@@ -67,7 +70,7 @@ impl StorageFailure {
         }
     }
 
-    /// Converts this to the error that users see.
+    /// Converts this failure to the error that users see, for the state at `path`.
     pub(crate) fn about(self, path: &Path) -> StateError {
         let shown = path.display();
         match self {
@@ -144,6 +147,7 @@ pub(crate) fn printable(text: &str) -> String {
         .collect()
 }
 
+/// The error for a state that was restored, replaced or deleted while this run was writing it.
 pub(crate) fn went_back(state: &Path) -> StateError {
     let message = format!(
         "the state {} no longer has what this run wrote to it, so this run stops",

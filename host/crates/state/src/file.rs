@@ -19,7 +19,7 @@ use crate::tables::{TRANSACTIONS, Tables};
 use crate::watched::WatchedFile;
 use crate::writer::{CommitSink, TransactionStart, Writer};
 
-/// A lock that is held before writing starts.
+/// The lock of a state file, held before the transaction has begun.
 pub(crate) struct HeldFileLock {
     pub(crate) lock: FileLock,
     pub(crate) path: PathBuf,
@@ -54,6 +54,7 @@ fn begin(
     journal: Option<Journal>,
 ) -> Result<Writer, StateError> {
     let last_transaction = catch_panics(|| {
+        // Drop the intents for which a killed run is known not to have called a provider.
         if let Some(notes) = CallNotes::read(&path) {
             transact(&database, |tables| {
                 Tables::open(tables, &JunctionCache::default())?
@@ -69,10 +70,12 @@ fn begin(
     let transaction = last_transaction
         .map_err(|failure| failure.about(&path))?
         .saturating_add(1);
+
     lock.begin(transaction)
         .map_err(|error| system_error("lock", &path, &error))?;
     let calls = CallRecorder::begin(&path, transaction)
         .map_err(|error| system_error("write", &path, &error))?;
+
     let start = TransactionStart {
         transaction,
         holder: lock.holder.clone(),

@@ -36,6 +36,7 @@ pub(crate) fn check_exists(path: &Path) -> Result<bool, StateError> {
         Err(error) if error.kind() == io::ErrorKind::NotFound => return Ok(false),
         Err(error) => return Err(system_error(error)),
     }
+
     let mut file = File::open(path).map_err(system_error)?;
     let mut truncation = None;
     for _ in 0..TRIES {
@@ -59,6 +60,7 @@ pub(crate) fn check_exists(path: &Path) -> Result<bool, StateError> {
                     .about(path),
             );
         }
+
         let length = file.metadata().map_err(system_error)?.len().max(before);
         match expected_length(&header).filter(|expected| length < *expected) {
             Some(expected) => truncation = Some(StorageFailure::Cut { length, expected }),

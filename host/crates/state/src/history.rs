@@ -82,6 +82,7 @@ pub(crate) fn drop_until(write: &WriteTransaction, until: u64) -> Result<u64, St
             }
         }
     }
+
     tables.history.retain(|(address, transaction), _| {
         transaction > start || needed.contains(&(address.to_owned(), transaction))
     })?;
@@ -91,6 +92,7 @@ pub(crate) fn drop_until(write: &WriteTransaction, until: u64) -> Result<u64, St
     tables
         .moves
         .retain(|(_, transaction), _| transaction > start)?;
+
     // The origin of an open intent is needed to find out whether its run is still alive.
     let open: BTreeSet<TransactionId> = tables
         .open_intents()?

@@ -39,6 +39,7 @@ impl Holder {
         let user = ["GITHUB_ACTOR", "GITLAB_USER_LOGIN", "USER", "LOGNAME"]
             .into_iter()
             .find_map(variable);
+
         let mut origin = Origin::default();
         origin.run = random_id()?;
         origin.user = printable(
@@ -49,6 +50,7 @@ impl Holder {
             .or_else(|| github_job(environment))
             .as_deref()
             .map(printable);
+
         let time = humantime::format_rfc3339_seconds(SystemTime::now().max(SystemTime::UNIX_EPOCH))
             .to_string();
         Ok(Self {

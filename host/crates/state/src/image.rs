@@ -33,6 +33,7 @@ pub(crate) enum ImageExtent {
     WithHistory,
 }
 
+/// The encoded rows of all tables, in the order of `CURRENT_TABLES` and `HISTORY_TABLES`.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct TableImage(pub(crate) Vec<u8>);
 
@@ -65,6 +66,7 @@ impl TableImage {
         self.restore_from(CURRENT_TABLES.len(), transaction)
     }
 
+    /// Replaces the tables from index `first` on. A table that the image lacks becomes empty.
     fn restore_from(
         &self,
         first: usize,

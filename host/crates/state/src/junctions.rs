@@ -67,6 +67,8 @@ impl JunctionCache {
             )
             .ok()?,
         );
+
+        // The ID is derived from the contents, so this detects a damaged row.
         if !matches!(found.parts(), Parts::Junction(junction) if junction.id() == id) {
             return None;
         }
@@ -131,10 +133,14 @@ impl Tables<'_> {
                 }
                 Ok(())
             }
+
+            // A junction is involved, so the two sets have no edge in common.
             _ => self.remove_edges(before, dependent.as_str()),
         }
     }
 
+    /// Adds the edges from `dependencies` to `dependent`. A junction gets the edges from its own
+    /// members when it gets its first dependent.
     fn add_edges(
         &mut self,
         dependencies: &Dependencies,
@@ -161,6 +167,8 @@ impl Tables<'_> {
         Ok(())
     }
 
+    /// Reverses [`Self::add_edges`]. A junction loses the edges from its members with its last
+    /// dependent.
     fn remove_edges(
         &mut self,
         dependencies: &Dependencies,

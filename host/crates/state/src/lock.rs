@@ -63,6 +63,7 @@ impl FileLock {
                 .truncate(false)
                 .open(&path)
                 .map_err(|error| system_error("lock", state, &error))?;
+
             match file.try_lock() {
                 // The previous holder removed the file in the meantime, so try again with a new
                 // file.
@@ -141,6 +142,7 @@ pub(crate) fn pause_writers(state: &Path) -> Option<PausedWriters> {
     }
 }
 
+/// Whether `path` still names the open `file`.
 #[cfg(unix)]
 fn is_still_at(file: &File, path: &Path) -> bool {
     use std::os::unix::fs::MetadataExt as _;

@@ -81,6 +81,7 @@ pub(crate) struct StateContext {
     pub(crate) operator: Arc<dyn Operator>,
 }
 
+/// Access to one log, which all of its views and sessions share.
 pub(crate) struct Log {
     client: StoreClient,
     pub(crate) locking: Locking,
@@ -207,6 +208,7 @@ impl Log {
         Manifest::read(self).is_ok_and(|manifest| manifest.seals(self).is_err())
     }
 
+    /// Returns the up-to-date replica. The store is asked unless this process has claimed the log.
     fn current<'k>(&self, known: &'k mut CachedLog) -> Result<&'k mut Replica, StateError> {
         let replica = match known.replica.take() {
             Some(replica) if known.claimed_by.is_some() => replica,
@@ -219,6 +221,7 @@ impl Log {
         self.with_retry(|| Replica::load(self, earlier.take()))
     }
 
+    /// Calls `read`, and calls it once more if the log seems to be damaged.
     fn with_retry<T>(
         &self,
         mut read: impl FnMut() -> Result<T, StateError>,
@@ -252,6 +255,9 @@ impl Log {
                 crate::lock::holder(&file.path).map(|holder| holder.origin.run)
             }
         };
+
+        // Leave out the intents of the running transaction, and those that an ended run never
+        // called.
         for transaction in intents
             .iter()
             .map(|intent| intent.transaction)
@@ -266,6 +272,7 @@ impl Log {
                 intents.retain(|intent| notes.may_be_called(intent));
             }
         }
+
         if !intents.is_empty() {
             // A run that ended after the view was taken has closed its intents.
             let open = self.view()?.intents()?;

@@ -107,6 +107,7 @@ pub(crate) fn read_any(path: &Path) -> Result<Option<ReadHandle>, StateError> {
     Ok(Some(opened))
 }
 
+/// Checks that the file is a pravo state. For an older format, returns an upgraded copy in memory.
 fn check_readable(opened: ReadHandle, path: &Path) -> Result<ReadHandle, StorageFailure> {
     let header = {
         let transaction = opened.begin()?;
@@ -144,6 +145,7 @@ pub(crate) fn verify(path: &Path) -> Result<(), StateError> {
         let bytes = contents(path).map_err(|failure| failure.about(path))?;
         // A commit during the read can make an intact file look damaged.
         let is_consistent = FileStamp::of(path)? == before;
+
         let mut builder = builder(WRITER_CACHE_BYTES);
         builder.set_check_integrity_on_open(true);
         match catch_panics(|| load(&bytes, builder).map(drop)) {
@@ -238,6 +240,7 @@ pub(crate) fn prepare(database: &Database) -> Result<(), StorageFailure> {
     Ok(())
 }
 
+/// Runs `write` in a transaction of the database, and commits it unless `write` fails.
 pub(crate) fn transact(
     database: &Database,
     write: impl FnOnce(&WriteTransaction) -> Result<(), StorageFailure>,
@@ -311,6 +314,8 @@ pub(crate) fn replace_with(
     make(&new)
         .and_then(|()| fs::rename(&new, path).map_err(failed))
         .inspect_err(|_| _ = fs::remove_file(&new))?;
+
+    // The rename is durable only once the directory has been synced.
     let directory = path
         .parent()
         .filter(|parent| !parent.as_os_str().is_empty())

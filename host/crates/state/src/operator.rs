@@ -19,7 +19,8 @@ pub trait Operator: Send + Sync {
     /// Called before records are written to a local file, or to a directory for a cache.
     #[doc(hidden)]
     fn before_writing(&self, _path: &Path) {}
-    /// Called before a state is locked in order to write it without encryption. An error prevents that.
+    /// Called before a state is locked in order to write it without encryption. An error prevents
+    /// that.
     #[doc(hidden)]
     fn allow_plain_text(&self, _state: &dyn StateStore) -> Result<(), StateError> {
         Ok(())

@@ -13,6 +13,8 @@ const MIN_PACKED_LENGTH: usize = 128;
 /// An upper bound for the compression ratio.
 const MAX_RATIO: u64 = 256;
 
+/// Compresses bytes. Short ones stay as they are, unless they would be mistaken for compressed
+/// ones.
 pub(crate) fn packed(bytes: Vec<u8>) -> Vec<u8> {
     if bytes.len() < MIN_PACKED_LENGTH && bytes.first() != Some(&0) {
         return bytes;

@@ -23,10 +23,12 @@ pub(crate) fn catch_panics<T>(
             }
         }));
     });
+
     let was_catching = IS_CATCHING.replace(true);
     // After a failure, every caller drops the data that the closure was using.
     let result = panic::catch_unwind(AssertUnwindSafe(run));
     IS_CATCHING.set(was_catching);
+
     result.unwrap_or_else(|panic| {
         let text = panic
             .downcast_ref::<&str>()

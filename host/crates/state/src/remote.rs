@@ -53,8 +53,8 @@ impl RemoteStore {
     }
 }
 
-/// An object store. Each call is a single attempt, which [`StoreClient`] retries. Once `put` succeeds,
-/// the write is durable and visible to every later call.
+/// An object store. Each call is a single attempt, which [`StoreClient`] retries. Once `put`
+/// succeeds, the write is durable and visible to every later call.
 #[async_trait]
 pub(crate) trait ObjectStorage: Send + Sync {
     async fn get(&self, name: &str) -> Result<Option<StoredObject>, StoreFault>;
@@ -74,12 +74,13 @@ pub(crate) trait ObjectStorage: Send + Sync {
     async fn terraform_states(&self) -> Vec<crate::Trace> {
         Vec::new()
     }
-    /// Each `NAME` for which there is a state that is called like this one, with `@NAME` added.
+    /// Lists each `NAME` for which there is a state with this state's name followed by `@NAME`.
     async fn workspaces(&self) -> Result<Vec<String>, StoreFault> {
         Ok(Vec::new())
     }
 }
 
+/// An object as it was read from a store.
 #[derive(Clone, Debug)]
 pub(crate) struct StoredObject {
     pub(crate) bytes: Vec<u8>,

@@ -12,9 +12,10 @@ pub(crate) fn path(state: &Path, ending: &str) -> PathBuf {
     state.with_file_name(name)
 }
 
-/// Refuses to use a file unless pravo wrote it, which means that it is JSON starting with `own`.
-/// For example, a state named `pravo` must not mistake the providers' `pravo.lock` for its lock
-/// file. After a power failure, the file may be truncated or filled with zeros.
+/// Refuses to use a file unless pravo wrote it, which means that it is JSON that begins with
+/// `expected_start`. For example, a state named `pravo` must not mistake the providers'
+/// `pravo.lock` for its lock file. After a power failure, the file may be truncated or filled with
+/// zeros.
 pub(crate) fn check_own(path: &Path, expected_start: &str) -> io::Result<()> {
     let foreign = || {
         io::Error::other(format!(

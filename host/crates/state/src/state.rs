@@ -97,8 +97,8 @@ impl State {
         )
     }
 
-    /// Like [`State::new_in`]. With a `backend`, its server and its login are used, and the settings
-    /// only name the state within it.
+    /// Like [`State::new_in`]. With a `backend`, its server and its login are used, and the
+    /// settings only name the state within it.
     ///
     /// # Errors
     /// As for [`State::new_in`].
@@ -118,6 +118,7 @@ impl State {
             keys,
             operator,
         };
+
         let RemoteStore { server, objects } = match (&settings.location, backend) {
             (Location::File(path), _) => {
                 return Self::in_file(RedbStore::new_in(root.join(path), environment)?, context);
@@ -137,6 +138,8 @@ impl State {
                 environment,
             ),
         };
+
+        // A store that cannot be set up fails only when it is used.
         let name = Self::name_of(&settings.location);
         let objects = objects.unwrap_or_else(|why| {
             Arc::new(UnusableStore(StoreFault::Described(refused(
@@ -155,7 +158,7 @@ impl State {
         })
     }
 
-    /// How a state is called. This opens nothing and reads no login.
+    /// The name of a state in messages. This opens nothing and reads no login.
     #[doc(hidden)]
     pub fn name_of(location: &Location) -> String {
         let url = |scheme: &str, bucket: &Bucket| {
@@ -306,6 +309,7 @@ impl State {
         }
     }
 
+    /// The ID of the last transaction in `view`. Fails if there is none.
     fn last_transaction(&self, view: &View) -> Result<u64, StateError> {
         let none = || {
             refused(
@@ -346,8 +350,8 @@ impl State {
         self.retry_while_locked(|| self.try_lock(command))
     }
 
-    /// Fails if the state is not encrypted, and the operator forbids that. This also decides about what
-    /// is encrypted with the same keys, such as a saved plan or a backup.
+    /// Fails if the state is not encrypted, and the operator forbids that. The same decision
+    /// applies to files that are encrypted with the state's keys, such as a saved plan or a backup.
     ///
     /// # Errors
     /// As the operator decides.

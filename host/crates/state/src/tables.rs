@@ -45,7 +45,7 @@ pub(crate) const ANNOTATIONS: TableDefinition<'_, &str, &[u8]> =
 /// Name → an object of a log. An encrypted file has this and `META`, and no other table.
 pub(crate) const OBJECTS: TableDefinition<'_, &str, &[u8]> = TableDefinition::new("objects");
 
-/// For a table that does not exist until it is first written.
+/// Turns a missing table into `None`, for a table that does not exist until it is first written.
 pub(crate) fn optional<T>(
     table: Result<T, redb::TableError>,
 ) -> Result<Option<T>, redb::TableError> {
@@ -100,7 +100,7 @@ impl<'t> Tables<'t> {
     }
 }
 
-/// Whether a table of pairs has a key whose first element is `first`.
+/// Whether `DEPENDENTS` has an edge from `dependency`.
 pub(crate) fn has_dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
     dependency: &str,
@@ -109,7 +109,7 @@ pub(crate) fn has_dependents(
     Ok(next.is_some_and(|(key, _)| key.value().0 == dependency))
 }
 
-/// The second elements of the keys whose first element is `first`.
+/// The records and junctions to which `DEPENDENTS` has an edge from `dependency`.
 fn direct_dependents(
     table: &impl ReadableTable<(&'static str, &'static str), ()>,
     dependency: &str,

@@ -176,6 +176,7 @@ impl View {
         })
     }
 
+    /// Calls `read` with a view that has the history tables, which may have to be built first.
     fn with_history<T>(
         &self,
         read: impl FnOnce(&Self) -> Result<T, StorageFailure>,
@@ -236,6 +237,8 @@ impl View {
         for entry in table.iter()? {
             addresses.push(address("the head", entry?.0.value())?);
         }
+
+        // Decode the heads with all addresses at hand, so that dependencies share them.
         let resolve_junction = |id| self.resolve_junction(id);
         let mut context = DecodeContext::new(&resolve_junction);
         context.addresses = addresses
@@ -319,6 +322,7 @@ impl View {
         if !self.is_in_history(after, until)? {
             return Ok(Vec::new());
         }
+
         let history = self.transaction.open_table(HISTORY)?;
         let mut entries = Vec::new();
         for entry in self.transaction.open_table(WRITTEN)?.range((first, "")..)? {
@@ -341,6 +345,8 @@ impl View {
         Ok(entries)
     }
 
+    /// The records that have moved after the transaction `after` and up to `until`, each with its
+    /// address before those moves and its present address.
     fn read_moves(
         &self,
         after: u64,
@@ -472,6 +478,7 @@ impl StateView for View {
             }
             _ => {}
         }
+
         match lock::writing(&self.path) {
             Some(transaction) => intents.retain(|intent| intent.transaction.0 != transaction),
             None => {

@@ -45,7 +45,8 @@ pub(crate) struct WatchedFile {
     /// `None` once the file has been replaced.
     database: Option<Database>,
     path: PathBuf,
-    /// An error means that it is not known, for example because no file descriptor was free.
+    /// The file as the last commit has left it. An error means that this is not known, for example
+    /// because no file descriptor was free.
     stamp: Result<Option<FileStamp>, StateError>,
 }
 
@@ -62,12 +63,12 @@ impl WatchedFile {
         self.database.is_none()
     }
 
-    /// Fails if the file is not as the last commit has left it.
+    /// Returns the database. Fails if the file is not as the last commit has left it.
     pub(crate) fn database(&mut self) -> Result<&Database, StateError> {
         if let (Ok(then), Ok(now)) = (&self.stamp, FileStamp::of(&self.path))
             && *then != now
         {
-            // Closing it would write to a copy that was made in place.
+            // Closing the database would write to a copy that was made in place.
             std::mem::forget(self.database.take());
         }
         self.database.as_ref().ok_or_else(|| went_back(&self.path))

@@ -45,7 +45,7 @@ struct FinishRequest {
 pub(crate) trait CommitSink: Send {
     fn commit(&mut self, commit: Commit) -> Result<(), StateError>;
 
-    /// Keeps what cannot be written.
+    /// The journal that saves results which cannot be written, if this sink has one.
     fn journal(&self) -> Option<Arc<Journal>> {
         None
     }
@@ -60,8 +60,8 @@ pub(crate) trait CommitSink: Send {
         self.commit(commit)
     }
 
-    /// Takes the place of [`Self::finish`] after a failure. Returns whether the transaction could be
-    /// completed after all.
+    /// Takes the place of [`Self::finish`] after a failure. Returns whether the transaction could
+    /// be completed after all.
     fn finish_after_failure(&mut self, _commit: Commit) -> bool {
         false
     }
@@ -85,7 +85,7 @@ pub(crate) struct Writer {
     journal: Option<Arc<Journal>>,
     commits: Arc<AtomicU64>,
     path: PathBuf,
-    /// `None` once it is being dropped.
+    /// `None` once the writer is being dropped.
     sender: Option<Sender<Message>>,
     thread: Mutex<Option<JoinHandle<()>>>,
 }
@@ -128,6 +128,7 @@ impl Writer {
             Mutex::new(Some(spawned.map_err(|error| {
                 crate::error::system_error("write", &path, &error)
             })?));
+
         Ok(Self {
             transaction: TransactionId(transaction),
             calls,
@@ -265,6 +266,7 @@ impl WriterThread {
         } else if let Some(journal) = self.sink.journal() {
             journal.save_before_exit();
         }
+
         // Release the lock before `finish` returns.
         drop(self);
         if let Some((result, reply)) = finished {
@@ -297,6 +299,7 @@ impl WriterThread {
                     }
                 }
             }
+
             if !replies.is_empty() {
                 let result = self.commit(commit);
                 // A caller that has stopped waiting does not need the result.
@@ -308,6 +311,7 @@ impl WriterThread {
         finish
     }
 
+    /// An empty commit of this transaction, with the transaction's record if one is given.
     fn commit_of(&self, record: Option<TransactionRecord>) -> Commit {
         Commit {
             transaction: self.begun.id,
@@ -330,6 +334,7 @@ impl WriterThread {
             })
     }
 
+    /// Passes a commit to the sink through `write`, unless an earlier commit has failed.
     fn write(
         &mut self,
         commit: Commit,
@@ -371,6 +376,7 @@ impl WriterThread {
             annotations,
             ..self.commit_of(Some(record))
         };
+
         if self.failed.is_some() {
             if self.sink.finish_after_failure(commit.clone()) {
                 self.failed = None;

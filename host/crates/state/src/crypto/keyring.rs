@@ -14,6 +14,7 @@ const PASSES: u32 = 2;
 
 const CONTEXT: &str = "pravo keyring 1";
 
+/// A state's data keys. Each slot has all of them, encrypted with one of the user's secrets.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Keyring {
     salt: [u8; 16],
@@ -49,7 +50,7 @@ impl Keyring {
         self.slots.len()
     }
 
-    /// How many slots none of the stretched secrets opens.
+    /// Counts the slots that none of the stretched secrets in `seals` opens.
     pub(super) fn slots_beyond(&self, seals: &[Seal]) -> usize {
         self.slots
             .iter()
@@ -61,7 +62,8 @@ impl Keyring {
             .count()
     }
 
-    /// Returns `None` if this stretched secret opens none of the slots.
+    /// Decrypts the data keys with a stretched secret. Returns `None` if it opens none of the
+    /// slots.
     pub(super) fn open(&self, seal: &Seal) -> Result<Option<Seals>, StateError> {
         let Some(plain) = self
             .slots
@@ -71,6 +73,7 @@ impl Keyring {
         else {
             return Ok(None);
         };
+
         let keys = Decoder::new(&plain)
             .list(|decoder| decoder.option(|decoder| decoder.array().map(Zeroizing::new)))
             .map_err(failed)?;

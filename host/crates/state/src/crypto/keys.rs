@@ -58,6 +58,7 @@ impl Keys {
             .map(|(source, secret)| (source, self.secret(source, secret)))
     }
 
+    /// Returns the secret of a source, which is fetched into the cell `secret` on first use.
     fn secret<'s>(
         &self,
         source: &KeySource,
@@ -73,6 +74,8 @@ impl Keys {
             .map_err(String::as_str)
     }
 
+    /// Derives the key for `keyring` from the secret of the source at `index`. That is slow, so the
+    /// result is cached.
     fn stretch(&self, keyring: &Keyring, index: usize, secret: &[u8]) -> Result<Seal, StateError> {
         let mut stretched = locked(&self.stretched);
         if let Some((.., seal)) = stretched
@@ -112,6 +115,8 @@ impl Keys {
         Keyring::new(seals, &self.all()?).map(Some)
     }
 
+    /// Returns the secrets of all keys. Fails if any is unavailable, or comes from a command whose
+    /// output changes.
     pub(crate) fn all(&self) -> Result<Vec<&[u8]>, StateError> {
         let help = "To encrypt a state, every key in its encryption.keys must be available. After \
                     that, one is enough.";
@@ -152,6 +157,7 @@ impl Keys {
         if self.is_empty() {
             return Err(no_keys(what));
         }
+
         let mut reasons = Vec::new();
         for (index, (source, secret)) in self.secrets().enumerate() {
             let secret = match secret {
@@ -166,6 +172,7 @@ impl Keys {
                 None => reasons.push(format!("{} is the wrong key", describe(source))),
             }
         }
+
         let help = "Provide a key that it was encrypted with. To add a new key, run pravo state \
                     rekey with both the old and the new key.";
         Err(state_error(
@@ -191,8 +198,11 @@ impl Keys {
             .filter_map(|(source, secret)| Some(self.check_repeatable(source, secret.ok()?)))
             .collect::<Result<_, _>>()?;
         if secrets.is_empty() {
+            // `all` succeeds if no keys are configured, and otherwise says why they are
+            // unavailable.
             return self.all().map(|_| plain);
         }
+
         let seals = Seals::from(Seal::new_key()?);
         let mut encoder = Encoder::default();
         encoder.raw(MAGIC.as_bytes());
@@ -217,6 +227,7 @@ impl Keys {
                 "",
             )
         };
+
         let keyring = decoder
             .bytes()
             .ok()
@@ -239,6 +250,7 @@ fn describe(source: &KeySource) -> String {
     }
 }
 
+/// Reads a secret from its variable, file or command.
 fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Result<Secret> {
     let bytes = match source {
         KeySource::Passphrase(name) => Zeroizing::new(
@@ -262,6 +274,7 @@ fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Resu
                 .blocking_output(MAX_SECRET)?
         }
     };
+
     // A text key is the same key in any encoding and with any line endings. Binary keys are used
     // unchanged.
     let text = pravo_files::decode_text(bytes.to_vec()).map(Zeroizing::new);
@@ -272,6 +285,7 @@ fn fetch(source: &KeySource, root: &Path, environment: &Environment) -> io::Resu
                 .into_bytes(),
         )
     });
+
     if secret.len() < MIN_SECRET {
         return Err(io::Error::other(format!(
             "a key must have at least {MIN_SECRET} bytes, but this one has {}",

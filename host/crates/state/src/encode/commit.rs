@@ -57,6 +57,7 @@ pub(crate) fn read_commit(decoder: &mut Decoder<'_>) -> Result<Commit, DecodeErr
     }
     let resolve_junction = |id| junctions.get(&id).cloned();
     let context = DecodeContext::new(&resolve_junction);
+
     let transaction = decoder.number()?;
     Ok(Commit {
         transaction,
@@ -94,7 +95,8 @@ fn dependencies(change: &Change) -> Option<&Dependencies> {
     }
 }
 
-/// Halves come before the junction that joins them.
+/// Adds the encoded junctions of `set` that are not in `seen` yet. Halves come before the junction
+/// that joins them.
 fn collect_junctions(
     set: &Dependencies,
     seen: &mut HashSet<JunctionId>,
@@ -111,6 +113,7 @@ fn collect_junctions(
     }
 }
 
+/// Writes the tag and the address that every change starts with.
 fn tagged<'e>(encoder: &'e mut Encoder, tag: u8, address: &Address) -> &'e mut Encoder {
     encoder.byte(tag);
     encoder.text(address.as_str());

@@ -30,15 +30,19 @@ pub(crate) struct Purged {
     pub(crate) obstacles: BTreeSet<String>,
 }
 
+/// Removes `secret` wherever that is possible, and reports where it remains.
 pub(crate) fn purge(write: &WriteTransaction, secret: &Secret) -> Result<Purged, StorageFailure> {
     let junctions = JunctionCache::default();
     let mut purged = Purged::default();
     let mut tables = Tables::open(write, &junctions)?;
+
     let used = purged.check_records(&tables, secret)?;
     purged.remove_instances(&mut tables, &used, secret)?;
     purged.redact_history(&mut tables, secret)?;
     purged.redact_imports(write, secret)?;
     redact_reports(write, secret)?;
+
+    // The remaining tables are only checked. A secret in them is an obstacle.
     for row in write.open_table(ANNOTATIONS)?.iter()? {
         let (name, value) = row?;
         purged.obstacle_if(secret.is_in(value.value()), || {
@@ -62,8 +66,9 @@ pub(crate) fn purge(write: &WriteTransaction, secret: &Secret) -> Result<Purged,
     Ok(purged)
 }
 
-/// Removes the events, hosts and paths with a secret from the records of what providers did. Each is an
-/// element of a list there. So is each provider configuration that a ledger keeps for an undo.
+/// Removes the secret from two kinds of annotations. An activity report loses the events, hosts and
+/// paths that contain the secret. A ledger loses the provider configurations that contain it, which
+/// are kept for an undo.
 fn redact_reports(write: &WriteTransaction, secret: &Secret) -> Result<(), StorageFailure> {
     fn remove_elements(value: &mut serde_json::Value, secret: &Secret) {
         if let Some(fields) = value.as_object_mut() {
@@ -99,6 +104,7 @@ fn redact_reports(write: &WriteTransaction, secret: &Secret) -> Result<(), Stora
             redacted.push((name.value().to_owned(), report.to_string()));
         }
     }
+
     for (name, report) in redacted {
         annotations.insert(name.as_str(), report.as_bytes())?;
     }
@@ -147,8 +153,9 @@ impl Purged {
         Ok(used)
     }
 
-    /// If an instance has been removed from the specification, its stored configuration is needed
-    /// to destroy its resources. So it is kept while it has any.
+    /// Removes the provider instances that contain the secret, unless they are in `used`. An
+    /// instance that is no longer in the specification still needs its stored configuration to
+    /// destroy its resources.
     fn remove_instances(
         &mut self,
         tables: &mut Tables<'_>,
@@ -172,6 +179,7 @@ impl Purged {
                 holders.push(encode::decode_address(key.value()).map_err(broken())?);
             }
         }
+
         for address in holders {
             if used.contains(&address) {
                 self.instances.push(address);
@@ -192,6 +200,7 @@ impl Purged {
         for row in tables.history.iter()? {
             addresses.insert(row?.0.value().0.to_owned());
         }
+
         for text in addresses {
             self.obstacle_if(secret.is_in(&text), in_an_address);
             let address = encode::decode_address(&text)
@@ -231,6 +240,7 @@ impl Purged {
                 redacted.push((name.value().to_owned(), imported));
             }
         }
+
         for (name, mut imported) in redacted {
             redact(&mut imported.object, secret);
             let (_, bytes) = imported.to_annotation();
@@ -276,14 +286,19 @@ fn is_in_step(step: &PathStep, secret: &Secret) -> bool {
 
 fn redact(object: &mut Object, secret: &Secret) {
     object.attributes = without_strings(&object.attributes, secret);
-    // The secret is in a number, or spans several values.
+
+    // If the secret is still there, it is in a number or spans several values, so all attributes
+    // have to go.
     if secret.is_in(&object.attributes) {
         object.attributes = format!("{{{PURGED}:true}}").into_bytes();
     }
     if secret.is_in(&object.private) {
         object.private = PURGED.into();
     }
-    // A shorter path hides more. An element of a set is named by its value, which may have changed.
+
+    // Shorten the sensitive paths, which only hides more. A path ends before a step that contains
+    // the secret, and before an element of a set, whose name is a value that may just have been
+    // redacted.
     for Path(steps) in &mut object.sensitive {
         let end = steps
             .iter()

@@ -1,7 +1,7 @@
 //! Takes the tables back to the end of an earlier transaction.
 //!
-//! Only records have a history. Provider configurations and published values stay as they are now. A
-//! project's outputs are dropped, so that they are evaluated from the records.
+//! Only records have a history. Provider configurations and published values stay as they are now.
+//! A project's outputs are dropped, so that they are evaluated from the records.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -15,7 +15,7 @@ use crate::error::StorageFailure;
 use crate::junctions::JunctionCache;
 use crate::tables::{ANNOTATIONS, META, ORIGINS, TRANSACTIONS, Tables};
 
-/// The past of one address, by transaction.
+/// The versions and moves of one address, by transaction.
 #[derive(Default)]
 struct AddressHistory {
     versions: BTreeMap<u64, Option<Record>>,
@@ -23,7 +23,8 @@ struct AddressHistory {
     moves: BTreeMap<u64, Address>,
 }
 
-/// Returns the addresses whose records are in doubt, because a move has mixed two histories.
+/// Rewrites the tables to what they were after the transaction `at`. Returns the addresses whose
+/// records are in doubt, because a move has mixed two histories.
 pub(crate) fn rewind(
     write: &WriteTransaction,
     at: u64,
@@ -46,6 +47,7 @@ pub(crate) fn rewind(
         if past.record().is_some_and(is_lost) {
             return Err(StorageFailure::LostVersion(address_then.to_string()));
         }
+
         let is_taken = earlier
             .get(&address_then)
             .is_some_and(|other| other.record().is_some());
@@ -58,6 +60,7 @@ pub(crate) fn rewind(
     }
     follow_moves(&mut earlier);
 
+    // Empty the tables, and replay the shortened histories.
     let removals = tables
         .addresses()?
         .into_iter()
@@ -82,6 +85,9 @@ pub(crate) fn rewind(
                 .insert((address.as_str(), transaction), before.as_str())?;
         }
     }
+
+    // Drop the rest of what the later transactions wrote. The index lists nothing up to the start
+    // of the history.
     tables
         .written
         .retain(|(transaction, _), ()| transaction > start)?;
@@ -99,7 +105,7 @@ pub(crate) fn rewind(
     Ok(mixed)
 }
 
-/// The past of every address, under its present name.
+/// Reads the history of every address, under its present name.
 fn read_histories(
     tables: &Tables<'_>,
 ) -> Result<BTreeMap<Address, AddressHistory>, StorageFailure> {
@@ -118,6 +124,7 @@ fn read_histories(
             .moves
             .insert(transaction, parse(before.value())?);
     }
+
     for (address, past) in &mut all {
         past.versions.extend(tables.history_of(address)?);
         // Whatever follows the current version belongs to a record that had the address before.
@@ -137,12 +144,14 @@ fn read_histories(
 }
 
 impl AddressHistory {
+    /// The record after the last version, unless that version is a removal.
     fn record(&self) -> Option<&Record> {
         self.versions.last_key_value()?.1.as_ref()
     }
 
-    /// A record exists when it moves, so a removal just before that is of the record that had its new
-    /// address. Returns whether the version at `at` may be one of that record too.
+    /// Drops removals that belong to another record. A record exists when it moves, so a removal
+    /// just before a move is of the record that used to have the new address. Returns whether the
+    /// version at `at` may belong to that other record too.
     fn drop_foreign_removal(&mut self, at: u64, exists_now: bool) -> bool {
         let mut is_mixed = false;
         for moved in self.moves.keys() {
@@ -171,7 +180,8 @@ impl AddressHistory {
     }
 }
 
-/// A version names its dependencies as they were called when it was written.
+/// Updates the dependencies in the last version of each record. A version names its dependencies as
+/// they were called when it was written, and they may have moved since.
 fn follow_moves(all: &mut BTreeMap<Address, AddressHistory>) {
     let mut moves = HashMap::<Address, BTreeMap<u64, Address>>::new();
     for (address, past) in &*all {

@@ -27,13 +27,16 @@ pub(crate) fn is_lost(record: &Record) -> bool {
     record.type_name == LOST
 }
 
-/// Returns the tables with their history, and its start.
+/// Builds tables with a history from the `current` tables and the `commits` after the last gap.
+/// Also returns the transaction after which that history is available.
 pub(crate) fn salvage(
     current: &TableImage,
     commits: Vec<Commit>,
 ) -> Result<(Database, u64), StorageFailure> {
     let database = in_memory([0; 32])?;
     transact(&database, |tables| current.restore(tables))?;
+
+    // The history starts before the first transaction only if the commits include its beginning.
     let start = match commits.iter().find(|commit| commit.transaction > 0) {
         Some(first)
             if first
@@ -50,6 +53,8 @@ pub(crate) fn salvage(
             .last()?
             .map_or(0, |(id, _)| id.value()),
     };
+
+    // Replay the commits on top of placeholders, to get the history tables.
     let unknown = if start == 0 {
         BTreeSet::new()
     } else {
@@ -71,6 +76,8 @@ pub(crate) fn salvage(
         commits.try_for_each(|commit| commit.apply(tables, &mut junctions))
     })?;
     let history = TableImage::of(&replayed.begin_read()?, ImageExtent::WithHistory)?;
+
+    // Combine that history with the current tables.
     transact(&database, |tables| {
         history.restore_history(tables)?;
         add_unchanged(&mut Tables::open(tables, &JunctionCache::default())?, start)?;
@@ -120,6 +127,7 @@ fn changed_from_unknown(commits: &[Commit]) -> BTreeSet<Address> {
     unknown
 }
 
+/// The placeholder for a version whose contents are unknown.
 fn lost_version(address: Address) -> Record {
     let dependencies = Default::default();
     Record {
@@ -145,7 +153,8 @@ fn lost_version(address: Address) -> Record {
     }
 }
 
-/// If a record was last written before the start, its current value is also its value at the start.
+/// Adds a history entry at `start` for each record that has not been written since. Its current
+/// value is also its value at the start.
 fn add_unchanged(tables: &mut Tables<'_>, start: u64) -> Result<(), StorageFailure> {
     for address in tables.addresses()? {
         if let Some(record) = tables

@@ -43,6 +43,7 @@ impl Secret {
                 "Use --before to drop the transactions that contain it instead.",
             ));
         }
+
         let mut forms: Vec<Vec<u8>> = spellings
             .iter()
             .flat_map(|spelling| encodings(spelling))
@@ -59,6 +60,8 @@ impl Secret {
         })
     }
 
+    /// Whether the bytes contain the secret, also if it is percent-encoded or in nested JSON
+    /// strings.
     pub(crate) fn is_in(&self, bytes: impl AsRef<[u8]>) -> bool {
         let mut text = bytes.as_ref().to_vec();
         for _ in 0..MAX_NESTING {

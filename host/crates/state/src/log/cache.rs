@@ -22,7 +22,7 @@ use crate::sidecar;
 /// The name that earlier releases used for the cached snapshot.
 const SNAPSHOT: &str = "snapshot";
 
-/// The directory is `None` if the log itself is local.
+/// The cache directory of one log. It is `None` if the log itself is local.
 #[derive(Clone)]
 pub(super) struct Cache(Option<PathBuf>);
 
@@ -30,6 +30,7 @@ impl Cache {
     /// Opens the cache, and removes anything that was cached with earlier keys, without encryption,
     /// or before the log was pruned.
     pub(super) fn open(log: &Log, manifest: &Manifest) -> Self {
+        // Each combination of keys and first entry has a directory of its own.
         let mut generation = json_bytes(&manifest.keyring);
         if manifest.first > 1 {
             generation.extend(manifest.first.to_le_bytes());
@@ -39,6 +40,7 @@ impl Cache {
         generations(&of_state)
             .filter(|other| *other != directory)
             .for_each(|outdated| remove_copies(&outdated));
+
         let directory = matches!(log.locking, Locking::Lease(_)).then_some(directory);
         Self(directory.inspect(|directory| log.context.operator.before_writing(directory)))
     }
@@ -83,7 +85,8 @@ impl Cache {
             .for_each(|path| _ = fs::remove_file(path));
     }
 
-    /// Makes everything a cache miss.
+    /// Makes everything a cache miss. Entries are set aside, and snapshots and segments are
+    /// removed.
     pub(super) fn clear(&self) {
         let Some(directory) = &self.0 else { return };
         children(directory, is_entry_copy).for_each(|path| set_aside(&path));
@@ -121,6 +124,7 @@ fn set_aside(path: &Path) {
     }
 }
 
+/// The number of the entry, if `name` is that of a copy that was set aside.
 fn former_number(name: &str) -> Option<u64> {
     let (number, hash) = name.split_once('.')?;
     if is_hash(hash) {
@@ -149,6 +153,7 @@ fn directory_of(root: &Path, id: &str) -> PathBuf {
     local_directory(root).join(file_name(id.as_bytes()))
 }
 
+/// The cache directories of one state. There is one for each keyring and first entry.
 fn generations(of_state: &Path) -> impl Iterator<Item = PathBuf> {
     children(of_state, is_hash).filter(|path| !path.is_symlink())
 }

@@ -21,6 +21,7 @@ impl LogSession {
             Vec::new()
         };
         obsolete.extend(self.replica.manifest.objects().cloned());
+
         let segments = self.write_segments(&mut written).unwrap_or_else(|error| {
             // A damaged old entry must not keep snapshots from being written.
             tracing::warn!(%error, "no segment was written");
@@ -31,6 +32,7 @@ impl LogSession {
         } else {
             self.replica.manifest.snapshot.clone()
         };
+
         self.publish(written, obsolete, |manifest| {
             manifest.snapshot = snapshot;
             manifest.segments = segments;
@@ -38,6 +40,7 @@ impl LogSession {
         })
     }
 
+    /// Stores a snapshot of the current tables. Returns its name, which is also added to `written`.
     pub(super) fn write_snapshot(
         &mut self,
         written: &mut Vec<String>,

@@ -11,7 +11,7 @@ pub(super) const SNAPSHOTS: &str = "snapshots";
 /// The largest number whose name sorts after those of all smaller ones.
 pub(super) const MAX_NUMBER: u64 = 999_999_999_999;
 
-/// Names sort as their numbers do.
+/// The name of an entry in the store. Names sort as their numbers do.
 pub(super) fn entry_name(number: u64) -> String {
     format!("{ENTRIES}/{number:012}")
 }
@@ -91,6 +91,7 @@ impl LogTip {
         decoder.finish().map(|()| commit)
     }
 
+    /// The tip once `entry` has been appended.
     pub(super) fn after(self, entry: &[u8]) -> Self {
         Self {
             number: self.number.saturating_add(1),
@@ -98,6 +99,7 @@ impl LogTip {
         }
     }
 
+    /// Encodes a snapshot of the tables at this tip.
     pub(super) fn snapshot(self, image: &TableImage) -> Vec<u8> {
         let mut encoder = Encoder::default();
         encoder.number(self.number);

@@ -22,6 +22,7 @@ use crate::system::{locked, uptime};
 const LEASE: &str = "lease";
 const RENEWALS_PER_TERM: u32 = 4;
 
+/// The contents of the lease object.
 #[derive(Serialize, Deserialize)]
 struct StoredLease {
     /// `None` after a release. The object is not deleted, because not every store supports
@@ -82,6 +83,9 @@ impl LeaseStore {
                 help,
             )
         })?;
+
+        // A store may not report the age of an object, so also measure how long this version has
+        // been seen.
         let mut watched = locked(&self.watched);
         watched.take_if(|(version, _)| *version != object.version);
         let unchanged_for = watched
@@ -126,6 +130,7 @@ impl LeaseStore {
         if is_first {
             version = self.probe_true_condition(&bytes, version)?;
         }
+
         let lease = Lease::start(HeldLease {
             leases: self.clone(),
             holder: holder.clone(),
@@ -139,8 +144,9 @@ impl LeaseStore {
         Ok((lease, before.map(|status| status.holder)))
     }
 
-    /// Replaces the lease that was just created. Any later run does that anyway, but by then there
-    /// would be objects whose state can never be locked again.
+    /// Checks that the store accepts a correct `If-Match`, by replacing the lease that was just
+    /// created. A later run would find that out anyway, but by then there would be objects whose
+    /// state can never be locked again.
     fn probe_true_condition(&self, own: &[u8], version: Version) -> Result<Version, StateError> {
         if let Some(replaced) = self
             .client
@@ -256,13 +262,14 @@ struct HeldLease {
     holder: Holder,
     /// Locked during a renewal, so that there is one at a time.
     version: Mutex<Version>,
-    /// When it expires. `None` once it has been lost, or a call has been refused.
+    /// The uptime at which the lease expires. `None` once it has been lost, or a call has been
+    /// refused.
     until: Mutex<Option<Duration>>,
 }
 
 impl HeldLease {
-    /// Returns `false` if the lease is no longer this run's. An expired one can be renewed, because
-    /// whoever takes it over changes its version.
+    /// Renews the lease, and returns `false` if it is no longer this run's. An expired lease can be
+    /// renewed, because whoever takes it over changes its version.
     fn renew(&self) -> bool {
         let mut version = locked(&self.version);
         let sent = uptime();
@@ -271,6 +278,7 @@ impl HeldLease {
             .leases
             .rewrite(run, version.clone(), Some(&self.holder))
         else {
+            // The store cannot be reached. The lease keeps its old expiry until a later attempt.
             return true;
         };
 
@@ -287,6 +295,7 @@ impl HeldLease {
         true
     }
 
+    /// Keeps renewing the lease until the sender of `stopped` is dropped, and then releases it.
     fn renew_until(&self, stopped: &mpsc::Receiver<()>) {
         let pause = self.leases.term / RENEWALS_PER_TERM;
         while stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
@@ -305,13 +314,14 @@ impl HeldLease {
 pub(crate) struct LeaseValidity(Arc<HeldLease>);
 
 impl LeaseValidity {
-    /// After one refusal, all later calls are refused too.
+    /// Fails if the lease has expired or was lost. After one refusal, all later calls are refused
+    /// too.
     pub(crate) fn check(&self) -> Result<(), StateError> {
         locked(&self.0.until).take_if(|until| uptime() >= *until);
         self.check_not_lost()
     }
 
-    /// Whether it has neither expired nor been lost.
+    /// Whether the lease has neither expired nor been lost.
     pub(super) fn is_current(&self) -> bool {
         locked(&self.0.until).is_some_and(|until| uptime() < until)
     }

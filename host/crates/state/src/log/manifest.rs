@@ -45,7 +45,7 @@ pub(super) struct Manifest {
     /// transaction.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) awaited: Option<Arrival>,
-    /// `None` until it is stored.
+    /// The version in the store, or `None` until the manifest is stored.
     #[serde(skip)]
     pub(super) version: Option<Version>,
 }
@@ -82,6 +82,8 @@ impl Manifest {
                 version: None,
             });
         };
+
+        // Check the format first, because a newer manifest may have other fields.
         let unreadable = |_| log.damaged("its manifest was not written by pravo, or is truncated");
         let stamp: FormatStamp = serde_json::from_slice(&object.bytes).map_err(unreadable)?;
         if stamp.format > PRUNED_FORMAT {
@@ -92,6 +94,7 @@ impl Manifest {
             }
             .about(log.name()));
         }
+
         let manifest = Self {
             written_by,
             version: Some(object.version),
@@ -104,8 +107,8 @@ impl Manifest {
         }
     }
 
-    /// This must be checked because its numbers are used in arithmetic, and the objects that it
-    /// lists are eventually deleted.
+    /// Whether the numbers are in order and the names are those of snapshots. This must be checked,
+    /// because the numbers are used in arithmetic, and the listed objects are eventually deleted.
     fn is_consistent(&self) -> bool {
         let is_in_log =
             |segment: &Segment| [self.first, segment.first, segment.last, self.entries].is_sorted();
@@ -135,8 +138,8 @@ impl Manifest {
             .chain(self.segments.iter().map(|segment| &segment.name))
     }
 
-    /// If keys are configured, an unencrypted log is rejected, because anyone with access to the
-    /// store could have put it there.
+    /// Returns the seals for the log's objects. If keys are configured, an unencrypted log is
+    /// rejected, because anyone with access to the store could have put it there.
     pub(super) fn seals(&self, log: &Log) -> Result<Seals, StateError> {
         let keys = &log.context.keys;
         match &self.keyring {

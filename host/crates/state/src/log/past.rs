@@ -62,6 +62,7 @@ impl Log {
             tip = tip.after(&entry);
             self.catch_panics(|| commit.apply(&tables, &mut junctions))?;
         }
+
         self.catch_panics(|| Ok(tables.commit()?))?;
         let view = replica.view(self, ViewSource::Whole)?;
         Ok(view
@@ -70,6 +71,8 @@ impl Log {
             .then_some(view))
     }
 
+    /// Applies all entries up to `end` to the empty `replica`. If some are missing, the history is
+    /// rebuilt from `current` and the commits after the last gap.
     fn replay(
         &self,
         replica: &Replica,
@@ -116,6 +119,7 @@ impl Log {
                 None => self.catch_panics(|| commit.apply(&transaction, &mut junctions))?,
             }
         }
+
         if tip.number < end.number {
             gap = Some(GapInHistory {
                 last_missing: end.number,
@@ -135,6 +139,7 @@ impl Log {
         else {
             return replica.view(self, ViewSource::Whole);
         };
+
         let current = current()?;
         let (database, start) = self.catch_panics(|| salvage(&current, later_commits))?;
         if start > 0 {
@@ -151,6 +156,7 @@ impl Log {
                 help: format!("{help} {}.", start + 1),
             });
         }
+
         View::new(
             ReadHandle::Memory(Arc::new(database)),
             self.name(),

@@ -25,6 +25,7 @@ impl Log {
         .map(Arc::new)
     }
 
+    /// Takes the lock, and seals all objects of the log again with `seal`.
     pub(crate) fn rekey(self: &Arc<Self>, command: &str, seal: Seal) -> Result<(), StateError> {
         let mut session = LogSession::lock(self, command)?;
         let entries = session.replica.manifest.erased + 1..session.replica.tip.number + 1;
@@ -39,13 +40,15 @@ impl Log {
             self.none_if_unusable(name, session.unsealed(name))?;
         }
         if segments.iter().any(|name| self.is_unusable(name)) {
-            // It must not stay behind with the earlier key.
+            // A damaged segment must not stay behind with the earlier key, so replace it.
             session.checkpoint(false)?;
             segments = session.segment_names();
             segments
                 .iter()
                 .try_for_each(|name| session.unsealed(name).map(drop))?;
         }
+
+        // Accept both the new and the old seals until every object has the new one.
         let earlier = session.replica.seals.all().cloned().collect();
         session.use_seals(Seals {
             current: seal.clone(),

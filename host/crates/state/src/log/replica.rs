@@ -51,6 +51,7 @@ impl Replica {
             },
             None => Self::of(log, manifest)?,
         };
+
         if replica.is_empty() {
             replica.read_snapshot(log)?;
         }
@@ -83,7 +84,8 @@ impl Replica {
         self.tip.number < self.manifest.first
     }
 
-    /// Apparent corruption may be caused by the cache, so this clears it.
+    /// Passes `read` on, and clears the cache if the log seems damaged, because the cache may be
+    /// the cause.
     pub(super) fn or_clear_cache<T>(&self, read: Result<T, StateError>) -> Result<T, StateError> {
         if read
             .as_ref()
@@ -94,7 +96,8 @@ impl Replica {
         read
     }
 
-    /// A missing or unusable snapshot is harmless, because the entries contain the same data.
+    /// Loads the newest snapshot. A missing or unusable snapshot is harmless, because the entries
+    /// contain the same data.
     fn read_snapshot(&mut self, log: &Log) -> Result<(), StateError> {
         let Some(name) = self.manifest.snapshot.clone() else {
             return Ok(());
@@ -121,7 +124,8 @@ impl Replica {
             .fold(self.manifest.entries, u64::max))
     }
 
-    /// If the store has lost an entry, the cache is kept, because it may have the only copy.
+    /// Applies the entries after the tip. If the store has lost an entry, the cache is kept,
+    /// because it may have the only copy.
     fn read_entries(&mut self, log: &Log) -> Result<(), StateError> {
         // The end of a partial log may not be the store's, so it is read only once.
         if log.is_partial && self.expected > 0 {
@@ -132,6 +136,7 @@ impl Replica {
         if last > 0 && self.manifest.version.is_none() {
             return Err(log.damaged("it has entries, but its manifest is missing"));
         }
+
         let transaction = log.catch_panics(|| Ok(self.database.begin_write()?))?;
         let mut junctions = JunctionCache::default();
         let before = self.clone();
@@ -150,11 +155,13 @@ impl Replica {
             log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
             self.advance(&entry);
         }
+
         if log.is_partial {
             for commit in self.continue_from_cache(log)? {
                 log.catch_panics(|| commit.apply(&transaction, &mut junctions))?;
             }
         }
+
         if self.tip.number < last && !log.is_partial {
             let missing = entry_name(self.tip.number + 1);
             return Err(offer_rescue(log.damaged(format!("{missing} is missing"))));
@@ -179,6 +186,7 @@ impl Replica {
         }
     }
 
+    /// The plaintext of an object, if the cache has an intact copy.
     pub(super) fn cached(&self, log: &Log, name: &str) -> Option<Vec<u8>> {
         self.open(log, name, &self.cache.get(name)?).ok()
     }
@@ -193,7 +201,8 @@ impl Replica {
         log.none_if_unusable(name, fetched.map(|mut found| found.pop().flatten()))
     }
 
-    /// Returns the plaintext of several objects.
+    /// Returns the plaintext of several objects, with `None` for those that are missing. An object
+    /// comes from the cache only if `may_be_cached` allows that.
     pub(super) fn fetch(
         &self,
         log: &Log,
@@ -208,6 +217,7 @@ impl Replica {
             }
         };
         let mut found: Vec<_> = names.iter().map(cached).collect();
+
         let misses: Vec<_> = names
             .iter()
             .zip(&mut found)
@@ -224,13 +234,14 @@ impl Replica {
         Ok(found)
     }
 
+    /// Moves the tip past an entry that has been applied.
     pub(super) fn advance(&mut self, entry: &[u8]) {
         self.tip = self.tip.after(entry);
         self.entries_cost += REQUEST_COST + entry.len();
     }
 
-    /// A snapshot is written once it is cheaper to read than the entries since the last one.
-    /// Snapshots therefore at most double the cost of changes.
+    /// Whether a new snapshot is cheaper to read than the entries since the last one, or the last
+    /// one is unusable. By this rule, snapshots at most double the cost of changes.
     pub(super) fn needs_snapshot(&self, log: &Log) -> bool {
         self.entries_cost > self.snapshot_cost.max(WINDOW * REQUEST_COST)
             || self

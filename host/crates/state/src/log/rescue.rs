@@ -19,11 +19,11 @@ use crate::system::locked;
 #[non_exhaustive]
 #[doc(hidden)]
 pub struct Gap {
-    /// The name of that entry.
+    /// The name of the first unreadable entry.
     pub first: String,
     /// How many entries follow it.
     pub later: u64,
-    /// The addresses that those have changed, as far as they can be read.
+    /// The addresses that the entries in the gap have changed, as far as those can be read.
     pub addresses: BTreeSet<Address>,
 }
 
@@ -72,6 +72,7 @@ impl Log {
                     }),
             );
         }
+
         Ok(Some(Gap {
             first: entry_name(first),
             later: replica.expected - first,
@@ -93,8 +94,8 @@ impl Log {
         });
     }
 
-    /// Treats a snapshot or segment that is archived or damaged as missing, and has the next checkpoint
-    /// replace it.
+    /// Passes `read` on, but treats a snapshot or segment that is archived or damaged as missing.
+    /// The next checkpoint replaces that object.
     pub(super) fn none_if_unusable<T>(
         &self,
         name: &str,
@@ -126,6 +127,8 @@ impl Replica {
         names: &[String],
     ) -> Result<Vec<Option<Vec<u8>>>, StateError> {
         let fetch = |names: &[String]| none_if_damaged(self.fetch(log, names, |_| false));
+
+        // One damaged entry fails the whole batch, in which case each is fetched on its own.
         let found = match fetch(names)? {
             Some(found) => found,
             None => names
@@ -145,14 +148,15 @@ impl Replica {
     }
 
     /// Moves the tip to the end of the cached entries that continue the log, and returns their
-    /// commits. A store that has gone back in time does not know that it lacks them. Runs that have
-    /// only taken the lock since then have reused their numbers, but changed nothing.
+    /// commits. A store that has gone back in time does not know that it lacks those entries. Runs
+    /// that have only taken the lock since then have reused the entries' numbers, but changed
+    /// nothing.
     pub(super) fn continue_from_cache(&mut self, log: &Log) -> Result<Vec<Commit>, StateError> {
         let former = self.cache.former_entries();
         let is_complete = self.tip.number >= self.expected;
 
-        // The tips at which the tables are as they are now, each with the empty entries of the cache
-        // that lead to it.
+        // The tips at which the tables are as they are now, each with the empty entries of the
+        // cache that lead to it.
         let mut tips: Vec<_> = self
             .equal_tips(log)?
             .into_iter()
@@ -184,6 +188,7 @@ impl Replica {
                 }
             }
         }
+
         if !commits.is_empty() && (is_complete || self.tip.number > self.expected) {
             self.expected = self.tip.number;
             log.warn_of_cached_end();
@@ -191,7 +196,8 @@ impl Replica {
         Ok(commits)
     }
 
-    /// The tip, and those before the empty entries that the log ends with.
+    /// The tips at which the tables are as they are now: the current tip, and the tips before the
+    /// empty entries that the log ends with.
     fn equal_tips(&self, log: &Log) -> Result<Vec<LogTip>, StateError> {
         let mut tip = self.tip;
         let mut tips = vec![tip];
@@ -210,7 +216,7 @@ impl Replica {
     }
 }
 
-/// `None` if the object is archived or damaged.
+/// Passes `read` on, but returns `None` if the object is archived or damaged.
 pub(super) fn none_if_damaged<T>(read: Result<T, StateError>) -> Result<Option<T>, StateError> {
     match read {
         Err(error) if error.kind == StateErrorKind::Damaged => Ok(None),
@@ -218,7 +224,7 @@ pub(super) fn none_if_damaged<T>(read: Result<T, StateError>) -> Result<Option<T
     }
 }
 
-/// Adds the last resort to an error about an entry.
+/// Adds the advice to make a partial backup to an error about a damaged entry.
 pub(super) fn offer_rescue(mut error: StateError) -> StateError {
     if error.kind == StateErrorKind::Damaged {
         error.help.push_str(

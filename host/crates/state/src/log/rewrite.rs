@@ -45,6 +45,8 @@ impl LogSession {
             manifest.snapshot = Some(snapshot);
             manifest.segments = Vec::new();
         })?;
+
+        // Readers no longer need the earlier entries, so they can be erased.
         let unknown = in_parallel(self.replica.manifest.erased + 1..first, |name| {
             self.erase(name)
         })?;
@@ -55,7 +57,8 @@ impl LogSession {
         Ok(unknown)
     }
 
-    /// Overwrites an entry of this log. Returns the name if the object is archived, or is something else.
+    /// Overwrites an entry of this log with a tombstone. Returns the name if the object was left
+    /// untouched, because it is archived or does not have this log's seal.
     fn erase(&self, name: String) -> Result<Option<String>, StateError> {
         let Some(found) = none_if_damaged(self.log.client.get(&name))? else {
             return Ok(Some(name));

@@ -71,6 +71,8 @@ impl LogSession {
         {
             return Ok(segments);
         }
+
+        // Absorb the preceding segments, unless they are full or much longer than the new one.
         while let Some(absorbed) = segments.pop_if(|older| {
             older.last + 1 == first
                 && older.bytes < FULL_BYTES
@@ -85,7 +87,8 @@ impl LogSession {
         for entry in EntryWalk::new(&self.log, &self.replica, first..=tip).with_known_end() {
             let (number, entry) = entry?;
 
-            // Entries may come from the cache, so check that their hashes form a chain up to the tip.
+            // Entries may come from the cache, so check that their hashes form a chain up to the
+            // tip.
             let before = previous_tip.filter(|previous| previous.number + 1 == number);
             let after = LogTip::before(number, &entry).after(&entry);
             if before.is_some_and(|before| !before.is_followed_by(&entry))
@@ -96,6 +99,8 @@ impl LogSession {
                     "entry {number} does not match the adjacent entries"
                 )));
             }
+
+            // A segment ends at a gap in the log, or when it is full.
             if before.is_none() || bytes >= FULL_BYTES {
                 segments.extend(self.write_segment(
                     &std::mem::take(&mut entries),
@@ -111,7 +116,8 @@ impl LogSession {
         self.check_replaced(&segments).map(|()| segments)
     }
 
-    /// An archived segment can be restored, so it stays if it has the only copy of an entry.
+    /// Fails if the new `segments` lack an entry of an unusable segment. An archived segment can be
+    /// restored, so it must stay if it has the only copy of an entry.
     fn check_replaced(&self, segments: &[Segment]) -> Result<(), StateError> {
         for old in &self.replica.manifest.segments {
             let overlap = |new: &Segment| {
@@ -128,6 +134,7 @@ impl LogSession {
         Ok(())
     }
 
+    /// Stores consecutive entries as one segment, unless there are none.
     fn write_segment(
         &self,
         entries: &[(u64, Vec<u8>)],

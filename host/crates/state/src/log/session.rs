@@ -38,18 +38,20 @@ pub(crate) enum HeldLock {
     },
 }
 
+/// A run's exclusive access to a log, with its own copy of the tables.
 pub(crate) struct LogSession {
     pub(super) log: Arc<Log>,
     pub(crate) holder: Holder,
     pub(super) replica: Replica,
     junctions: JunctionCache,
     lock: HeldLock,
-    /// An entry whose write has failed but may have arrived, and its sealed form. Only the same bytes
-    /// can be recognised in the store, and encryption would give others.
+    /// The plaintext and the sealed form of an entry whose write has failed but may have arrived. A
+    /// retry must send the same bytes to recognise them in the store, and encrypting again would
+    /// give other bytes.
     unconfirmed: Option<(Vec<u8>, Vec<u8>)>,
     /// The hash of the last entry that this session has written, as the store has it.
     written: Option<blake3::Hash>,
-    /// Whether the store has turned out not to have that entry any more.
+    /// Whether the store has turned out to have lost the entry in `written`.
     pub(super) has_lost_entries: bool,
 }
 
@@ -59,6 +61,7 @@ impl LogSession {
     pub(crate) fn lock(log: &Arc<Log>, command: &str) -> Result<Self, StateError> {
         // An unreadable state is rejected before anything is written, even a lease.
         log.current(&mut locked(&log.known))?;
+
         let (lock, holder, lapsed) = match &log.locking {
             Locking::Lease(leases) => {
                 let holder = Holder::new(command, &log.context.environment)?;
@@ -71,6 +74,7 @@ impl LogSession {
                 (HeldLock::File { _lock: Some(lock) }, holder, None)
             }
         };
+
         let mut session = Self::new(log, holder, lock)?;
         if !session.replica.is_empty() {
             session.claim()?;
@@ -99,8 +103,8 @@ impl LogSession {
         })
     }
 
-    /// The claim also closes the intents for which a killed run on this machine never called a
-    /// provider.
+    /// Claims the log by appending an entry. That entry also closes the intents for which a killed
+    /// run on this machine never called a provider.
     fn claim(&mut self) -> Result<(), StateError> {
         let view = self
             .replica
@@ -122,6 +126,7 @@ impl LogSession {
                 used_notes.push(notes);
             }
         }
+
         self.append(Commit {
             changes,
             ..Commit::default()
@@ -130,6 +135,7 @@ impl LogSession {
         Ok(())
     }
 
+    /// Records the results that earlier runs have saved locally.
     fn recover(&mut self) -> Result<(), StateError> {
         let log = self.log.clone();
         let view = log.view()?;
@@ -172,6 +178,7 @@ impl LogSession {
         if self.replica.manifest.version.is_none() {
             self.create_manifest()?;
         }
+
         let log = self.log.clone();
         let entry = self.replica.tip.entry(&self.holder.origin.run, &commit);
         let transaction = log.catch_panics(|| {
@@ -185,6 +192,7 @@ impl LogSession {
             Some((earlier, sealed)) if earlier == entry => sealed,
             _ => self.replica.seal(&name, entry.clone())?,
         };
+
         if let Err(error) = self.store_entry(&entry, &sealed) {
             self.has_lost_entries =
                 error.kind == StateErrorKind::Locked && !self.has_last_entry().unwrap_or(false);
@@ -193,6 +201,7 @@ impl LogSession {
             self.unconfirmed = Some((entry, sealed));
             return Err(error);
         }
+
         let mut known = locked(&log.known);
         log.catch_panics(|| Ok(transaction.commit()?))?;
         self.replica.advance(&entry);
@@ -218,8 +227,8 @@ impl LogSession {
     /// Writes the next entry, and verifies that readers will find it. Its number may be free only
     /// because objects were deleted, and the state may have been restored or recreated since then.
     ///
-    /// While the lease holds, it is enough that the previous entry is still there. Unlike the manifest,
-    /// that also reveals a store that has lost only the latest writes.
+    /// While the lease holds, it is enough that the previous entry is still there. Unlike the
+    /// manifest, that entry also reveals a store that has lost only the latest writes.
     fn store_entry(&self, entry: &[u8], sealed: &[u8]) -> Result<(), StateError> {
         let log = &self.log;
         let tip = self.replica.tip.after(entry);
@@ -236,6 +245,7 @@ impl LogSession {
                 log.client.delete(name)?;
                 return Err(self.replaced());
             } else if now.first != self.replica.manifest.first {
+                // The log was pruned. Numbers before its first entry must have a tombstone.
                 if tip.number < now.first {
                     log.client.put(&name, TOMBSTONE.to_vec(), Some(version))?;
                 }
@@ -248,11 +258,13 @@ impl LogSession {
                 return Err(went_back(log.name()));
             }
         }
+
         self.replica.cache.put(&name, sealed);
         Ok(())
     }
 
-    /// Whether the store has an entry that continues the log from `tip`. A failed read counts as no.
+    /// Whether the store has an entry that continues the log from `tip`. A failed read counts as
+    /// no.
     fn is_followed(&self, tip: LogTip) -> bool {
         let name = entry_name(tip.number + 1);
         let Ok(mut fetched) = self.replica.fetch(&self.log, &[name], |_| false) else {
@@ -311,6 +323,8 @@ impl LogSession {
         )
     }
 
+    /// Stores the manifest with the current length of the log and with `change` applied. Fails if
+    /// another run has written the manifest since it was read.
     pub(super) fn update_manifest(
         &mut self,
         change: impl FnOnce(&mut Manifest),
@@ -347,6 +361,7 @@ impl LogSession {
     }
 }
 
+/// The changes that close those `intents` for which no provider was called.
 pub(super) fn uncalled(intents: &[Intent], call_notes: &CallNotes) -> impl Iterator<Item = Change> {
     intents
         .iter()
@@ -379,12 +394,14 @@ impl StateLock for LogSession {
                 ..Commit::default()
             })?;
         }
+
         let transaction = self.next_transaction()?;
         let notes = self.log.notes(&self.holder.origin.run);
         let calls = std::fs::create_dir_all(self.log.local_directory())
             .and_then(|()| CallRecorder::begin(&notes, transaction));
         let calls =
             calls.map_err(|error| system_error("keep notes for", self.log.name(), &error))?;
+
         let start = TransactionStart {
             transaction,
             holder: self.holder.clone(),

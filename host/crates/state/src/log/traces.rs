@@ -9,8 +9,8 @@ use super::{Log, local_directory};
 use crate::state::Trace;
 
 impl Log {
-    /// Entries without a manifest are not reported here, because such a log cannot be opened at
-    /// all.
+    /// Looks for a leftover snapshot, and for Terraform states nearby. Entries without a manifest
+    /// are not reported here, because such a log cannot be opened at all.
     pub(crate) fn traces(&self) -> Vec<Trace> {
         let snapshots = self
             .client

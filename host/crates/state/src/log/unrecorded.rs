@@ -1,8 +1,8 @@
 //! Provider results that could not be written to the state.
 //!
 //! They are saved to a file in the root directory, with the same encryption as the state
-//! (`journal`). The next run in that directory records them (`recovery`). Those that another run has
-//! superseded stay in the file until the user discards them.
+//! (`journal`). The next run in that directory records them (`recovery`). Those that another run
+//! has superseded stay in the file until the user discards them.
 //!
 //! The file is named after the ID of the log, so a state that has moved also looks for the files of
 //! its earlier logs. An unencrypted state file has no log, and uses the ID of the state.
@@ -28,7 +28,7 @@ use crate::state::earlier_logs;
 use crate::view::View;
 
 const PREFIX: &str = "pravo.state.unrecorded-";
-/// It is followed by one commit for each address.
+/// The first line of a file in format 1, which has one commit for each address.
 const FORMAT_1_MAGIC: &[u8] = b"pravo unrecorded 1\n";
 const MAGIC: &[u8] = b"pravo unrecorded 2\n";
 const MAX_BYTES: u64 = 1 << 30;
@@ -37,8 +37,8 @@ const MAX_BYTES: u64 = 1 << 30;
 #[derive(Clone)]
 pub(crate) struct SavedRun {
     transaction: u64,
-    /// The latest transactions that it has seen, with the times at which they began. Its own is the
-    /// last. Empty in format 1.
+    /// The IDs of the latest transactions that the run has seen, with the times at which they
+    /// began. The run's own transaction is the last. Empty in format 1.
     seen: Vec<(u64, u64)>,
     commits: Vec<Commit>,
 }
@@ -100,6 +100,7 @@ impl<'a> UnrecordedFile<'a> {
         })
     }
 
+    /// Replaces the contents of the file, or removes the file if `runs` is empty.
     pub(crate) fn write(&self, runs: &[SavedRun]) -> Result<(), StateError> {
         self.try_write(runs)
             .map_err(|error| self.not_written(&error))
@@ -197,8 +198,9 @@ impl SavedRun {
         results
     }
 
-    /// Its commits as one, for a state that may already have the first of them. A move is the only
-    /// change that cannot be repeated, and no commit with a result has one.
+    /// The run's commits as one, for a state that may already have the first of them. A move is the
+    /// only change that cannot be repeated, so commits with a move are left out. None of those has
+    /// a result.
     fn merged(&self) -> Commit {
         let mut merged = Commit {
             transaction: self.transaction,

@@ -52,6 +52,7 @@ impl<'a> EntryWalk<'a> {
         }
     }
 
+    /// Reads the next entries from one source, and advances `next`. The result may be empty.
     fn read_some(&mut self) -> Result<Vec<(u64, Vec<u8>)>, StateError> {
         let log = self.log;
         let replica = self.replica;
@@ -62,6 +63,7 @@ impl<'a> EntryWalk<'a> {
             self.next += 1;
             return Ok(vec![(first, entry)]);
         }
+
         self.segments.retain(|segment| segment.last >= first);
         if let Some(index) = self
             .segments
@@ -76,6 +78,8 @@ impl<'a> EntryWalk<'a> {
             self.next = entries.last().map_or(first, |(number, _)| number + 1);
             return Ok(entries);
         }
+
+        // Fetch individual entries, up to the start of the next segment.
         let end = self
             .segments
             .iter()
@@ -89,6 +93,8 @@ impl<'a> EntryWalk<'a> {
             replica.fetch(log, &names, |name| Some(name) != uncached.as_deref())?
         };
         self.next += names.len() as u64;
+
+        // A missing entry at the end of the window may start a long gap, so skip to its end.
         if self.next < end && fetched.last().is_some_and(Option::is_none) {
             self.next = self.next_existing()?.map_or(end, |number| number.min(end));
         }
@@ -98,6 +104,7 @@ impl<'a> EntryWalk<'a> {
             .collect())
     }
 
+    /// The number of the first entry in the store from `next` on.
     fn next_existing(&mut self) -> Result<Option<u64>, StateError> {
         if self.listed.is_none() {
             self.listed = Some(

@@ -19,11 +19,13 @@ impl Log {
         }
     }
 
+    /// Suppresses the warnings of [`Self::warn_of_unfinished_work`].
     pub(crate) fn silence(&self) {
         locked(&self.warned).extend([UNFINISHED_REKEY, REMOVED_KEY, UNFINISHED_PRUNE]);
     }
 
-    /// Checks the log as it was last read, without sending a request.
+    /// Warns of an unfinished rekey or prune, and of a removed key that still opens the log. This
+    /// checks the log as it was last read, without sending a request.
     pub(crate) fn warn_of_unfinished_work(&self) -> Result<(), StateError> {
         let known = locked(&self.known);
         let Some(replica) = &known.replica else {
@@ -36,6 +38,7 @@ impl Log {
                 help: help.to_owned(),
             });
         };
+
         if !replica.seals.earlier.is_empty() {
             let is_partly_plain = replica
                 .seals
@@ -60,6 +63,7 @@ impl Log {
                 ),
             );
         }
+
         if let Some(keyring) = &replica.manifest.keyring
             && !locked(&self.warned).contains(REMOVED_KEY)
             && self.context.keys.is_opened_by_others(keyring)?
@@ -71,6 +75,7 @@ impl Log {
                 help,
             );
         }
+
         if replica.manifest.is_pruning {
             let help = "A prune was interrupted, or is still running. Run the same pravo state \
                         prune again.";

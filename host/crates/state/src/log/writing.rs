@@ -1,8 +1,9 @@
 //! Writes the commits of a transaction to a log, and sees it through an outage of the store.
 //!
 //! While the store is unavailable, the commit is repeated for several times the usual timeout, and
-//! results are saved locally in case the run is killed. Nothing new starts meanwhile, because no intent
-//! becomes durable. If the run has to give up, it tries once more when its last call has ended.
+//! results are saved locally in case the run is killed. Nothing new starts meanwhile, because no
+//! intent becomes durable. If the run has to give up, it tries once more when its last call has
+//! ended.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -22,7 +23,8 @@ use crate::writer::CommitSink;
 
 /// How many times its timeout a transaction waits for the store.
 const PATIENCE: u32 = 10;
-/// The user is told after this fraction of the timeout, so that a single lost request stays quiet.
+/// The user is told after the timeout divided by this number, so that a single lost request stays
+/// quiet.
 const QUIET: u32 = 6;
 
 pub(super) struct LogSink {
@@ -85,6 +87,7 @@ impl LogSink {
         })
     }
 
+    /// Appends a commit, and waits beyond the usual timeout if the store is unavailable.
     fn append_patiently(&mut self, commit: &Commit) -> Result<(), StateError> {
         let client = self.session.log.client.clone();
         let outage = &self.outage;
@@ -94,6 +97,7 @@ impl LogSink {
         }
         let appended = self.session.append(commit.clone());
         client.set_patience(None);
+
         if outage.is_reported.swap(false, Ordering::Relaxed) && appended.is_ok() {
             let state = &outage.state;
             outage
@@ -158,6 +162,7 @@ impl CommitSink for LogSink {
         let Some((failed, (rest, results))) = self.failed.take().zip(journal.unrecorded()) else {
             return false;
         };
+
         // The failed commit may have arrived, so nothing else can take its place in the log.
         let finished = self.session.append(failed).and_then(|()| {
             self.session.append(rest)?;

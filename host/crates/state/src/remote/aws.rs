@@ -66,6 +66,7 @@ fn open(
             .get_config_value(&key)
             .is_some_and(|value| is_true(&value))
     };
+
     let own_endpoint = s3_endpoint(&config, bucket)?;
     if let Some(url) = &own_endpoint {
         builder = builder.with_endpoint(url);
@@ -92,6 +93,7 @@ fn open(
         LoginClient::new(&network),
         logins,
     )?;
+
     let builder = builder
         .with_http_connector(credentials.watching(Connector::new(&network)))
         .with_credentials(credentials)
@@ -103,7 +105,7 @@ fn open(
     ))
 }
 
-/// Keys from the same source are fetched only once in a run.
+/// Returns the credentials for a login. Keys from the same source are fetched only once in a run.
 fn credentials(
     login: AwsLogin,
     reload: Reload,
@@ -116,8 +118,9 @@ fn credentials(
     })
 }
 
-/// The clients for uploads, which send `headers` too. Object Lock requires the name of the checksum's
-/// algorithm, which `object_store` omits. They are all sent as default headers, because those are signed.
+/// Builds the clients for uploads, which also send `headers`. Object Lock requires the name of the
+/// checksum's algorithm, which `object_store` omits. All these are sent as default headers, because
+/// default headers are signed.
 fn uploads(
     builder: &AmazonS3Builder,
     mut headers: HeaderMap,
@@ -128,6 +131,7 @@ fn uploads(
         let built = builder.with_client_options(options).build();
         built.map(Arc::new).map_err(|error| root_cause(&error))
     };
+
     let chosen = builder.get_config_value(&AmazonS3ConfigKey::Checksum);
     let algorithm = chosen.as_deref().unwrap_or("sha256");
     let plain = build(builder.clone(), headers.clone())?;
@@ -182,6 +186,7 @@ fn builder_with_encryption(
         }))
 }
 
+/// The network settings, with the certificate authorities from `AWS_CA_BUNDLE` or the profile.
 fn network(config: &Config) -> Result<Network, String> {
     let environment = &config.environment;
     let network = Network::new("AWS_", environment);

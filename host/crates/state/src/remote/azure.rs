@@ -44,6 +44,7 @@ fn open(
     } else if target.account.is_none() {
         return Err("it has no storage account: set account in $settings.state.azure".to_owned());
     }
+
     let cloud = target.cloud?;
     let mut builder = config.builder().with_container_name(&bucket.name);
     if let Some(account) = &target.account {
@@ -52,6 +53,7 @@ fn open(
     if let Some(url) = &target.endpoint {
         builder = builder.with_endpoint(endpoint(url)?.to_owned());
     }
+
     let network = Network::new("AZURE_", environment);
     let builder = builder.with_credentials(credentials(config, cloud, &network)?);
     Ok(Arc::new(BucketPrefix::new(
@@ -84,6 +86,7 @@ impl Target {
             .clone()
             .or_else(|| config.get(AzureConfigKey::AccountName))
             .or_else(account_of_cli);
+
         let cloud = if config.names_login() {
             Ok(PUBLIC)
         } else {

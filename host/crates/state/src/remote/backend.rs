@@ -1,5 +1,5 @@
-//! A Terraform state in one of Terraform's remote backends. The owner file and pravo's own state lie
-//! next to it. It is written only through a [`TerraformLock`].
+//! A Terraform state in one of Terraform's remote backends. The owner file and pravo's own state
+//! lie next to it. It is written only through a [`TerraformLock`].
 
 mod lock;
 mod settings;
@@ -30,6 +30,7 @@ const CHECK_SETTINGS: &str = "Check the settings of the backend, any proxy in HT
 #[doc(hidden)]
 pub struct TerraformBackend(StoreClient<dyn BackendReader>);
 
+/// Read access to a state in one kind of backend.
 #[async_trait]
 pub(crate) trait BackendReader: Send + Sync {
     /// Where the state is, without credentials.
@@ -56,7 +57,7 @@ pub(crate) trait BackendReader: Send + Sync {
     }
 }
 
-/// What backends share if they differ only in which state they select.
+/// Lets backends share their clients if they differ only in which state they select.
 pub(super) struct SharedClients<'a> {
     pub(super) logins: &'a Logins,
     /// The kind of the backend, and its other settings.
@@ -96,6 +97,7 @@ impl TerraformBackend {
             logins,
             key: (kind.to_owned(), others),
         };
+
         let mut settings = BackendSettings::new(settings.clone());
         let reader: Arc<dyn BackendReader> = match kind {
             "s3" => Arc::new(aws::backend::open(
@@ -127,6 +129,7 @@ impl TerraformBackend {
                 );
             }
         };
+
         settings.finish()?;
         let place = printable(&reader.place());
         let advice = reader.advice();

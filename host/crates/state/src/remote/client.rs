@@ -32,7 +32,7 @@ const ATTEMPTS_AT_FIRST_CONTACT: u32 = 6;
 /// The outcome of a conditional write.
 pub(crate) enum PutOutcome {
     Written(Version),
-    /// The condition failed. This is what the store contains instead.
+    /// The condition failed. The value is the object that the store has instead, if any.
     Conflict(Option<StoredObject>),
 }
 
@@ -42,6 +42,7 @@ pub(crate) trait Patience: Send + Sync {
     fn keeps_trying(&self, fault: &StoreFault, waited: Duration) -> bool;
 }
 
+/// A blocking client for one store, or for one of Terraform's backends.
 pub(crate) struct StoreClient<Store: ?Sized = dyn ObjectStorage> {
     pub(super) objects: Arc<Store>,
     /// The name of the state in messages.
@@ -160,8 +161,8 @@ impl StoreClient {
         }
     }
 
-    /// Returns the new version if the store accepts a write. Unlike [`Self::put`], this does not ask
-    /// why it was rejected.
+    /// Returns the new version if the store accepts a write. Unlike [`Self::put`], this does not
+    /// ask why it was rejected.
     pub(crate) fn accepts(
         &self,
         name: &'static str,
@@ -197,7 +198,7 @@ impl StoreClient {
         })
     }
 
-    /// Tries only once, and returns nothing if that fails.
+    /// Looks for Terraform states nearby. This tries only once, and returns nothing if that fails.
     pub(crate) fn terraform_states(&self) -> Vec<crate::Trace> {
         let search = |client: Self| async move {
             Ok(
@@ -238,6 +239,8 @@ impl<Store: ?Sized> StoreClient<Store> {
         }
     }
 
+    /// Calls `attempt` until it succeeds, fails permanently, or the time is up. `request` and
+    /// `name` describe it in the debug log.
     pub(super) async fn retry<T, F: Future<Output = Result<T, StoreFault>>>(
         &self,
         request: &str,
@@ -268,6 +271,7 @@ impl<Store: ?Sized> StoreClient<Store> {
             let has_answered = self
                 .has_answered
                 .fetch_or(result.is_ok(), Ordering::Relaxed);
+
             let fault = match &result {
                 Err(fault) if fault.is_transient() => fault,
                 // Only a transaction waits for a new login.
@@ -294,6 +298,8 @@ impl<Store: ?Sized> StoreClient<Store> {
         }
     }
 
+    /// Runs `request` on the stores' runtime, and blocks until it ends. `doing` is the verb for an
+    /// error message, as in "cannot read the state".
     pub(super) fn run_blocking<T: Send + 'static, F>(
         &self,
         doing: &str,
@@ -317,6 +323,7 @@ impl<Store: ?Sized> StoreClient<Store> {
             };
             sender.send(result).is_ok()
         });
+
         let result = receiver.recv().unwrap_or_else(|_| {
             Err(StoreFault::Refused(
                 "the request ended without a response".to_owned(),
@@ -325,7 +332,8 @@ impl<Store: ?Sized> StoreClient<Store> {
         result.map_err(|fault| self.error(doing, fault))
     }
 
-    /// Says that a store has not answered yet, and completes if the run is interrupted before it has.
+    /// Returns a future that tells the operator if the store is slow to give its first answer. The
+    /// future completes only if the run is interrupted before that answer.
     fn watch_first_contact(&self) -> BoxFuture<'static, StoreFault> {
         let operator = self.operator.clone();
         let state = self.state.clone();
@@ -355,6 +363,7 @@ impl<Store: ?Sized> StoreClient<Store> {
         })
     }
 
+    /// Turns a fault into the error that users see, with advice.
     fn error(&self, doing: &str, fault: StoreFault) -> StateError {
         let help = match &fault {
             StoreFault::Described(error) => return error.clone(),
@@ -388,6 +397,7 @@ impl<Store: ?Sized> StoreClient<Store> {
                 .backend_advice
                 .unwrap_or("Check $settings.state. The bucket or the database must exist."),
         };
+
         let kind = match fault {
             StoreFault::Archived(_) => StateErrorKind::Damaged,
             _ => StateErrorKind::System,

@@ -44,7 +44,8 @@ fn open(
     )?))
 }
 
-/// `delegates` are the service accounts through which another one is impersonated.
+/// Builds the client for a bucket. `delegates` are the service accounts through which another
+/// service account is impersonated.
 fn store(
     bucket: &str,
     url: Option<String>,

@@ -12,8 +12,8 @@ use crate::system::locked;
 pub struct Logins(Arc<Mutex<Vec<Box<dyn Any + Send>>>>);
 
 impl Logins {
-    /// The value that was made for an equal key, or else a new one. The key must have everything that
-    /// decides the identity.
+    /// Returns the value that was made for an equal key, or else calls `make`. The key must have
+    /// everything that decides the identity.
     pub(super) fn shared<K, V>(
         &self,
         key: K,

@@ -38,7 +38,7 @@ impl Request {
         }
     }
 
-    /// What to grant. The query is not shown, because it may hold a signature.
+    /// Says which permission to grant. The query is not shown, because it may hold a signature.
     pub(super) fn advice(&self) -> String {
         let query = url::form_urlencoded::parse(self.uri.query().unwrap_or_default().as_bytes());
         let query: Vec<_> = query.collect();
@@ -56,6 +56,7 @@ impl Request {
         } else {
             format!("The credentials need {permission} on {key}.")
         };
+
         if let Some((state, rest)) = key
             .rsplit_once(SUFFIX)
             .filter(|(state, _)| !state.is_empty())
@@ -69,6 +70,7 @@ impl Request {
                 None => format!(" pravo's own objects are covered by {start}/* and {start}-*."),
             };
         }
+
         match (self.cloud, &self.method) {
             (Cloud::Aws, &Method::GET | &Method::HEAD) if !is_listing => {
                 advice

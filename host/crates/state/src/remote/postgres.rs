@@ -120,6 +120,7 @@ impl Postgres {
             Some(client) => client,
             None => self.connector.connect().await?,
         };
+
         if session.table.is_none() {
             let search = TableSearch {
                 client: &client,
@@ -131,6 +132,7 @@ impl Postgres {
                 (found, _) => found,
             };
         }
+
         let first: [Parameter<'_>; 2] = [(&self.state, Type::TEXT), (&name, Type::TEXT)];
         let rows = match &session.table {
             Some(table) => {
@@ -247,6 +249,7 @@ impl ObjectStorage for Postgres {
                  xmin::text = $4 RETURNING xmin::text, {DURABLY}"
             )
         };
+
         let rows = match expected {
             None => {
                 self.query(

@@ -17,6 +17,8 @@ pub(super) fn fault(refusal: &Refusal) -> Option<StoreFault> {
     let is_about_checksums = ["checksum", "md5", "object lock"]
         .iter()
         .any(|word| said.to_lowercase().contains(word));
+
+    // The first arm that matches wins, so specific codes come before the rules for a status.
     Some(match (refusal.status.as_u16(), code) {
         (_, "RequestTimeTooSkewed") => StoreFault::explained(
             format!(

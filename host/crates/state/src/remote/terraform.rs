@@ -57,6 +57,7 @@ impl KeyInBucket {
             matching(store.list(Some(key)), |name| name.ends_with(".tfstate")),
         )
         .await;
+
         let same_key = self.states_among([vec![key.clone()], s3, azure].concat());
         let nearby = self.states_among(
             Path::parse(format!("{key}.tfstate"))
@@ -72,6 +73,8 @@ impl KeyInBucket {
             .collect()
     }
 
+    /// Opens the first few of `names`, and describes those that may be Terraform states with
+    /// resources.
     async fn states_among(&self, names: Vec<Path>) -> Vec<String> {
         let mut states = Vec::new();
         for name in names.iter().take(OPENED) {

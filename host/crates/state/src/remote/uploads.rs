@@ -1,7 +1,7 @@
 //! Uploads to a bucket, with a checksum if it needs one.
 //!
-//! With Object Lock, an upload needs a checksum. Some stores other than AWS reject those headers, so
-//! they are sent only once the store asks for them.
+//! With Object Lock, an upload needs a checksum. Some stores other than AWS reject those headers,
+//! so they are sent only once the store asks for them.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -28,7 +28,8 @@ impl Uploads {
         }
     }
 
-    /// `checksummed` is the same bucket, through a client that sends checksums.
+    /// Adds `checksummed`, which is the same bucket through a client that sends checksums. Unless
+    /// `is_from_start` is set, that client is used only once the store asks for checksums.
     pub(super) fn with_checksums(
         self,
         checksummed: Arc<dyn ObjectStore>,

@@ -92,6 +92,7 @@ impl State {
         self.backup_at(options.at)
     }
 
+    /// Backs up the state after the transaction `at`, or else after its last transaction.
     fn backup_at(&self, at: Option<u64>) -> Result<Backup, StateError> {
         let view = self.usable_view()?;
         let gap = match &self.backend {
@@ -107,6 +108,7 @@ impl State {
                 "Try a checkout that has used this state, because its cache may have the missing entries.",
             ));
         }
+
         let newest = self.last_transaction(&view)?;
         let wanted = at.unwrap_or(newest);
         let last = view
@@ -124,6 +126,7 @@ impl State {
         } else {
             self.image_at(&view, wanted)?
         };
+
         let mut encoder = Encoder::default();
         encoder.option(self.log_id().as_deref(), Encoder::text);
         encoder.raw(&image.0);
@@ -146,7 +149,8 @@ impl State {
         {
             return earlier.image();
         }
-        // Old records next to today's knowledge of Terraform's state would look like changes to it.
+        // Old records next to today's knowledge of Terraform's state would look like changes to
+        // Terraform's state.
         let is_later_import = |run: &TransactionRecord| {
             run.id > at && StateCommand::of(run) == Some(StateCommand::ImportTfstate)
         };
@@ -160,6 +164,7 @@ impl State {
                 "Use pravo undo, or an earlier version of Terraform's state.",
             ));
         }
+
         let (image, mixed) = current
             .edited(|tables| history::rewind(tables, at))
             .map_err(|failure| failure.about(self.name.as_ref()))?;
@@ -208,6 +213,9 @@ impl State {
         let (image, ()) = image
             .edited(|to| marks.apply(to, &mut JunctionCache::default()))
             .map_err(|failure| failure.about(what.as_ref()))?;
+
+        // Taking the lock of a remote state writes to it, so check for a state before and after
+        // that.
         self.keys().all()?;
         self.check_empty()?;
         let mut exclusive = self.exclusive("state restore")?;
@@ -254,6 +262,7 @@ impl State {
         ))
     }
 
+    /// Decrypts and decodes a backup, and checks that all of its records can be read.
     fn read_backup(&self, backup: &[u8], what: &str) -> Result<BackupContents, StateError> {
         let Some(contents) = backup.strip_prefix(MAGIC.as_bytes()) else {
             return Err(match backup.strip_prefix(BACKUP_MAGIC) {
@@ -269,6 +278,7 @@ impl State {
                 ),
             });
         };
+
         let contents = Seals::from(Seal::Checksum)
             .open(MAGIC, &self.keys().decrypt(contents.to_vec(), what)?)
             .ok_or_else(|| damaged(what))?;

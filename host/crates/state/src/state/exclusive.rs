@@ -27,6 +27,7 @@ impl ExclusiveLock<'_> {
 }
 
 impl State {
+    /// Takes the lock, even if the state is frozen.
     pub(super) fn exclusive(&self, command: &str) -> Result<ExclusiveLock<'_>, StateError> {
         self.allow_writing()?;
         self.retry_while_locked(|| match self.storage() {

@@ -30,6 +30,7 @@ pub(super) enum Frozen {
 }
 
 impl Frozen {
+    /// Returns why the state is frozen, if it is.
     pub(super) fn of(state: &State, view: &dyn StateView) -> Result<Option<Self>, StateError> {
         if let Backend::Log(log) = &state.backend
             && let Some(arrival) = log.awaited()
@@ -47,6 +48,7 @@ impl Frozen {
             .transpose()
     }
 
+    /// The annotation that freezes a state, or unfreezes it if `frozen` is `None`.
     pub(super) fn annotation(frozen: Option<&Self>) -> Vec<Annotation> {
         vec![AnnotationKey::Frozen.set(frozen.map(json_bytes))]
     }
@@ -74,7 +76,7 @@ impl Frozen {
     }
 }
 
-/// Writes the last commit of a transaction.
+/// Commits the last changes of a transaction, and ends it.
 pub(super) async fn conclude(
     writer: Box<dyn StateWriter>,
     changes: Vec<Change>,

@@ -68,12 +68,15 @@ impl State {
     #[doc(hidden)]
     pub fn prune(&self, request: &Prune) -> Result<Pruned, StateError> {
         let view = self.usable_view()?;
+
+        // Reject an invalid request before taking the lock.
         self.cutoff(&view, request)?;
         if request.dry_run {
             let (_, pruned) = self.prepare_prune(&view, request, Origin::default())?;
             return Ok(pruned);
         }
         drop(view);
+
         if let Storage::File(_) = self.storage() {
             self.keys().all()?;
         }
@@ -119,7 +122,8 @@ impl State {
         Ok(until_by_age.max(until_by_number))
     }
 
-    /// The new tables, unless there is nothing to do.
+    /// Prunes a copy of the tables in memory. Returns the new tables, unless there is nothing to
+    /// do, and a summary.
     fn prepare_prune(
         &self,
         view: &View,
@@ -157,6 +161,7 @@ impl State {
             record: Some((record, origin)),
             ..Commit::default()
         };
+
         let edited = view.image()?.edited(|tables| {
             commit.apply(tables, &mut JunctionCache::default())?;
             let start = history::drop_until(tables, until)?;
@@ -171,6 +176,7 @@ impl State {
         if !purged.obstacles.is_empty() {
             return Err(still_held(&purged.obstacles));
         }
+
         let pruned = Pruned {
             is_rewritten: true,
             dropped,

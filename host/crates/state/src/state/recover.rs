@@ -67,8 +67,8 @@ impl State {
         UnrecordedFile::all(&self.context, self.log_id(), view)
     }
 
-    /// Records saved results in an unencrypted file. The caller holds the lock. A log does this when
-    /// it is claimed.
+    /// Records saved results in an unencrypted file. The caller holds the lock. A log does this
+    /// when it is claimed.
     pub(super) fn recover_into(&self, file: &RedbStore, view: &View) -> Result<(), StateError> {
         unrecorded::recover(&self.unrecorded(view)?, view, |commit, record| {
             let commit = Commit {

@@ -62,6 +62,7 @@ impl State {
                 .await?;
             }
         }
+
         let arrived = self.unfrozen_image().and_then(|image| match destination {
             ExclusiveLock::File(path, lock) => {
                 target.write_file(path, &lock, image, !target.keys().is_empty(), None)
@@ -83,6 +84,7 @@ impl State {
         Ok(())
     }
 
+    /// Finds out how far a move to `target` has got. Fails if the move is not possible.
     fn progress(&self, target: &State) -> Result<Progress, StateError> {
         let source_view = self.view_even_if_frozen()?;
         let Some(last) = source_view.last_transaction()? else {
@@ -107,6 +109,7 @@ impl State {
                 &help,
             )
         };
+
         let target_view = target.view_even_if_frozen().map_err(|error| {
             if target.has_other_keys() {
                 taken(", whose encryption differs")
@@ -134,6 +137,7 @@ impl State {
         let has_arrived = has_same_key
             && !is_free
             && target_last.is_some_and(|target_last| target_last.id >= last.id);
+
         match frozen {
             Some(Frozen::Moved { .. }) if has_arrived => Ok(Progress::Done),
             _ if !is_free => Err(taken("")),
@@ -168,6 +172,7 @@ impl State {
         self.annotated(&view, annotations)
     }
 
+    /// The image of `view` with `annotations` applied.
     pub(super) fn annotated(
         &self,
         view: &View,
@@ -185,8 +190,8 @@ impl State {
             .map_err(|failure| failure.about(self.name.as_ref()))
     }
 
-    /// A checkout never opens the old store again, so its cache of that store would survive every
-    /// rekey and purge.
+    /// Removes the caches of the stores that this state has moved away from. A checkout never opens
+    /// an old store again, so its cache of that store would survive every rekey and purge.
     pub(super) fn remove_earlier_caches(&self, view: &View) -> Result<(), StateError> {
         earlier_logs(view)?
             .into_iter()
@@ -211,6 +216,7 @@ impl State {
         if !encrypt {
             self.context.operator.allow_plain_text(self)?;
         }
+
         self.retry_while_locked(|| match self.storage() {
             Storage::Remote(log, _) => {
                 let log = log.accepting_plain()?;

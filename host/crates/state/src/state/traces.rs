@@ -32,7 +32,7 @@ impl State {
         traces
     }
 
-    /// Each `NAME` for which there is a state that is called like this one, with `@NAME` added.
+    /// Lists each `NAME` for which there is a state with this state's name followed by `@NAME`.
     ///
     /// # Errors
     /// If the store cannot be listed.

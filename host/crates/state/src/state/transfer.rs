@@ -19,6 +19,7 @@ const COMMAND: &str = StateCommand::Move.name();
 const EXPECTED: &[u8] = b"expected";
 const TAKEN: &[u8] = b"taken";
 
+/// The name of the annotation in which the target notes how far the transfer `id` has got.
 fn receipt(id: &str) -> String {
     AnnotationKey::Transfer(id.to_owned()).name()
 }
@@ -74,6 +75,7 @@ impl State {
         };
         let id = resumed_id.clone().map_or_else(random_id, Ok)?;
         let note = |value: &[u8]| vec![(receipt(&id), Some(value.to_vec()))];
+
         let records = self.leaving(&source_view, from, is_selected)?;
         let moves: Vec<_> = records
             .iter()
@@ -91,6 +93,7 @@ impl State {
                 "Nothing was moved.",
             ));
         }
+
         let arrivals = arrivals(records, &source_view, &target_view, from, to)?;
         drop((source_view, target_view));
 
@@ -123,6 +126,8 @@ impl State {
         Ok(moves)
     }
 
+    /// The selected records at and under `from`. Fails if there are none, or if an interrupted run
+    /// has left an intent there.
     fn leaving(
         &self,
         view: &dyn StateView,
@@ -160,6 +165,7 @@ impl State {
     }
 }
 
+/// The first move whose new address already has a record or an open intent.
 fn occupied<'m>(
     view: &dyn StateView,
     moves: &'m [(Address, Address)],
@@ -193,6 +199,7 @@ fn arrivals(
         }
     };
     let renamed = |address: &Address| address.rebase(from, to).unwrap_or_else(|| address.clone());
+
     let known: BTreeSet<Address> = target_view
         .instances()?
         .into_iter()
@@ -211,6 +218,7 @@ fn arrivals(
         instance.dependencies = instance.dependencies.iter().filter_map(moved).collect();
         changes.push(Change::PutInstance(renamed(&address), Box::new(instance)));
     }
+
     for mut record in records {
         record.address = renamed(&record.address);
         record.instance = renamed(&record.instance);

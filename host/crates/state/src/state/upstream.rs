@@ -1,7 +1,7 @@
 //! Lets a state follow one that another program writes too, such as Terraform's.
 //!
-//! A reader may have no right to write, so its view shows the other program's changes as a transaction
-//! that exists only in memory. Whoever takes the lock next stores that transaction.
+//! A reader may have no right to write, so its view shows the other program's changes as a
+//! transaction that exists only in memory. Whoever takes the lock next stores that transaction.
 
 use std::any::Any;
 use std::sync::{Arc, Mutex, OnceLock};
@@ -20,12 +20,12 @@ use crate::view::{View, ViewSource};
 /// The other program's state.
 #[doc(hidden)]
 pub trait Upstream: Any + Send + Sync {
-    /// A secret from which the key of a new state is derived. A saved plan depends on that key, so all
-    /// runs have to agree on it before any of them has stored it.
+    /// A secret from which the key of a new state is derived. A saved plan depends on that key, so
+    /// all runs have to agree on it before any of them has stored it.
     fn key_material(&self, empty: &dyn StateView) -> Option<Vec<u8>>;
 
-    /// The transaction that the stored state lacks. Returning the same `Arc` again saves copying the
-    /// tables.
+    /// The transaction that the stored state lacks. Returning the same `Arc` again saves copying
+    /// the tables.
     fn pending(&self, stored: &dyn StateView) -> Result<Option<Arc<Pending>>, StateError>;
 
     /// Locks both states. [`State::stored`] gives access to the store's own lock.
@@ -105,6 +105,7 @@ impl State {
 }
 
 impl Follower {
+    /// Returns the stored state with the upstream's pending transaction applied.
     pub(super) fn view(&self, state: &State) -> Result<View, StateError> {
         let stored = self.stored_view(state)?;
         let Some(pending) = self.upstream.pending(&stored)? else {
@@ -128,6 +129,8 @@ impl Follower {
         )
     }
 
+    /// Returns the state as its store has it. On the first call, a state that does not exist yet
+    /// gets the key that the upstream derives.
     fn stored_view(&self, state: &State) -> Result<View, StateError> {
         let view = state.usable_view()?;
         if self.has_key.set(()).is_err() || view.last_transaction()?.is_some() {

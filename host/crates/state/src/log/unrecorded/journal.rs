@@ -1,8 +1,8 @@
 //! The commits of a running transaction, which are saved if the state does not take them or loses
 //! them.
 //!
-//! Nothing is saved unless the result of a provider call is at stake. Otherwise the command has simply
-//! failed, and must not take effect later.
+//! Nothing is saved unless the result of a provider call is at stake. Otherwise the command has
+//! simply failed, and must not take effect later.
 //!
 //! Usually only the commits that have failed are saved. If the state has gone back in time, all of
 //! them are. A writer notices that because its previous commit is gone.
@@ -36,10 +36,11 @@ pub(crate) struct Journal {
 #[derive(Default)]
 struct JournalContents {
     transaction: u64,
+    /// As in [`SavedRun`].
     seen: Vec<(u64, u64)>,
     /// The changes of the commits that the state has acknowledged.
     stored: Vec<Vec<Change>>,
-    /// Whether the state no longer has all of those.
+    /// Whether the state no longer has all changes in `stored`.
     is_lost: bool,
     /// The commit that is being written, or all commits since the first failure.
     pending: Vec<Commit>,
@@ -47,7 +48,7 @@ struct JournalContents {
     waiting: Vec<Vec<Change>>,
     /// The addresses that have had a durable intent.
     started: HashSet<Address>,
-    /// Those that still have it.
+    /// The addresses whose durable intent is still open.
     open: HashSet<Address>,
     is_on_disk: bool,
     /// The addresses that the user has been told about.
@@ -55,7 +56,7 @@ struct JournalContents {
 }
 
 impl Journal {
-    /// `view` is the state before the transaction.
+    /// Starts an empty journal. `view` is the state before the transaction.
     pub(crate) fn new(context: &StateContext, id: &str, view: &View) -> Result<Self, StateError> {
         let entries = JournalContents {
             seen: view.latest_transactions(REMEMBERED)?,
@@ -77,6 +78,8 @@ impl Journal {
     /// Notes a commit that is about to be written.
     pub(crate) fn add(&self, commit: &Commit) -> Result<(), StateError> {
         let mut entries = locked(&self.entries);
+
+        // Changes that are part of this commit are no longer waiting.
         entries
             .waiting
             .retain(|kept| !commit.changes.windows(kept.len()).any(|part| part == kept));
@@ -93,8 +96,8 @@ impl Journal {
         }
     }
 
-    /// Notes that the pending commit is durable. It must leave the file before the next call, or a
-    /// recovery would withdraw the intent of that call.
+    /// Notes that the pending commit is durable. The commit must leave the file before the next
+    /// provider call, or a recovery would withdraw the intent of that call.
     pub(crate) fn acknowledge(&self) -> Result<(), StateError> {
         let entries = &mut *locked(&self.entries);
         for commit in entries.pending.drain(..) {
@@ -172,6 +175,7 @@ impl Journal {
         self.report(entries, saved);
     }
 
+    /// Tells the user about the unrecorded results that have not been reported yet.
     fn report(&self, entries: &mut JournalContents, saved: io::Result<()>) {
         let Some(run) = entries.unrecorded() else {
             return;
@@ -197,6 +201,7 @@ impl Journal {
             .map_err(|error| self.file().not_written(&error))
     }
 
+    /// Replaces this run's part of the file with what the state lacks now. Other runs' parts stay.
     fn save(&self, entries: &mut JournalContents) -> io::Result<()> {
         let own = entries.unrecorded();
         let file = self.file();
@@ -226,7 +231,7 @@ fn is_disk_full(saved: &io::Result<()>) -> bool {
 }
 
 impl JournalContents {
-    /// `None` if no result is at stake.
+    /// The commits that the state lacks, or `None` if no result is at stake.
     fn unrecorded(&self) -> Option<SavedRun> {
         let commit = |changes| Commit {
             transaction: self.transaction,
@@ -248,7 +253,8 @@ impl JournalContents {
         (!self.results(&run).is_empty()).then_some(run)
     }
 
-    /// The addresses whose calls have changed their records, or else those whose intents have changed.
+    /// The addresses whose records `run` changes after a provider call. If there are none, the
+    /// addresses whose open intents it changes.
     fn results(&self, run: &SavedRun) -> Vec<Address> {
         let changed = run.changes().filter_map(written_address);
         let mut addresses: BTreeSet<_> = changed
@@ -265,8 +271,9 @@ impl JournalContents {
     }
 }
 
-/// No call follows an intent that was not acknowledged, so no object is deposed for it. It is closed
-/// in case it has arrived.
+/// Turns each opening of an intent into its closing, in case the commit has arrived after all. No
+/// call follows an intent that was not acknowledged, so the change that deposes an object for that
+/// call is dropped.
 fn without_intents(changes: &[Change]) -> Vec<Change> {
     let mut kept = Vec::new();
     for change in changes {

@@ -1,5 +1,5 @@
-//! Records saved results. If no other run has written since, the commits are replayed whole. Otherwise
-//! each address is judged on its own, and nothing newer is overwritten.
+//! Records saved results. If no other run has written since, the commits are replayed whole.
+//! Otherwise each address is judged on its own, and nothing newer is overwritten.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -39,8 +39,10 @@ pub(crate) fn recover(
         for run in file.read()? {
             let is_seen = run.seen.contains(&(last.id, last.begun));
             if is_seen && last.id < run.transaction {
+                // The state has gone back to before this run.
                 commit.changes.extend(for_earlier_state(&run, view)?);
             } else if is_seen && last.ended.is_none() {
+                // This run is the last one, and has not ended.
                 let whole = run.merged();
                 commit.changes.extend(whole.changes);
                 commit.annotations.extend(whole.annotations);
@@ -65,6 +67,8 @@ pub(crate) fn recover(
             operator.notice(Notice::Recovered(recovered));
         }
     }
+
+    // Only the results that could not be recorded stay in the files.
     for (file, overtaken) in files.iter().zip(overtaken_by_file) {
         if !overtaken.is_empty() {
             operator.notice(Notice::Overtaken(addresses(
@@ -81,8 +85,9 @@ fn addresses<'c>(changes: impl Iterator<Item = &'c Change>) -> Vec<Address> {
     all.into_iter().cloned().collect()
 }
 
-/// The changes of a run for a state that has gone back to before it. The records may be older than
-/// those that the run has seen, so they get none of its fingerprints, and no move overwrites one.
+/// The changes of a run, adapted to a state that has gone back to before that run. The records may
+/// be older than those that the run has seen, so they get none of its fingerprints, and no move
+/// overwrites a record.
 fn for_earlier_state(run: &SavedRun, view: &View) -> Result<Vec<Change>, StateError> {
     let mut taken: HashSet<_> = view
         .heads()?
@@ -108,14 +113,15 @@ fn for_earlier_state(run: &SavedRun, view: &View) -> Result<Vec<Change>, StateEr
     Ok(changes)
 }
 
-/// Adds the changes that the state is still waiting for. Returns the results that it can no longer
-/// take, and that have an object which could be lost.
+/// Handles a run after which other runs have written the state. Adds to `changes` the results that
+/// the state is still waiting for. Returns the results that the state can no longer take, and whose
+/// objects could be lost.
 fn after_other_runs(
     run: &SavedRun,
     view: &View,
     changes: &mut Vec<Change>,
 ) -> Result<Option<SavedRun>, StateError> {
-    // After a restore, the number of its transaction may belong to another one.
+    // After a restore, the run's transaction number may belong to another transaction.
     let is_superseded = match run.seen.last() {
         Some(&(id, begun)) => view
             .transactions()?

@@ -76,9 +76,9 @@ const VARIABLES: [(&str, &str); 9] = [
 
 pub(in crate::remote) struct S3 {
     place: String,
-    /// At the key without its `.` segments.
+    /// The objects at the key without its `.` segments.
     objects: StateObjects,
-    /// If it has any, the key as it is written, and what may be there.
+    /// If the key has `.` segments: the key as it is written, and the objects that may be there.
     literal: Option<(String, StateObjects)>,
     uses_lock_file: bool,
     lock_table: Option<LockTable>,
@@ -172,6 +172,7 @@ pub(in crate::remote) fn open(
         .transpose()?;
     let accounts = Accounts::new(settings, &config, &client)?;
 
+    // Both settings must be consumed, so `|` does not skip the second.
     let has_path_style = settings.flag("use_path_style")? | settings.flag("force_path_style")?;
     let url = own_endpoint
         .clone()
@@ -207,11 +208,13 @@ pub(in crate::remote) fn open(
             ),
         };
     }
+
     let region = config.region.clone();
     let credentials = credentials(AwsLogin { config, source }, reload, client, shared.logins)?;
     let builder = builder.with_credentials(credentials.clone());
     let connector = credentials.watching(shared.client(|| Ok(Connector::new(&network)))?);
     let upload = UploadSettings::new(settings, own_endpoint.is_none())?;
+
     let clean_key = without_dots(&key);
     let objects = StateObjects::new(builder.clone(), connector.clone(), &upload, &clean_key)?;
     let literal = if key == clean_key {
@@ -225,6 +228,7 @@ pub(in crate::remote) fn open(
         let objects = StateObjects::new(builder, connector, &upload, &with_placeholders(&key))?;
         Some((key, objects))
     };
+
     let server = own_endpoint.as_deref().map(without_credentials);
     let uses_lock_file = settings.flag("use_lockfile")?;
     Ok(S3 {
@@ -244,7 +248,8 @@ pub(in crate::remote) fn open(
     })
 }
 
-/// The backend still reads an older variable for the metadata service, whose value often has a path.
+/// Translates `AWS_METADATA_URL`, an older variable for the metadata service that the backend still
+/// reads. Its value often has a path.
 fn with_metadata_url(environment: &Environment) -> Environment {
     let current = "AWS_EC2_METADATA_SERVICE_ENDPOINT";
     match environment.value(&["AWS_METADATA_URL"]) {
@@ -299,7 +304,8 @@ fn without_dots(key: &str) -> String {
     segments.join("/")
 }
 
-/// `None` if the server has only an address, or if a certificate would not cover the bucket's name.
+/// Puts the bucket's name in front of the host name in `url`. Returns `None` if the host is an IP
+/// address, or if a certificate would not cover the bucket's name.
 fn with_bucket_in_host(url: &str, bucket: &str) -> Option<String> {
     let mut url = Url::parse(url).ok()?;
     let Some(Host::Domain(domain)) = url.host() else {
@@ -312,6 +318,7 @@ fn with_bucket_in_host(url: &str, bucket: &str) -> Option<String> {
     (is_label && url.set_host(Some(&host)).is_ok()).then(|| url.into())
 }
 
+/// Reads AWS's configuration, and chooses the source of the credentials.
 fn login(
     settings: &mut BackendSettings,
     environment: &Environment,
@@ -339,6 +346,7 @@ fn login(
         .into_iter()
         .map(|(service, url)| (format!("{service}.endpoint_url"), url))
         .collect();
+
     if let Some(region) = settings.text("sts_region")? {
         let region = label("sts_region", &region)?.to_owned();
         config.overrides.insert("sts.region".to_owned(), region);
@@ -356,6 +364,7 @@ fn login(
             token,
         )),
     };
+
     let source = match (
         settings.nested("assume_role_with_web_identity", |nested| {
             web_identity(nested, environment)
@@ -368,6 +377,7 @@ fn login(
         }
         (None, None) => AwsSource::choose_for_provider(&config, has_profile)?,
     };
+
     let role = match (
         settings.nested("assume_role", role)?,
         settings.text("role_arn")?,
@@ -389,6 +399,7 @@ fn login(
     Ok((config, source))
 }
 
+/// Resolves the `named` paths. If there are none, uses the path in `variable`, or else `default`.
 fn paths(
     named: Vec<String>,
     (variable, default): (&str, &str),
@@ -431,6 +442,7 @@ fn endpoints(
         )?;
         found.extend(named.remove(service).or(older).map(|url| (service, url)));
     }
+
     if let Some(other) = named.keys().find(|service| *service != "iam") {
         return Err(format!(
             "pravo does not support endpoints.{}",
@@ -504,8 +516,9 @@ fn web_identity(
 }
 
 impl S3 {
-    /// Some stores and older versions of Terraform drop `.` segments from a key. If they were kept,
-    /// the shorter key names another object.
+    /// Finds out under which spelling of the key the state is stored. Some stores and older
+    /// versions of Terraform drop `.` segments from a key. If the segments were kept, the shorter
+    /// key names another object.
     async fn stored(&self) -> Result<&StateObjects, StoreFault> {
         let Some((key, literal)) = &self.literal else {
             return Ok(&self.objects);
@@ -524,8 +537,8 @@ impl S3 {
 }
 
 impl S3 {
-    /// The workspaces whose state is in a listing of their folder, which other projects use too. As with
-    /// Terraform, this needs no right to read a state.
+    /// The workspaces whose state is in a listing of their folder, which other projects use too. As
+    /// with Terraform, this needs no right to read a state.
     async fn listed_workspaces(&self) -> object_store::Result<Vec<String>> {
         let folder = Path::parse(&self.layout.workspaces)?;
         let mut objects = self.objects.bucket.list(Some(&folder));
@@ -540,7 +553,8 @@ impl S3 {
         Ok(found)
     }
 
-    /// The same with a request for each, if the folder has a key such as `a//b`, which fails a listing.
+    /// Like [`Self::listed_workspaces`], but with a request for each workspace. This is needed if
+    /// the folder has a key such as `a//b`, which fails a listing.
     async fn probed_workspaces(&self) -> Result<Vec<String>, StoreFault> {
         let bucket = &self.objects.bucket;
         let mut found = Vec::new();

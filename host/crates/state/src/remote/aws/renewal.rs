@@ -51,7 +51,8 @@ impl Credentials {
         locked(&self.current).1.clone()
     }
 
-    /// Returns whether there are other keys now. A file that is being written may have none.
+    /// Reads the files again, and returns whether they have other keys now. A file that is being
+    /// written may have no keys.
     fn renew(&self) -> bool {
         let mut current = locked(&self.current);
         let login = self.reload.as_ref().and_then(|reload| reload().ok());
@@ -123,6 +124,7 @@ impl HttpService for Renewing {
         let Some(StoreFault::Expired { reason, .. }) = fault else {
             return response;
         };
+
         // Another request may have renewed the keys since this one was signed.
         let is_renewed = self.credentials.renew()
             || self

@@ -122,6 +122,7 @@ pub(in crate::remote) fn open(
     let cloud = Cloud::from_variable(&environment)?;
     let network = Network::new("AZURE_", &environment);
     let credentials = terraform_credentials(cloud, &network)?;
+
     // Terraform does not read this variable, so it counts only for the account that it names, as in
     // the address of an emulator.
     let url = environment
@@ -145,6 +146,7 @@ pub(in crate::remote) fn open(
             .build()
             .map_err(|error| root_cause(&error))
     };
+
     let forbids_key =
         settings.flag("use_azuread_auth")? || environment.flag("ARM_USE_AZUREAD") == Some(true);
     let account_key = match settings.text("resource_group_name")? {
@@ -169,6 +171,8 @@ pub(in crate::remote) fn open(
 }
 
 impl Azure {
+    /// Sends a request as the principal. If the principal lacks a role, sends it again with the
+    /// account's key, where that is allowed.
     async fn send<'a, T, F: Future<Output = Result<T, StoreFault>>>(
         &'a self,
         request: impl Fn(&'a MicrosoftAzure) -> F,

@@ -14,15 +14,16 @@ use crate::error::{printable, state_error};
 use crate::holder::Holder;
 use crate::remote::{StoreClient, StoreFault};
 
-/// What a lock of pravo has in place of Terraform's version.
+/// What pravo writes into a lock's description in place of Terraform's version.
 const PROGRAM: &str = "pravo";
 
-/// Each method may be repeated after a lost response.
+/// Write access to a state in one kind of backend. Each method may be repeated after a lost
+/// response.
 #[async_trait]
 pub(crate) trait BackendUpdater: Send + Sync {
-    /// Returns the description of the lock if somebody else holds it.
+    /// Takes the lock. If somebody else holds it, returns the description of their lock instead.
     async fn take_lock(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault>;
-    /// Leaves a lock alone that is not this one.
+    /// Releases the lock of `claim`, and leaves any other lock alone.
     async fn release_lock(&self, claim: &LockClaim) -> Result<(), StoreFault>;
     /// Returns `false`, and writes nothing, unless the state is still `previous`.
     async fn replace_state(&self, previous: Option<&str>, text: &str) -> Result<bool, StoreFault>;
@@ -62,8 +63,9 @@ pub(crate) struct LockClaim {
 }
 
 impl LockClaim {
-    /// Whether a lock was taken for the same state of pravo. This run holds that state's own lock, so
-    /// the other one has been killed, or is only waiting to write what this run will write too.
+    /// Whether the lock `held` was taken for the same state of pravo. This run holds that state's
+    /// own lock, so the other run has been killed, or is only waiting to write what this run will
+    /// write too.
     pub(crate) fn may_replace(&self, held: &[u8]) -> bool {
         serde_json::from_slice(held).is_ok_and(|held: Description| held.info == self.info)
     }
@@ -77,8 +79,8 @@ pub struct TerraformLock {
 }
 
 impl TerraformBackend {
-    /// Prepares a lock on behalf of the state of pravo that has this ID. Returns `None` if pravo cannot
-    /// lock this kind of backend.
+    /// Prepares a lock on behalf of the state of pravo that has this ID. Returns `None` if pravo
+    /// cannot lock this kind of backend.
     ///
     /// # Errors
     /// If the system has no source of randomness.
@@ -144,7 +146,8 @@ impl TerraformLock {
         )
     }
 
-    /// Takes the lock, or confirms that it is still held. The caller must hold the lock of pravo's state.
+    /// Takes the lock, or confirms that it is still held. The caller must hold the lock of pravo's
+    /// state.
     ///
     /// # Errors
     /// If somebody else holds it, or the backend fails.
@@ -174,8 +177,9 @@ impl TerraformLock {
         })
     }
 
-    /// Releases the lock that has this ID, unless pravo holds it: Terraform's state may then have to be
-    /// written first. Returns whether pravo does, or `None` if there is no such lock.
+    /// Releases the lock that has this ID, unless pravo holds it, in which case Terraform's state
+    /// may have to be written first. Returns whether pravo holds the lock, or `None` if there is no
+    /// such lock.
     ///
     /// # Errors
     /// If the backend fails.
@@ -220,8 +224,8 @@ impl TerraformLock {
         })
     }
 
-    /// Deletes the workspace's state and its owner file, but not the copies. The lock must be held, and
-    /// still has to be released afterwards.
+    /// Deletes the workspace's state and its owner file, but not the copies. The lock must be held,
+    /// and still has to be released afterwards.
     ///
     /// # Errors
     /// If the backend fails.
@@ -234,7 +238,8 @@ impl TerraformLock {
         })
     }
 
-    /// Stores a text under the name of the state with a suffix, unless that is taken. Returns the name.
+    /// Stores a text under the name of the state with a suffix, unless that is taken. Returns the
+    /// name.
     ///
     /// # Errors
     /// If the backend fails.

@@ -1,5 +1,5 @@
-//! The settings of a backend. The code that handles one removes it, so that any other is left over
-//! and can be refused.
+//! The settings of a backend. The code that handles a setting removes it, so that unsupported
+//! settings are left over and can be refused.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +9,8 @@ use serde_json::{Map, Value as Json};
 use crate::error::printable;
 use crate::remote::variables::{Variables as _, is_false, is_true};
 
-/// Messages name settings, but never quote their values, which may be secrets.
+/// The settings that have not been handled yet. Messages name settings, but never quote their
+/// values, which may be secrets.
 #[derive(Clone)]
 pub(crate) struct BackendSettings {
     values: Map<String, Json>,
@@ -137,6 +138,7 @@ impl BackendSettings {
             .retain(|name, _| !names.contains(&name.as_str()));
     }
 
+    /// Fails if a setting with a value has not been handled.
     pub(super) fn finish(self) -> Result<(), String> {
         let names: Vec<String> = self
             .values

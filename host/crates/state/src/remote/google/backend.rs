@@ -91,6 +91,7 @@ pub(in crate::remote) fn open(
     };
     let url = custom.or(emulator);
     let server = url.as_deref().map(without_credentials);
+
     let delegates = settings.list("impersonate_service_account_delegates")?;
     let kms_key = settings
         .text_or(

@@ -29,7 +29,8 @@ const UNSUPPORTED: [&str; 5] = [
     "sslcrldir",
 ];
 
-/// The cause that `tokio_postgres` gives if it has no password to send. It has no error code or type for that.
+/// The cause that `tokio_postgres` gives if it has no password to send. It has no error code or
+/// type for that.
 const PASSWORD_MISSING: &str = "password missing";
 
 pub(super) struct Connector {
@@ -51,6 +52,7 @@ impl Connector {
         )?;
         let targets = targets(parameters.take("target_session_attrs").as_deref())?;
         let common = common_config(parameters)?;
+
         let mut attempts = Vec::new();
         for (target, (password, server)) in targets
             .iter()
@@ -106,6 +108,8 @@ impl Connector {
                 }
             }
         }
+
+        // A server that has answered explains the failure better than one that cannot be reached.
         let first = faults
             .iter()
             .find(|fault| !matches!(fault, StoreFault::Unavailable(_)))
@@ -151,6 +155,7 @@ fn common_config(mut parameters: Parameters) -> Result<Config, String> {
             "pravo does not support the connection parameter {key}"
         ));
     }
+
     // libpq measures this in milliseconds, and `tokio_postgres` in seconds.
     let user_timeout = parameters
         .take("tcp_user_timeout")
@@ -159,6 +164,8 @@ fn common_config(mut parameters: Parameters) -> Result<Config, String> {
                 .map_err(|_| "tcp_user_timeout is not a number")
         })
         .transpose()?;
+
+    // Pass the remaining parameters to `tokio_postgres`, under the names that it uses.
     let fallback_name = parameters.take("fallback_application_name");
     let mut pairs = parameters.into_pairs();
     pairs.retain(|key, _| {
@@ -176,6 +183,7 @@ fn common_config(mut parameters: Parameters) -> Result<Config, String> {
     {
         pairs.insert("keepalives_retries".to_owned(), count);
     }
+
     let text: String = pairs
         .iter()
         .map(|(key, value)| {

@@ -48,7 +48,8 @@ pub(super) fn service(name: &str, environment: &Environment) -> Result<Pairs, St
     ))
 }
 
-/// The error is the number of a malformed line. As in libpq, the first value of a keyword wins.
+/// Returns the parameters in the section `name` of a service file. The error is the number of a
+/// malformed line. As in libpq, the first value of a keyword wins.
 fn section(text: &str, name: &str) -> Result<Option<Pairs>, usize> {
     let mut lines = (1_usize..)
         .zip(text.lines().map(str::trim))
@@ -95,6 +96,7 @@ fn user_file(variable: &str, in_home: &str, environment: &Environment) -> Option
         .or_else(|| Some(environment.home()?.join(in_home)))
 }
 
+/// The password in a line `host:port:database:user:password`, if the other fields match `wanted`.
 fn password_of(line: &str, wanted: [&str; 4]) -> Option<String> {
     let mut fields = vec![String::new()];
     let mut characters = line.chars();

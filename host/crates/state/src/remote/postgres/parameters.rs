@@ -43,12 +43,12 @@ const VARIABLES: [(&str, &str); 27] = [
 const SOCKET_DIRECTORIES: [&str; 2] = ["/var/run/postgresql", "/tmp"];
 const DEFAULT_PORT: u16 = 5432;
 
-/// The code that handles a parameter removes it, so that any unknown parameter is left over and can
-/// be rejected.
+/// Connection parameters. The code that handles a parameter removes it, so that any unknown
+/// parameter is left over and can be rejected.
 #[derive(Clone)]
 pub(super) struct Parameters {
     pairs: Pairs,
-    /// Where the files that they name are looked up.
+    /// Where the files that the parameters name are looked up.
     pub(super) environment: Environment,
 }
 
@@ -121,6 +121,7 @@ impl Parameters {
         self.get("dbname").or(self.get("user")).unwrap_or_default()
     }
 
+    /// Pairs up the lists in `host`, `hostaddr` and `port`. A single port applies to all servers.
     pub(super) fn servers(&self) -> Result<Vec<Server>, String> {
         let list = |key| -> Vec<&str> {
             self.get(key)

@@ -31,8 +31,8 @@ fn is_keyword(text: &str) -> bool {
             .all(|byte| byte.is_ascii_lowercase() || byte == b'_')
 }
 
-/// These are not standard URLs: they may name several hosts, or a user and no host, and a password
-/// may contain a `?`.
+/// Parses a URL after its scheme. These are not standard URLs: they may name several hosts, or a
+/// user and no host, and a password may contain a `?`.
 fn parse_url(text: &str) -> Option<Pairs> {
     let (rest, query) = match query_start(text) {
         Some(start) => (text.get(..start)?, text.get(start + 1..)?),

@@ -69,6 +69,7 @@ struct HomeSchema {
     role: String,
 }
 
+/// Looks for the table of one state through one connection.
 pub(super) struct TableSearch<'a> {
     pub(super) client: &'a Client,
     /// The schema in the settings.
@@ -97,6 +98,7 @@ impl TableSearch<'_> {
         {
             return Ok(Some(own.table.clone()));
         }
+
         let mut holders = Vec::new();
         for other in others {
             if self.holds_state(&other).await? {
@@ -159,7 +161,7 @@ impl TableSearch<'_> {
         })
     }
 
-    /// Fails if this role cannot find out.
+    /// Whether a table has rows of this state. Fails if this role cannot find out.
     async fn holds_state(
         &self,
         Candidate {
@@ -182,6 +184,7 @@ impl TableSearch<'_> {
                 &help,
             ));
         }
+
         let select = format!("SELECT FROM {table} WHERE state = $1 LIMIT 1");
         let has_rows = !self
             .client

@@ -32,6 +32,7 @@ pub(super) fn configure(
     let is_system = authority
         .as_ref()
         .is_some_and(|path| path.as_os_str() == "system");
+
     let is_required = parameters
         .take("requiressl")
         .is_some_and(|value| value == "1");
@@ -52,6 +53,7 @@ pub(super) fn configure(
             "verify-full" => (&[SslMode::Require], Check::Full),
             other => return Err(format!("{other:?} is not a value of sslmode")),
         };
+
     let check = if only_sockets { Check::Nothing } else { check };
     let authority = if is_system { None } else { authority };
     let connector = connector(parameters, check, authority)
@@ -70,7 +72,7 @@ fn file(parameters: &mut Parameters, key: &str, default: &str) -> Option<PathBuf
     named.map(PathBuf::from).or_else(in_home)
 }
 
-/// If no authority is given, the system's authorities are trusted.
+/// Builds the TLS connector. If no authority is given, the system's authorities are trusted.
 fn connector(
     parameters: &mut Parameters,
     check: Check,
@@ -87,6 +89,7 @@ fn connector(
             return Err("without sslmode=verify-full, sslrootcert must name a file".into());
         }
     };
+
     let provider = Arc::new(aws_lc_rs::default_provider());
     let verifier = Arc::new(Verifier::new(check, own, system, &provider));
     let identity = identity(parameters, &provider)?;
@@ -143,6 +146,7 @@ fn identity(
             .into());
         }
     };
+
     let unusable = || format!("{} is not an unencrypted PEM private key", key.display());
     let key = PrivateKeyDer::from_pem_slice(&pem(&key, &parameters.environment)?)
         .map_err(|_| unusable())?;

@@ -1,4 +1,5 @@
-//! What the `s3` backend asks of other services: the lock and the digest in DynamoDB, and the account from STS.
+//! What the `s3` backend asks of other services: the lock and the digest in DynamoDB, and the
+//! account from STS.
 
 use http::Request;
 use object_store::aws::{AmazonS3, AwsAuthorizer};
@@ -10,6 +11,7 @@ use serde_json::{Value as Json, json};
 use crate::remote::StoreFault;
 use crate::remote::backend::{BackendSettings, LockClaim};
 
+/// An AWS service that takes signed POST requests.
 struct Service {
     name: &'static str,
     url: String,
@@ -119,7 +121,7 @@ impl LockTable {
         }))
     }
 
-    /// Returns the description of the lock if somebody else holds it.
+    /// Takes the lock. If somebody else holds it, returns the description of their lock instead.
     pub(super) async fn take(
         &self,
         bucket: &AmazonS3,
@@ -128,6 +130,8 @@ impl LockTable {
         let Err(fault) = self.put(bucket, claim, claim.description.as_bytes()).await else {
             return Ok(None);
         };
+
+        // The write may have failed because of a lock that this run may replace.
         let held = self.read(bucket).await?.ok_or(fault);
         let earlier = match held {
             Ok(other) if !claim.may_replace(&other) => return Ok(Some(other)),
@@ -136,6 +140,7 @@ impl LockTable {
             // Its holder may have released it in the meantime.
             Err(_) => claim.description.clone().into_bytes(),
         };
+
         let Err(fault) = self.put(bucket, claim, &earlier).await else {
             return Ok(None);
         };
@@ -145,7 +150,7 @@ impl LockTable {
         }
     }
 
-    /// Fails if there is a lock other than `earlier`.
+    /// Writes the lock. Fails if there is a lock whose description is not `earlier`.
     async fn put(
         &self,
         bucket: &AmazonS3,
@@ -192,7 +197,8 @@ impl LockTable {
         )
     }
 
-    /// The MD5 digest of the state that was written last. As in Terraform, a malformed one counts as none.
+    /// The MD5 digest of the state that was written last. As in Terraform, a malformed one counts
+    /// as none.
     pub(super) async fn digest(&self, bucket: &AmazonS3) -> Result<Option<String>, StoreFault> {
         let query = json!({"Key": {"LockID": {"S": self.digest_id()}}, "ConsistentRead": true});
         let answer = self.call(bucket, "GetItem", query).await?;
@@ -243,6 +249,7 @@ impl Accounts {
         }))
     }
 
+    /// Asks STS for the account of the credentials, and fails unless the settings allow it.
     pub(super) async fn check(&self, bucket: &AmazonS3) -> Result<(), StoreFault> {
         let headers = [("Content-Type", "application/x-www-form-urlencoded")];
         let query = "Action=GetCallerIdentity&Version=2011-06-15".to_owned();

@@ -1,7 +1,8 @@
 //! The state of the `s3` backend, which must match its digest in DynamoDB.
 //!
-//! The two cannot be written together. So pravo notes in a state's metadata which digest it replaces. If the
-//! table still has that one, the state is not stale or lost: its writer has just not got further.
+//! The two cannot be written together, so pravo notes in a state's metadata which digest it
+//! replaces. If the table still has that digest, the state is neither stale nor lost: its writer
+//! has just not written the new digest yet.
 
 use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
@@ -17,13 +18,13 @@ use crate::remote::uploads::expecting;
 use crate::remote::{StoreFault, Version};
 use crate::system::locked;
 
-/// The name of that metadata.
+/// The name of the metadata that has the replaced digest.
 const REPLACES: &str = "pravo-replaces";
 /// How long a reader waits for a run of Terraform to write the digest, and how often it looks.
 const PATIENCE: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_secs(2);
 
-/// The state as it was last read or written. A missing one is empty, and has no version.
+/// The state as it was last read or written. A missing state is empty, and has no version.
 pub(super) struct SeenState {
     hash: blake3::Hash,
     version: Option<Version>,
@@ -74,7 +75,8 @@ impl S3 {
         }
     }
 
-    /// Returns whether the state may be used. Under the lock, this also completes an interrupted write.
+    /// Returns whether the state matches its digest, or replaces the state that does. Under the
+    /// lock, this also completes an interrupted write.
     async fn settle_digest(&self, table: &LockTable, found: &Download) -> Result<bool, StoreFault> {
         let bucket = &self.objects.bucket;
         let has_lock = self.has_lock.load(Ordering::Relaxed);
@@ -95,13 +97,16 @@ impl S3 {
         Ok(is_successor)
     }
 
-    /// Returns `false`, and writes nothing, unless the state is still `previous`.
+    /// Replaces the state and its digest. Returns `false`, and writes nothing, unless the state is
+    /// still `previous`.
     pub(super) async fn write_state(
         &self,
         previous: &[u8],
         next: &[u8],
     ) -> Result<bool, StoreFault> {
         let stored = self.stored().await?;
+
+        // If the store checks conditions, the version that was last seen saves a download.
         let seen = locked(&self.last_seen).take();
         let mut written = None;
         if let Some(seen) =
@@ -109,6 +114,7 @@ impl S3 {
         {
             written = self.upload(stored, seen.version, previous, next).await?;
         }
+
         if written.is_none() {
             let found = Download::of(stored).await?;
             if found.bytes == next {
@@ -121,6 +127,7 @@ impl S3 {
         if written.is_none() {
             return Ok(false);
         }
+
         self.remember(next, written);
         if let Some(table) = &self.lock_table {
             table
@@ -130,7 +137,7 @@ impl S3 {
         Ok(true)
     }
 
-    /// Returns `None` unless the state has the expected version.
+    /// Uploads `next`. Returns `None` unless the stored state has the expected version.
     async fn upload(
         &self,
         stored: &StateObjects,

@@ -39,7 +39,7 @@ impl StateObjects {
         }
     }
 
-    /// Returns whether the condition held.
+    /// Uploads a JSON object, and returns whether the condition in `mode` held.
     async fn write_json(
         &self,
         key: &Path,
@@ -53,6 +53,8 @@ impl StateObjects {
 }
 
 impl S3 {
+    /// Takes the lock file. If somebody else holds it, returns the description of their lock
+    /// instead.
     async fn take_lock_file(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let stored = self.stored().await?;
         let own = claim.description.as_bytes();
@@ -83,6 +85,8 @@ impl S3 {
         Ok(())
     }
 
+    /// Takes the lock file and the lock in DynamoDB, as far as they are configured. If the second
+    /// cannot be taken, the first is released.
     async fn take_both_locks(&self, claim: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         if self.uses_lock_file
             && let Some(held) = self.take_lock_file(claim).await?

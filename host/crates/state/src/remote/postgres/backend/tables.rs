@@ -1,5 +1,5 @@
-//! Creates the tables of the `pg` backend. Even `IF NOT EXISTS` needs the privilege to create, so nothing is
-//! created before it has been found missing.
+//! Creates the tables of the `pg` backend. Even `IF NOT EXISTS` needs the privilege to create, so
+//! nothing is created before it has been found missing.
 
 use std::fmt;
 
@@ -69,6 +69,7 @@ impl Setup {
         if lacks_schema && !self.creates_schema {
             return Err(skipped("schema", &schema));
         }
+
         let mut statements = Vec::new();
         if lacks_schema {
             statements.push(format!("CREATE SCHEMA IF NOT EXISTS {schema}"));
@@ -110,7 +111,8 @@ impl OwnTable {
         }
     }
 
-    /// In the action `on_conflict`, the text is `$2`.
+    /// Inserts a row, and creates the table if it is missing. `on_conflict` is the SQL action for
+    /// an existing row, in which the text is `$2`.
     pub(super) async fn insert(
         &self,
         client: &Client,
@@ -145,11 +147,14 @@ impl fmt::Display for OwnTable {
     }
 }
 
+/// Runs the statements that create `table`. If the role may not, the error lists them for an
+/// administrator.
 async fn create(client: &Client, table: &str, statements: &[String]) -> Result<(), StoreFault> {
     match client.batch_execute(&statements.join("; ")).await {
         Err(error) if error.code() == Some(&SqlState::INSUFFICIENT_PRIVILEGE) => {}
         created => return Ok(created?),
     }
+
     let row = client
         .query_typed_one("SELECT current_user::text", &[])
         .await?;

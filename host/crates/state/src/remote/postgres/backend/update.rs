@@ -1,8 +1,8 @@
 //! Locks and writes the state of the `pg` backend.
 //!
-//! A workspace without a row has no key to lock. Until its first write, pravo holds the locks under which
-//! Terraform and OpenTofu create rows. Those cover other workspaces too, so runs of pravo share them, and
-//! exclude each other with a lock on the workspace's name.
+//! A workspace without a row has no key to lock. Until its first write, pravo holds the locks under
+//! which Terraform and OpenTofu create rows. Those cover other workspaces too, so runs of pravo
+//! share them, and exclude each other with a lock on the workspace's name.
 
 use async_trait::async_trait;
 use tokio_postgres::types::Type;
@@ -52,6 +52,8 @@ impl Pg {
             .map(drop)
     }
 
+    /// Calls the SQL function `function` on the workspace's name, and its shared variant on the
+    /// creation keys of Terraform and OpenTofu. Returns whether all calls returned true.
     async fn for_creation_locks(&self, client: &Client, function: &str) -> Result<bool, Error> {
         let statement = format!(
             "SELECT {function}(hashtext($1), hashtext($2)) AND \
@@ -68,7 +70,8 @@ impl Pg {
     }
 }
 
-/// Closing the connection would do, but the server may notice that too late for the next run.
+/// Releases all locks of a connection. Closing the connection would do, but the server may notice
+/// that too late for the next run.
 async fn unlock_all(client: Client) {
     let _ = client
         .batch_execute("SELECT pg_advisory_unlock_all()")
@@ -87,12 +90,15 @@ fn connected(session: &mut Option<Session>) -> Result<&mut Session, StoreFault> 
 impl BackendUpdater for Pg {
     async fn take_lock(&self, _: &LockClaim) -> Result<Option<Vec<u8>>, StoreFault> {
         let mut lock = self.lock.lock().await;
+
+        // The lock is still held if its connection is alive.
         if let Some(session) = &*lock
             && session.client.batch_execute("SELECT").await.is_ok()
         {
             return Ok(None);
         }
         *lock = None;
+
         let client = self.connector.connect().await?;
         let row = match self.lock_row(&client).await {
             Err(error) if is_missing_table(&error) => {
@@ -103,6 +109,7 @@ impl BackendUpdater for Pg {
             }
             row => row?,
         };
+
         let (is_taken, has_row) = match row {
             Some(is_taken) => (is_taken, true),
             None if !self.lock_creation(&client).await? => (false, false),
@@ -115,6 +122,7 @@ impl BackendUpdater for Pg {
                 None => (true, false),
             },
         };
+
         if !is_taken {
             unlock_all(client).await;
             return Ok(Some(Vec::new()));
@@ -157,6 +165,7 @@ impl BackendUpdater for Pg {
                 ],
             )
             .await?;
+
         let Some(row) = written.first() else {
             return Ok(false);
         };
