@@ -95,7 +95,7 @@ impl fmt::Display for Error {
             Self::Foreign(id) => {
                 write!(
                     f,
-                    "It already exists, and this project did not create it. Adopt it with \
+                    "It already exists, and this root did not create it. Adopt it with \
                      --adopt, or with $import: {:?}.",
                     id.to_string()
                 )

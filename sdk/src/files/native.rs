@@ -109,7 +109,7 @@ fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)
     grants.retain(|(_, grant)| with_current_call(|call| call.allows(Mutation::File(grant))));
     if grants.is_empty() {
         return denied(
-            "files may be changed only in an apply, or by a data source whose grant has during_plan",
+            "files may be changed only in an apply, or by a data source whose permission has during_plan",
         );
     }
 
@@ -119,7 +119,7 @@ fn prepare_write(path: &str, target: &Path, mut grants: Vec<(PathBuf, FileGrant)
             .is_ok_and(|below| !has_hidden_name(below))
     };
     let Some((granted, _)) = grants.iter().find(names_it) else {
-        return denied("a hidden file or directory may be written only if a grant names it");
+        return denied("a hidden file or directory may be written only if a permission names it");
     };
 
     // If the grant names the target itself, only the directory above the target is created.
@@ -145,7 +145,7 @@ fn locate(path: &str, access: Access) -> Result<PathBuf> {
         path_error(
             ErrorCode::Denied,
             path,
-            format!("it is not in any directory that is granted with {access} access"),
+            format!("it is not in any directory that is allowed with {access} access"),
         )
     };
     let root = ROOT.with_borrow(Clone::clone).ok_or_else(not_granted)?;

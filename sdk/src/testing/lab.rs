@@ -34,7 +34,7 @@ pub struct Lab {
 }
 
 fn invalid_grants(error: impl ToString) -> Diagnostic {
-    Diagnostic::error("Invalid grants", error.to_string())
+    Diagnostic::error("Invalid permissions", error.to_string())
 }
 
 /// The grants once the operator has approved the hosts that the configuration names.

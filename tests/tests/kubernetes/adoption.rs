@@ -35,15 +35,10 @@ fn the_old_project_leaves_an_adopted_object_alone() {
             &old,
             "apply --auto-approve --refresh=false",
             1,
-            &["Another project has adopted it"],
+            &["Another root has adopted it"],
         );
         declare(&old, settings);
-        run(
-            &old,
-            "plan --refresh=all",
-            0,
-            &["adopted by another project"],
-        );
+        run(&old, "plan --refresh=all", 0, &["adopted by another root"]);
         run(&old, "apply --auto-approve --refresh=false", 0, &[]);
         run(&new, CHECK, 0, &[]);
 
@@ -70,9 +65,9 @@ fn an_import_alone_hands_an_object_over() {
         &new,
         "import a ConfigMap/imported-twice --auto-approve",
         0,
-        &["another project"],
+        &["another root"],
     );
-    run(&old, DESTROY, 0, &["another project"]);
+    run(&old, DESTROY, 0, &["another root"]);
     assert_eq!(
         cluster.kubectl("get configmap imported-twice -o jsonpath={.data.a}"),
         "1"
@@ -103,7 +98,7 @@ fn a_namespace_stays_while_another_project_has_an_object_in_it() {
         &old,
         "apply saved",
         1,
-        &["objects of another project: ConfigMap/sublet/tenant"],
+        &["objects of another root: ConfigMap/sublet/tenant"],
     );
     run(&old, "plan --destroy", 0, &["The apply refuses"]);
     declare(
@@ -114,13 +109,13 @@ fn a_namespace_stays_while_another_project_has_an_object_in_it() {
         &old,
         "plan --replace space",
         1,
-        &["objects of another project"],
+        &["objects of another root"],
     );
     declare(
         &old,
         &format!("space: {}", object("Namespace", "renamed-sublet", "")),
     );
-    run(&old, "plan", 1, &["objects of another project"]);
+    run(&old, "plan", 1, &["objects of another root"]);
     run(&new, CHECK, 0, &[]);
     run(&new, DESTROY, 0, &[]);
     run(&old, DESTROY, 0, &[r#""destroyed":1"#]);
@@ -142,12 +137,12 @@ fn an_owner_stays_while_another_project_has_its_dependent() {
     );
     run(&owner, "plan --destroy --out saved", 0, &[]);
     run(&cluster.project(&dependent), APPLY, 0, &[]);
-    run(&owner, "apply saved", 1, &["objects of another project"]);
+    run(&owner, "apply saved", 1, &["objects of another root"]);
     run(
         &owner,
         "plan --destroy",
         1,
-        &["objects of another project", "Orphan"],
+        &["objects of another root", "Orphan"],
     );
 }
 
@@ -167,7 +162,7 @@ fn an_object_can_be_taken_back_after_its_record_has_moved() {
         );
         declare(&old, &map("returned", data));
         run(&old, ADOPT, 0, &["1 imported"]);
-        run(&new, DESTROY, 0, &["another project"]);
+        run(&new, DESTROY, 0, &["another root"]);
         run(&old, CHECK, 0, &[]);
         assert_eq!(
             cluster.kubectl("get configmap returned -o jsonpath={..managedFields..operation}"),
@@ -200,7 +195,7 @@ fn the_first_apply_marks_an_object_whose_record_has_moved() {
         &[],
     );
     run(&new, APPLY, 0, &[]);
-    run(&old, DESTROY, 1, &["objects of another project"]);
+    run(&old, DESTROY, 1, &["objects of another root"]);
     run(&new, CHECK, 0, &[]);
 }
 

@@ -102,13 +102,13 @@ fn ownership() {
         &cluster.project(&format!("a: {taken}")),
         "plan",
         1,
-        &["this project did not create it"],
+        &["this root did not create it"],
     );
     run(
         &cluster.project(&format!(r#"a: {taken}, a: $import: "ConfigMap/taken""#)),
         "plan",
         0,
-        &["created by another project", "$forget"],
+        &["created by another root", "$forget"],
     );
 
     let new = object("ConfigMap", "twice", "");
@@ -132,7 +132,7 @@ fn ownership() {
     run(&project, "plan --destroy --out saved", 0, &[]);
     cluster.kubectl("delete configmap taken");
     cluster.kubectl("create configmap taken");
-    run(&project, CHECK, 1, &["this project did not create it"]);
+    run(&project, CHECK, 1, &["this root did not create it"]);
     run(&project, "apply saved", 0, &["left in place"]);
     cluster.kubectl("get configmap taken");
 }
@@ -224,12 +224,7 @@ fn imports() {
     );
     cluster.kubectl("delete configmap shared");
     cluster.kubectl("create configmap shared");
-    run(
-        &project,
-        "apply saved",
-        1,
-        &["this project did not create it"],
-    );
+    run(&project, "apply saved", 1, &["this root did not create it"]);
     assert_eq!(
         cluster.kubectl("get configmap shared -o jsonpath={.data}{.metadata.annotations}"),
         ""

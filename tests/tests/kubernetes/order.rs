@@ -86,12 +86,7 @@ fn nothing_is_removed_after_a_failed_change() {
     );
     run(&project, "plan --out saved", 0, &[]);
     cluster.kubectl("create configmap snatched");
-    run(
-        &project,
-        "apply saved",
-        1,
-        &["this project did not create it"],
-    );
+    run(&project, "apply saved", 1, &["this root did not create it"]);
     cluster.kubectl("get configmap still-used");
 }
 

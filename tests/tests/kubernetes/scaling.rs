@@ -122,6 +122,6 @@ fn the_tokens_of_an_account_cannot_be_orphaned() {
         &project,
         "plan --destroy",
         1,
-        &["another project: Secret/default/their-token", "keep: true"],
+        &["another root: Secret/default/their-token", "keep: true"],
     );
 }

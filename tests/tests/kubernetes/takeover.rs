@@ -44,9 +44,9 @@ fn a_shared_field_manager_is_not_shared_ownership() {
         &second,
         APPLY,
         1,
-        &["this project did not create it", "--adopt"],
+        &["this root did not create it", "--adopt"],
     );
-    run(&second, "plan --adopt", 0, &["created by another project"]);
+    run(&second, "plan --adopt", 0, &["created by another root"]);
     assert_eq!(
         cluster.kubectl("get configmap platform -o jsonpath={.data}"),
         r#"{"first":"1"}"#
@@ -58,7 +58,7 @@ fn a_shared_field_manager_is_not_shared_ownership() {
     let mut old = config_map("platform", &json!({"first": "1"}));
     old["metadata"]["annotations"] = json!({"pravo.dev/owner": "platform"});
     cluster.install("apply --server-side --field-manager=platform", &old);
-    run(&first, "plan", 1, &["this project did not create it"]);
+    run(&first, "plan", 1, &["this root did not create it"]);
     run(&second, ADOPT, 0, &["1 imported"]);
     assert_eq!(
         cluster.kubectl("get configmap platform -o jsonpath={.data}"),

@@ -79,10 +79,10 @@ fn hashicorps_manifests_have_identities_and_contents() {
     root.declare(&providers, &declare(&[NAMESPACE]));
     root.pravo("plan --out saved").exits(0);
     cluster.kubectl("annotate -n shop configmap app pravo.dev/owner=pravo-other");
-    assert_refused(&[NAMESPACE], "another project has adopted");
+    assert_refused(&[NAMESPACE], "another root has adopted");
     root.pravo("apply saved")
         .exits(1)
-        .says(&["another project has adopted"]);
+        .says(&["another root has adopted"]);
     assert_refused(
         &[NAMESPACE, MAP, r#"map: data: a: "1""#],
         "would be updated",

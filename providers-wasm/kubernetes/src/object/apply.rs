@@ -144,7 +144,8 @@ fn update_own(prior: &Object, object: &Object, target: &Target, context: &Contex
             .is_some_and(|live| claim.is_lost(&live, &api.owner))
     {
         return Err(Error::Other(
-            "Another project has adopted it. Remove it from this one, or take it back with --adopt.".to_owned(),
+            "Another root has adopted it. Remove it from this one, or take it back with --adopt."
+                .to_owned(),
         ));
     }
     if Takeover::is_possible(object, &claim, api) {

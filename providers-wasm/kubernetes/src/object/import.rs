@@ -75,7 +75,7 @@ pub fn set_mark(imported: &Object, context: &Context) -> Result<()> {
     }
     if claim.is_lost(&live, &api.owner) {
         return Err(Error::Other(
-            "Another project has adopted it since the plan.".to_owned(),
+            "Another root has adopted it since the plan.".to_owned(),
         ));
     }
     // A server-side apply removes every field of its manager that it leaves out.
@@ -131,11 +131,11 @@ fn other_project(target: &Target, live: &Json, api: &Api) -> Option<Diagnostic> 
         .map(owner_of)
         .filter(|other| *other != api.owner)?;
     let detail = format!(
-        "Its field manager is {other}. Once the object has been imported here, that project \
+        "Its field manager is {other}. Once the object has been imported here, that root \
          leaves it alone. Remove it there, or release it with $forget."
     );
     Some(Diagnostic::warning(
-        format!("{} was created by another project", target.id),
+        format!("{} was created by another root", target.id),
         detail,
     ))
 }

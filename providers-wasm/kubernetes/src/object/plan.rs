@@ -191,7 +191,7 @@ fn check_names(plans: &mut [(&mut Plan<Object>, &Context)]) {
                     .push(Diagnostic::warning(summary, detail).at_attribute("id"));
             }
             Ok(Some(live)) if !is_terminating(&live) => {
-                let detail = "This project managed it earlier, so the apply takes it over without \
+                let detail = "This root managed it earlier, so the apply takes it over without \
                               checking it first. To import it and see what changes, use --adopt.";
                 plan.diagnostics.push(
                     Diagnostic::warning(format!("{} already exists", target.id), detail)
@@ -407,7 +407,7 @@ fn conclude_create(
     match api::object(outcome) {
         Ok(answer) => expect(plan, stored(answer)?, &Value::Null),
         Err(error) if error.code() == Some(409) => {
-            unchecked(plan, "an earlier object of this project still has its name")
+            unchecked(plan, "an earlier object of this root still has its name")
         }
         Err(error) => {
             let error =

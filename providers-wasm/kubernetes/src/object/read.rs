@@ -98,8 +98,8 @@ fn refresh(object: &mut Object, target: &Target, live: Json, context: &Context) 
     };
     if claim.is_lost(&live, &context.configuration.owner) {
         warn(
-            "was adopted by another project",
-            "It stays in the cluster, but counts as deleted in this project.",
+            "was adopted by another root",
+            "It stays in the cluster, but counts as deleted in this root.",
         );
         return Ok(false);
     }

@@ -92,7 +92,7 @@ pub fn require_none(foreign: &BTreeSet<String>, advice: &str) -> Result<()> {
         return Ok(());
     }
     Err(Error::Other(format!(
-        "That would delete objects of another project: {}. Delete those first.\n{advice}",
+        "That would delete objects of another root: {}. Delete those first.\n{advice}",
         some_of(foreign)
     )))
 }
@@ -147,7 +147,7 @@ impl Losses {
             // Deleting a stale record of such an object would leave it alone, so it must match
             // none.
             let note = if mark(&entry.stub).is_some() && !is_own(entry, api) {
-                " of another project"
+                " of another root"
             } else {
                 ""
             };
@@ -169,7 +169,7 @@ impl Losses {
         if self.own.len() > MAX_OWN {
             self.own.truncate(MAX_OWN);
             self.add_gaps(&[Gap {
-                what: "the objects that this project has kept or forgotten".to_owned(),
+                what: "the objects that this root has kept or forgotten".to_owned(),
                 error: None,
             }]);
         }
@@ -178,7 +178,7 @@ impl Losses {
     /// An object that was kept or forgotten still has the mark. Only the host can tell, and drops
     /// the warning if the plan deletes the object.
     fn released(&self, object: &Id, advice: &str) -> Diagnostic {
-        let detail = format!("This project created it, but no longer manages it.\n{advice}");
+        let detail = format!("This root created it, but no longer manages it.\n{advice}");
         Diagnostic::warning(
             format!("Deleting {} also deletes {object}", self.id),
             detail,
@@ -245,7 +245,7 @@ impl Losses {
         if !self.certain.0.is_empty() {
             let refusal = (!self.foreign.is_empty()).then(|| {
                 format!(
-                    "The apply refuses to do that if {} of another project is still there.\n",
+                    "The apply refuses to do that if {} of another root is still there.\n",
                     some_of(&self.foreign)
                 )
             });

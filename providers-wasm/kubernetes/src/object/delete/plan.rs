@@ -35,7 +35,7 @@ pub fn plan(object: &Object, context: &Context) -> pravo_sdk::Result<()> {
     if takes_dependents(&id, object) {
         if is_lost(&id, context) {
             context.warn(Diagnostic::warning(
-                "Some objects were adopted by another project",
+                "Some objects were adopted by another root",
                 "The apply drops their records, but leaves them in the cluster and names them.",
             ));
             return Ok(());

@@ -77,8 +77,8 @@ fn unmarked(address: &Address, reported: &[Diagnostic]) -> Diagnostic {
         .flat_map(|reason| [reason.summary.as_str(), &reason.detail]);
     Diagnostic::warning(
         "apply.unmarked",
-        format!("{address} was imported, but could not be marked as this project's"),
+        format!("{address} was imported, but could not be marked as this root's"),
     )
     .with_detail(Vec::from_iter(reasons).join("\n").trim_end())
-    .with_help("its next update marks it; if another project manages it too, forget it there")
+    .with_help("its next update marks it; if another root manages it too, forget it there")
 }

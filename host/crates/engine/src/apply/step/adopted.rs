@@ -32,7 +32,7 @@ impl RunningStep<'_> {
             return Ok(());
         }
         let summary = format!(
-            "{} was left alone: another project has adopted its object",
+            "{} was left alone: another root has adopted its object",
             subject.address()
         );
         Err(calls.fail(

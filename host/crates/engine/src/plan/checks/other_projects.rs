@@ -36,11 +36,11 @@ fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> 
             return None;
         }
         let summary = format!(
-            "{} would {fate}, but another project has adopted its object",
+            "{} would {fate}, but another root has adopted its object",
             node.address
         );
         let help = format!(
-            "to leave it to that project, use {}; to take it over, forget it there and remove its \
+            "to leave it to that root, use {}; to take it over, forget it there and remove its \
              annotation pravo.dev/owner",
             language.spell(Remedy::Forget),
         );
@@ -63,7 +63,7 @@ fn unlisted_contents<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnosti
         .filter(|(old, _)| old.keys.has(Relation::UnlistedContents) && !old.keys.is_kept())
         .map(|(container, _)| {
             let summary = format!(
-                "deleting {} also deletes all that it contains, even objects of other projects",
+                "deleting {} also deletes all that it contains, even objects of other roots",
                 container.address
             );
             Diagnostic::warning("plan.unchecked_contents", summary)
