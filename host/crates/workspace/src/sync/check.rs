@@ -184,7 +184,8 @@ pub(super) fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnosti
         );
         Diagnostic::warning("tfstate.uncertain", summary)
             .with_detail(
-                "Nothing locks Terraform out now, and it may create such an object a second time.",
+                "Nothing locks Terraform out now. If such a change was a create, Terraform may \
+                 create the object a second time.",
             )
             .with_help(
                 "before anybody applies with Terraform, make a plan with pravo, which shows how \

@@ -445,6 +445,10 @@ impl RunningStep<'_> {
         let may_echo = failed
             && (job.subject.behaviour().echoes_failed_update
                 || provider.has_legacy_types(&job.subject.type_name));
+        if may_echo {
+            self.warn_of_unconfirmed_secrets(&request);
+        }
+
         match new.map(|new| {
             if may_echo {
                 CurrentObject {
@@ -470,6 +474,44 @@ impl RunningStep<'_> {
                 Err(Failed)
             }
         }
+    }
+
+    /// Warns if a failed update was to change a secret.
+    ///
+    /// The record keeps the old secret, so the same code repeats the update. But the service may
+    /// have stored the new secret before the failure, and a read rarely reveals a secret. A plan of
+    /// the old code would then find nothing to revert.
+    fn warn_of_unconfirmed_secrets(&mut self, request: &ApplyRequest) {
+        let attributes = &self.job.subject.schema().block.attributes;
+        let changed_secrets: Vec<&str> = attributes
+            .iter()
+            .filter(|(name, attribute)| {
+                let planned = request.planned.attribute(name);
+                attribute.sensitive
+                    && !planned.is_unknown()
+                    && planned != request.prior.attribute(name)
+            })
+            .map(|(name, _)| name.as_str())
+            .collect();
+        if changed_secrets.is_empty() {
+            return;
+        }
+
+        let summary = format!(
+            "{}: the service may have stored the new {} although the update failed",
+            self.done.address,
+            changed_secrets.join(" and ")
+        );
+        let warning = Diagnostic::warning("apply.unconfirmed_secret", summary)
+            .with_detail(
+                "Providers often cannot read a secret back, so if you revert your code now, the \
+                 next plan may show no change.",
+            )
+            .with_help(
+                "apply this value again once the error is fixed; to go back to the old value, \
+                 revert your code only after that",
+            );
+        self.done.diagnostics.push(warning);
     }
 
     /// Handles an update that turned out to change nothing. Only the record's metadata is written.
