@@ -53,6 +53,15 @@ fn a_plan_shows_no_order_that_the_apply_changes() {
     });
 }
 
+#[test]
+fn a_condition_that_rules_out_a_variant_can_change_the_order() {
+    let code = "h: *{b: {}, a: {}, c: {}} | null ; h: {if <0>.on {c: {}}} ; m: h";
+    assert_eq!(
+        compare_orders(code, 0),
+        Ok("unknown, and changed by the condition")
+    );
+}
+
 fn compare_orders(code: &str, seed: u64) -> Result<&'static str, String> {
     let mut project = project(code);
     project.inputs[0].source = Source::Computed;

@@ -109,12 +109,35 @@ impl Evaluator {
 
             // A function sorts the fields by all their declarations, so any of these can matter.
             for label in labels {
-                if reader == OrderReader::Function || !self.keeps_place(id, label) {
+                if reader == OrderReader::Function
+                    || self.has_variant_among_literals(node, id)
+                    || !self.keeps_place(id, label)
+                {
                     return true;
                 }
             }
         }
         false
+    }
+
+    /// Whether a struct has several literals, and a disjunction at or above it that an effect
+    /// passes. A variant precedes the other literals if it is tried on a fork, but follows them if
+    /// it is the only one that fits, and the skipped code may decide which of the two happens.
+    fn has_variant_among_literals(&self, node: Node, id: EffectId) -> bool {
+        let graph = &self.graph;
+        let top = graph
+            .node(self.effects.cause_of(id).node)
+            .level
+            .min(graph.node(node).level);
+        let mut passed = graph
+            .ancestors(node)
+            .take_while(|at| graph.node(*at).level >= top);
+        graph.node(node).structs.len() > 1
+            && passed.any(|at| {
+                graph
+                    .state(at)
+                    .is_some_and(|state| !state.decided.is_empty())
+            })
     }
 
     /// Whether a loop visits a field in the same place whether or not an effect happens. A loop
