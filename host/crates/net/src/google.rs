@@ -15,7 +15,7 @@ use serde_json::Value;
 
 use self::federation::Federation;
 use self::impersonation::Impersonation;
-use self::library::Library;
+use self::library::LibraryLogin;
 use crate::login::network::Network;
 use crate::login::variables::Variables as _;
 use crate::login::{
@@ -41,7 +41,7 @@ pub fn credentials(
         GoogleSource::File(CredentialsFile { origin, json }) => {
             provider(&origin, &json, &client, environment)?
         }
-        GoogleSource::Metadata => login::provider(Metadata::new(environment)),
+        GoogleSource::Metadata => login::provider(MetadataLogin::new(environment)),
     };
     if let Some((name, account)) = environment.first(&[
         "GOOGLE_BACKEND_IMPERSONATE_SERVICE_ACCOUNT",
@@ -202,7 +202,7 @@ fn provider(
         },
         Some(_) => match Federation::new(origin, json, client, environment) {
             Some(federation) => login::provider(federation),
-            None => login::provider(Library::new(origin, json, environment)?),
+            None => login::provider(LibraryLogin::new(origin, json, environment)?),
         },
     };
     let Some(url) = impersonated else {
@@ -255,11 +255,11 @@ fn bearer(bearer: String) -> GcpCredential {
 
 /// The machine's service account. The library's client is not used because it has no timeout, and
 /// most machines have no metadata service.
-struct Metadata {
+struct MetadataLogin {
     host: String,
 }
 
-impl Metadata {
+impl MetadataLogin {
     fn new(environment: &Environment) -> Self {
         let host =
             environment.value(&["GCE_METADATA_HOST", "GCE_METADATA_ROOT", "GCE_METADATA_IP"]);
@@ -270,7 +270,7 @@ impl Metadata {
 }
 
 #[async_trait]
-impl Login for Metadata {
+impl Login for MetadataLogin {
     type Credential = GcpCredential;
 
     async fn fetch(&self) -> Result<Issued<GcpCredential>, LoginFailure> {

@@ -111,7 +111,7 @@ impl ServerCertVerifier for Verifier {
             (Err(_), Some(own)) => {
                 let chain: Vec<Certificate> = chain.iter().filter_map(Certificate::parse).collect();
                 own.verify(&chain, &self.own_authorities, now, self.algorithms.all)?;
-                if self.check == Check::Full && !own.names(name) {
+                if self.check == Check::Full && !own.is_valid_for_name(name) {
                     return Err(CertificateError::NotValidForName.into());
                 }
             }

@@ -75,14 +75,14 @@ struct Tally {
 }
 
 #[derive(Default)]
-pub(super) struct Events {
+pub(super) struct EventList {
     /// The keys have a count of zero.
     tallies: HashMap<Event, Tally>,
     /// The number of keys, by kind and by whether they are abridged.
     sizes: HashMap<(Kind, bool), usize>,
 }
 
-impl Events {
+impl EventList {
     pub(super) fn add(
         &mut self,
         phase: Stage,

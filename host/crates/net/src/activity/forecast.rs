@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::names::is_naming;
 use super::requests::Operation;
 use super::rule_text::{RuleText, covers};
-use super::template::Fields;
+use super::template::ObjectFields;
 use super::{Instance, Used};
 
 /// What changes have in common if they can be expected to send the same requests.
@@ -24,7 +24,7 @@ pub(super) struct ChangeKind {
 
 impl ChangeKind {
     /// The kind of a change, and the values that its requests may contain.
-    pub(super) fn of(type_name: &str, prior: &Value, planned: &Value) -> (Self, Fields) {
+    pub(super) fn of(type_name: &str, prior: &Value, planned: &Value) -> (Self, ObjectFields) {
         let (operation, object) = match (prior, planned) {
             (Value::Null, _) => (Operation::Create, planned),
             (_, Value::Null) => (Operation::Delete, prior),
@@ -39,7 +39,7 @@ impl ChangeKind {
             operation,
             renames,
         };
-        (kind, Fields::of(object))
+        (kind, ObjectFields::of(object))
     }
 }
 
@@ -103,7 +103,7 @@ impl Instance {
         }
     }
 
-    fn replay(&self, change: &RecordedChange, fields: &Fields) -> Forecast {
+    fn replay(&self, change: &RecordedChange, fields: &ObjectFields) -> Forecast {
         let (mut missing, mut is_refused, mut writes) = (BTreeSet::new(), false, Vec::new());
         for request in &change.requests {
             if self.grants.grant_for(&request.host).is_err() {

@@ -53,7 +53,7 @@ const SCOPES: [&str; 13] = [
 ];
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Shape {
+enum NameShape {
     /// It has a fixed number of segments, like `owner/repository`.
     Fixed,
     /// A key in a tree of any depth.
@@ -64,8 +64,8 @@ enum Shape {
 
 /// The strings by which a provider may address objects.
 #[derive(Default)]
-pub(super) struct Names {
-    objects: HashMap<String, Shape>,
+pub(super) struct ObjectNames {
+    objects: HashMap<String, NameShape>,
     scopes: HashSet<String>,
 }
 
@@ -92,12 +92,12 @@ pub(super) fn is_naming(attribute: &str) -> bool {
     NAMING.contains(&last_word(attribute)) || is_scope(attribute)
 }
 
-impl Names {
+impl ObjectNames {
     pub(super) fn learn(&mut self, object: &Value) {
         self.learn_at(object, "", 0);
     }
 
-    /// Like [`Names::learn`], but the path of a resource such as a mount is a scope.
+    /// Like [`ObjectNames::learn`], but the path of a resource such as a mount is a scope.
     pub(super) fn learn_resource(&mut self, type_name: &str, object: &Value) {
         self.learn(object);
         let noun = last_word(type_name);
@@ -134,23 +134,26 @@ impl Names {
             _ if is_scope(attribute) => self.scopes.extend(name.split('/').map(str::to_owned)),
             "id" => {
                 // An ID often starts with that of its parent.
-                self.insert(name.rsplit(['/', ':']).next().unwrap_or(name), Shape::Fixed);
+                self.insert(
+                    name.rsplit(['/', ':']).next().unwrap_or(name),
+                    NameShape::Fixed,
+                );
             }
             // This is a part of the API, such as a collection.
             "path" if text.starts_with('/') => {}
-            _ if text.ends_with('/') => self.insert(name, Shape::Folder),
+            _ if text.ends_with('/') => self.insert(name, NameShape::Folder),
             word if attribute == "name" || matches!(word, "key" | "path" | "prefix") => {
-                self.insert(name, Shape::Key);
+                self.insert(name, NameShape::Key);
                 // An API may put a segment of its own after the mount.
                 if let Some((_, below)) = name.split_once('/') {
-                    self.insert(below, Shape::Key);
+                    self.insert(below, NameShape::Key);
                 }
             }
-            _ => self.insert(name, Shape::Fixed),
+            _ => self.insert(name, NameShape::Fixed),
         }
     }
 
-    fn insert(&mut self, name: &str, shape: Shape) {
+    fn insert(&mut self, name: &str, shape: NameShape) {
         if !name.is_empty() {
             let known = self.objects.entry(name.to_owned()).or_insert(shape);
             *known = shape.max(*known);
@@ -166,8 +169,8 @@ impl Names {
         let folders = (1..=rest.len().min(MAX_SEGMENTS)).find_map(|length| {
             let (name, after) = rest.split_at(length);
             match (self.objects.get(&decoded(&name.join("/")))?, name, after) {
-                (Shape::Folder, _, [_, ..]) => Some(name),
-                (Shape::Key, [folders @ .., _], [] | [""]) if length > 1 => Some(folders),
+                (NameShape::Folder, _, [_, ..]) => Some(name),
+                (NameShape::Key, [folders @ .., _], [] | [""]) if length > 1 => Some(folders),
                 _ => None,
             }
         });
@@ -259,7 +262,7 @@ mod tests {
             ("title", "a b"),
             ("type", "users"),
         ];
-        let mut names = Names::default();
+        let mut names = ObjectNames::default();
         names.learn(&Value::object(
             attributes.map(|(name, text)| (name, Value::string(text))),
         ));

@@ -9,8 +9,8 @@ use pravo_model::capability::{Allow, Grants, Phase};
 use pravo_model::provider::InstanceAddresses;
 use pravo_secrets::masker::Masker;
 
-use super::events::Events;
-use super::requests::Requests;
+use super::events::EventList;
+use super::requests::RequestLog;
 use super::{
     Identity, Instance, Journal, Kind, Occurrence, ProviderActivity, Sandbox, Stage, Used,
 };
@@ -37,22 +37,22 @@ impl From<Phase> for Caller {
 pub struct Recorder {
     provider: Identity,
     allow: Allow,
-    state: Mutex<State>,
-    pub(super) requests: Mutex<Requests>,
+    state: Mutex<RecorderState>,
+    pub(super) requests: Mutex<RequestLog>,
     pub(super) journal: Weak<Journal>,
 }
 
 #[derive(Default)]
-struct State {
+struct RecorderState {
     instances: Vec<InstanceAddresses>,
     grants: Arc<Grants>,
     /// The resource of each call that a binary is in.
     calls: Vec<Option<Address>>,
-    events: Events,
+    events: EventList,
     used: Used,
 }
 
-impl State {
+impl RecorderState {
     fn addresses(&self) -> BTreeSet<String> {
         self.instances
             .iter()
@@ -170,7 +170,7 @@ impl Recorder {
     }
 
     pub(super) fn clear(&self) {
-        *lock(&self.requests) = Requests::default();
+        *lock(&self.requests) = RequestLog::default();
         let mut state = lock(&self.state);
         (state.instances, state.events, state.used) = Default::default();
     }

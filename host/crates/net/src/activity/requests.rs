@@ -15,9 +15,9 @@ use serde::{Deserialize, Serialize};
 use super::Recorder;
 use super::forecast::{ChangeKind, RecordedChange, RecordedRequest};
 use super::grants::without_terms;
-use super::names::{Names, Parents};
+use super::names::{ObjectNames, Parents};
 use super::rule_text::{common_start, decoded};
-use super::template::Fields;
+use super::template::ObjectFields;
 use crate::lock;
 
 /// How many kinds of requests are kept during a run. Many coincide once all names are known.
@@ -97,36 +97,36 @@ impl Seen {
     }
 }
 
-struct Change {
+struct RunningChange {
     kind: ChangeKind,
-    names: Names,
+    names: ObjectNames,
     may_have_written: bool,
     /// The segments of the paths that were refused while it ran.
     refused_segments: BTreeSet<String>,
-    fields: Fields,
+    fields: ObjectFields,
     /// For an update, the values that the object had.
-    former_fields: Option<Fields>,
+    former_fields: Option<ObjectFields>,
     /// The requests that it may have sent, still with their values.
     requests: BTreeSet<RecordedRequest>,
 }
 
 /// What a recorder knows during a run.
 #[derive(Default)]
-pub(super) struct Requests {
-    names: Names,
+pub(super) struct RequestLog {
+    names: ObjectNames,
     /// Each kind with its first rule as it was sent, in which a secret can still be recognised.
     pending: BTreeMap<Sent, String>,
     /// Each with the rules of its first object, for the same reason.
     changes: BTreeMap<RecordedChange, Vec<String>>,
     seen: Seen,
-    running: BTreeMap<u64, Change>,
+    running: BTreeMap<u64, RunningChange>,
     next_id: u64,
     has_unlisted: bool,
 }
 
-impl Requests {
+impl RequestLog {
     /// The running changes that may have sent a request.
-    fn senders(&mut self, path: &str) -> Vec<&mut Change> {
+    fn senders(&mut self, path: &str) -> Vec<&mut RunningChange> {
         let is_name = |segment: &&str| {
             self.running
                 .values()
@@ -188,11 +188,12 @@ impl Requests {
     /// Adds a request to the running changes whose values account for most of its path.
     fn add_to_changes(&mut self, host: &Host, rule: &str, writes: bool, calls: usize) {
         let has_other_calls = calls > self.running.len();
-        let mut senders = Vec::from_iter(
-            self.running
-                .values_mut()
-                .map(|change| (change.fields.template(rule, &Fields::default()).1, change)),
-        );
+        let mut senders = Vec::from_iter(self.running.values_mut().map(|change| {
+            (
+                change.fields.template(rule, &ObjectFields::default()).1,
+                change,
+            )
+        }));
         let best = senders.iter().map(|(explained, _)| *explained).max();
         senders.retain(|(explained, _)| Some(*explained) == best);
         let kinds = senders.iter().map(|(_, change)| &change.kind);
@@ -274,9 +275,9 @@ impl Requests {
     }
 }
 
-impl Change {
+impl RunningChange {
     fn recorded(&self, result: &Value) -> RecordedChange {
-        let result = Fields::of(result);
+        let result = ObjectFields::of(result);
         let varying = self.former_fields.as_ref().unwrap_or(&result);
         let requests = self.requests.iter().map(|request| RecordedRequest {
             template: self.fields.template(&request.template, varying).0,
@@ -343,14 +344,14 @@ impl Recorder {
             return None;
         }
         let (kind, fields) = ChangeKind::of(type_name, &request.prior, &request.planned);
-        let (mut requests, mut names) = (lock(&self.requests), Names::default());
+        let (mut requests, mut names) = (lock(&self.requests), ObjectNames::default());
         for object in [&request.prior, &request.planned] {
             names.learn(object);
             requests.names.learn_resource(type_name, object);
         }
-        let change = Change {
+        let change = RunningChange {
             former_fields: (kind.operation == Operation::Update)
-                .then(|| Fields::of(&request.prior)),
+                .then(|| ObjectFields::of(&request.prior)),
             kind,
             names,
             may_have_written: false,

@@ -12,16 +12,16 @@ type Place = (String, bool);
 
 /// What the permitted requests to a host have in common, whatever their methods.
 #[derive(Default)]
-pub(super) struct SharedNames(HashMap<Place, Shared>);
+pub(super) struct SharedNames(HashMap<Place, SharedStart>);
 
-struct Shared {
+struct SharedStart {
     start: String,
     /// Whether other names come below it. Otherwise it is merely the only object so far.
     has_members: bool,
 }
 
 /// The place of the first wildcard, and the segments after it.
-fn split<'a>(text: &'a RuleText<'a>) -> Option<(Place, &'a [&'a str])> {
+fn split_at_first_wildcard<'a>(text: &'a RuleText<'a>) -> Option<(Place, &'a [&'a str])> {
     let mut parts = text.segments.splitn(2, |segment| *segment == "*");
     let (before, after) = (parts.next()?, parts.next()?);
     Some(((before.join("/"), matches!(after, ["**"])), after))
@@ -32,7 +32,7 @@ impl SharedNames {
         let rule = sent.rule.to_string();
         let text = RuleText::parse(&rule).filter(|_| !sent.refused);
         if let Some((place, after)) = text.as_ref().and_then(split) {
-            let shared = self.0.entry(place).or_insert_with(|| Shared {
+            let shared = self.0.entry(place).or_insert_with(|| SharedStart {
                 start: sent.start.clone(),
                 has_members: false,
             });
@@ -49,7 +49,7 @@ impl SharedNames {
     fn narrow(&self, sent: &Sent) -> Option<Vec<ReadRule>> {
         let rule = sent.rule.to_string();
         let text = RuleText::parse(&rule)?;
-        let (place, after) = split(&text)?;
+        let (place, after) = split_at_first_wildcard(&text)?;
         let shared = self.0.get(&place);
         // A refused request for another folder must not open the parent of both.
         let start = shared

@@ -16,13 +16,13 @@ const MAX_VALUES: usize = 256;
 /// indices. It can end in `:keys` for the keys of a map, or in `:first` or `:rest` for the parts of
 /// a value before and after its first slash.
 #[derive(Default)]
-pub(super) struct Fields {
+pub(super) struct ObjectFields {
     values: BTreeMap<String, BTreeSet<String>>,
     /// For each value, the likeliest field with its rank.
     sources: HashMap<String, (u8, String)>,
 }
 
-impl Fields {
+impl ObjectFields {
     pub(super) fn of(object: &Value) -> Self {
         let mut fields = Self::default();
         for (name, value) in object.as_map().into_iter().flatten() {

@@ -74,7 +74,10 @@ impl Failure {
         "Log in to AWS: set AWS_PROFILE, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY.";
 }
 
-fn step(what: impl Into<String>, help: impl Into<String>) -> impl FnOnce(LoginError) -> Failure {
+fn failed_step(
+    what: impl Into<String>,
+    help: impl Into<String>,
+) -> impl FnOnce(LoginError) -> Failure {
     |cause| Failure::Step {
         what: what.into(),
         cause,
@@ -99,7 +102,7 @@ impl AwsLogin {
     pub fn fetch<'a>(&'a self, access: &'a dyn Access) -> BoxFuture<'a, Result<Issued, Failure>> {
         // The SDK's futures are nested too deeply to become a part of the caller's type.
         Box::pin(with_sdk_client(access, move |client| async move {
-            let keys = Fetch {
+            let keys = KeyFetcher {
                 config: &self.config,
                 access,
                 client,
@@ -118,22 +121,23 @@ impl AwsLogin {
     }
 }
 
-struct Fetch<'a> {
+struct KeyFetcher<'a> {
     config: &'a Config,
     access: &'a dyn Access,
     client: SharedHttpClient,
 }
 
-impl Fetch<'_> {
+impl KeyFetcher<'_> {
     async fn credentials(&self, source: &AwsSource) -> Result<Credentials, Failure> {
         let keys = match source {
             AwsSource::Keys(keys) => from_keys(keys.clone()),
             AwsSource::Role { role, source } => {
                 let help = "Check the credentials that assume the role, and its trust policy.";
                 let keys = Box::pin(self.credentials(source)).await?;
-                self.assume(role, keys)
-                    .await
-                    .map_err(step(format!("cannot assume the role {}", role.arn), help))?
+                self.assume(role, keys).await.map_err(failed_step(
+                    format!("cannot assume the role {}", role.arn),
+                    help,
+                ))?
             }
             AwsSource::WebIdentity { role, token } => {
                 let help =
@@ -144,14 +148,14 @@ impl Fetch<'_> {
                 );
                 self.assume_with_token(role, token)
                     .await
-                    .map_err(step(what, help))?
+                    .map_err(failed_step(what, help))?
             }
             AwsSource::SingleSignOn(sso) => {
                 let what = format!(
                     "the profile {:?} has no credentials from single sign-on",
                     sso.profile
                 );
-                self.single_sign_on(sso).await.map_err(step(
+                self.single_sign_on(sso).await.map_err(failed_step(
                     what,
                     format!("Log in: aws sso login --profile {}", sso.profile),
                 ))?
@@ -159,21 +163,25 @@ impl Fetch<'_> {
             AwsSource::Process { profile, .. } => {
                 let help = "Check that it prints credentials. You may have to log in.";
                 let what = format!("the credential_process of the profile {profile:?} failed");
-                self.run_program(source).await.map_err(step(what, help))?
+                self.run_program(source)
+                    .await
+                    .map_err(failed_step(what, help))?
             }
             AwsSource::Cli { profile } => {
                 let help = "Profiles with login_session or mfa_serial get their credentials from \
                             version 2 of the AWS CLI. Install it, and log in.";
                 let what =
                     format!("aws configure export-credentials failed for the profile {profile:?}");
-                self.run_program(source).await.map_err(step(what, help))?
+                self.run_program(source)
+                    .await
+                    .map_err(failed_step(what, help))?
             }
             AwsSource::Container => {
                 let help = "Check the variables AWS_CONTAINER_CREDENTIALS_* and \
                             AWS_CONTAINER_AUTHORIZATION_*.";
                 self.container()
                     .await
-                    .map_err(step("cannot get the container's credentials", help))?
+                    .map_err(failed_step("cannot get the container's credentials", help))?
             }
             AwsSource::Instance(endpoint) => {
                 self.instance(endpoint).await.map_err(Failure::Instance)?

@@ -71,8 +71,8 @@ impl Profile {
 
 /// The config file and the credentials file.
 pub struct Files {
-    config: File,
-    credentials: File,
+    config: IniFile,
+    credentials: IniFile,
     /// Whether a section may have its header in the style of the other file.
     accepts_other_style: bool,
 }
@@ -91,7 +91,7 @@ impl Files {
                     .filter(|path| !path.is_empty())
                     .unwrap_or(default),
             );
-            File::read(&environment.working_directory().join(&path), &path)
+            IniFile::read(&environment.working_directory().join(&path), &path)
         };
         Ok(Self {
             config: read(CONFIG_FILE)?,
@@ -107,8 +107,8 @@ impl Files {
     /// The same as for [`Files::read`].
     pub fn read_for_provider(config: &[PathBuf], credentials: &[PathBuf]) -> Result<Self, String> {
         let read = |paths: &[PathBuf]| {
-            paths.iter().try_fold(File::default(), |all, path| {
-                File::read(path, path).map(|file| all.overlaid_as_in_go(file))
+            paths.iter().try_fold(IniFile::default(), |all, path| {
+                IniFile::read(path, path).map(|file| all.overlaid_as_in_go(file))
             })
         };
         Ok(Self {
@@ -186,9 +186,9 @@ impl Files {
 }
 
 #[derive(Default)]
-struct File(HashMap<String, Section>);
+struct IniFile(HashMap<String, Section>);
 
-impl File {
+impl IniFile {
     /// `path` is how errors name the file.
     fn read(location: &Path, path: &Path) -> Result<Self, String> {
         match pravo_files::read_text(location, MAX_FILE_SIZE) {
@@ -328,8 +328,8 @@ mod tests {
 
     fn profile(config: &str, credentials: &str, name: &str) -> Result<Option<String>, String> {
         let files = Files {
-            config: File::parse(config, "config")?,
-            credentials: File::parse(credentials, "credentials")?,
+            config: IniFile::parse(config, "config")?,
+            credentials: IniFile::parse(credentials, "credentials")?,
             accepts_other_style: true,
         };
         Ok(files.profile(name)?.map(|profile| {

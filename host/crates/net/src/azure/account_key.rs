@@ -36,7 +36,7 @@ pub fn account_key(
     {
         return Ok(None);
     }
-    Ok(Some(login::provider(Lookup {
+    Ok(Some(login::provider(AccountKeyLookup {
         group,
         account,
         principal: Principal::from_variables(
@@ -50,7 +50,7 @@ pub fn account_key(
     })))
 }
 
-struct Lookup {
+struct AccountKeyLookup {
     group: String,
     account: String,
     /// `None` for the user of the Azure CLI.
@@ -62,7 +62,7 @@ struct Lookup {
 }
 
 #[async_trait]
-impl Login for Lookup {
+impl Login for AccountKeyLookup {
     type Credential = AzureCredential;
 
     async fn fetch(&self) -> Result<Issued<AzureCredential>, LoginFailure> {
@@ -77,7 +77,7 @@ impl Login for Lookup {
     }
 }
 
-impl Lookup {
+impl AccountKeyLookup {
     async fn token(&self) -> Result<String, LoginFailure> {
         let (scope, environment) = (format!("{}/.default", self.manager), &self.environment);
         let token = match &self.principal {

@@ -22,7 +22,7 @@ const NO_SUCH_HOST: [&str; 5] = [
 
 /// The addresses that a connection may go to.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reach {
+pub(crate) enum AllowedAddresses {
     Public,
     /// Private addresses as well as public ones.
     Private,
@@ -47,7 +47,7 @@ pub(crate) fn host_of(url: &Url) -> Option<Host> {
 pub(crate) async fn resolve(
     name: Name,
     host: Host,
-    reach: Reach,
+    reach: AllowedAddresses,
 ) -> Result<std::vec::IntoIter<SocketAddr>, Error> {
     let found = tokio::net::lookup_host((name.as_str(), 0))
         .await
@@ -68,17 +68,17 @@ fn failed_lookup(error: io::Error, host: &Host) -> Error {
 fn permitted(
     mut found: Vec<SocketAddr>,
     host: &Host,
-    reach: Reach,
+    reach: AllowedAddresses,
 ) -> Result<Vec<SocketAddr>, Error> {
     let mut refusal = ErrorCode::Connect.because("the name has no address");
-    if reach == Reach::Loopback {
+    if reach == AllowedAddresses::Loopback {
         refusal = ErrorCode::Denied.because(
             "the name has no loopback address, so the credential is not sent over plain HTTP",
         );
         found.retain(|address| address.ip().is_loopback());
     }
     found.retain(|address| {
-        host.check_address(address.ip(), reach != Reach::Public)
+        host.check_address(address.ip(), reach != AllowedAddresses::Public)
             .map_err(|denial| refusal = denial.into())
             .is_ok()
     });
@@ -93,7 +93,7 @@ fn permitted(
 mod tests {
     use super::*;
 
-    fn reached(addresses: &str, reach: Reach) -> Vec<String> {
+    fn reached(addresses: &str, reach: AllowedAddresses) -> Vec<String> {
         let found = addresses
             .split(' ')
             .map(|address| SocketAddr::new(address.parse().unwrap(), 0))
@@ -123,22 +123,28 @@ mod tests {
     fn no_grant_reaches_link_local_addresses_in_any_spelling() {
         let all = "169.254.169.254 ::ffff:169.254.0.1 ::169.254.0.1 64:ff9b::a9fe:1 2002:a9fe:1:: \
                    fe80::1 fd00:ec2::254 100.100.100.200 224.0.0.1 ff02::1";
-        assert_eq!(reached(all, Reach::Private), [""; 0]);
+        assert_eq!(reached(all, AllowedAddresses::Private), [""; 0]);
     }
 
     #[test]
     fn private_addresses_need_the_mark() {
         let all = "127.0.0.1 0.0.0.0 10.1.2.3 172.31.0.1 192.168.0.1 100.64.0.1 ::1 :: fc00::1 \
                    ::ffff:10.0.0.1";
-        assert_eq!(reached(all, Reach::Public), [""; 0]);
-        assert_eq!(reached(all, Reach::Private).join(" "), all);
-        assert_eq!(reached(all, Reach::Loopback), ["127.0.0.1", "::1"]);
+        assert_eq!(reached(all, AllowedAddresses::Public), [""; 0]);
+        assert_eq!(reached(all, AllowedAddresses::Private).join(" "), all);
+        assert_eq!(
+            reached(all, AllowedAddresses::Loopback),
+            ["127.0.0.1", "::1"]
+        );
     }
 
     #[test]
     fn only_the_permitted_addresses_of_a_name_are_used() {
         assert_eq!(
-            reached("10.0.0.1 172.32.0.1 169.254.0.1 2001:db8::1", Reach::Public),
+            reached(
+                "10.0.0.1 172.32.0.1 169.254.0.1 2001:db8::1",
+                AllowedAddresses::Public
+            ),
             ["172.32.0.1", "2001:db8::1"]
         );
     }

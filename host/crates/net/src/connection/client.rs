@@ -16,7 +16,7 @@ use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
 use tokio::sync::Semaphore;
 use tower::util::BoxCloneSyncService;
 
-use super::dial::{Connector, Dialer};
+use super::dial::{ConnectionSettings, Dialer};
 use super::proxy::Proxy;
 use super::stream::Connection;
 use crate::error::{Error, is_unprocessed};
@@ -56,7 +56,7 @@ pub(crate) struct Client {
 }
 
 impl Client {
-    fn new(connector: Connector, roots: Arc<SystemRoots>) -> Result<Self, Error> {
+    fn new(connector: ConnectionSettings, roots: Arc<SystemRoots>) -> Result<Self, Error> {
         let dialer = Arc::new(Dialer::new(connector, roots, None)?);
         let shared = dialer.clone();
         let dial = tower::service_fn(move |target| {
@@ -135,7 +135,7 @@ pub(crate) struct Clients(pub(crate) Mutex<Vec<Arc<Client>>>);
 impl Clients {
     pub(crate) fn get(
         &self,
-        connector: &Connector,
+        connector: &ConnectionSettings,
         roots: &Arc<SystemRoots>,
     ) -> Result<Arc<Client>, Error> {
         let mut clients = lock(&self.0);

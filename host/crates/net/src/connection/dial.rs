@@ -17,10 +17,10 @@ use tokio_rustls::TlsConnector;
 use tokio_rustls::client::TlsStream;
 use tower::{ServiceExt, service_fn};
 
-use super::address::{self, Reach};
+use super::address::{self, AllowedAddresses};
 use super::proxy::Proxy;
 use super::stream::{Connection, Stream};
-use super::tls::{HTTP1, HTTP2, Probe, Settings, SystemRoots, Trust};
+use super::tls::{CertificateProbe, HTTP1, HTTP2, SystemRoots, TlsSettings, Trust};
 use crate::DEFAULT_USER_AGENT;
 use crate::error::{Error, ErrorCode};
 
@@ -33,26 +33,26 @@ const TCP_PROBES: u32 = 3;
 
 /// The settings of a connection.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Connector {
+pub(crate) struct ConnectionSettings {
     pub(crate) host: Host,
-    pub(crate) reach: Reach,
+    pub(crate) reach: AllowedAddresses,
     /// The proxy, and the certificate authorities that are trusted for it.
     pub(crate) proxy: Option<(Proxy, Trust)>,
-    pub(crate) tls: Settings,
+    pub(crate) tls: TlsSettings,
 }
 
-/// Opens connections with the settings of a [`Connector`].
+/// Opens connections with the settings of a [`ConnectionSettings`].
 pub(crate) struct Dialer {
-    pub(crate) settings: Connector,
+    pub(crate) settings: ConnectionSettings,
     tls: TlsConnector,
     roots: Arc<SystemRoots>,
 }
 
 impl Dialer {
     pub(crate) fn new(
-        settings: Connector,
+        settings: ConnectionSettings,
         roots: Arc<SystemRoots>,
-        probe: Option<Arc<Probe>>,
+        probe: Option<Arc<CertificateProbe>>,
     ) -> Result<Self, Error> {
         Ok(Self {
             tls: settings.tls.connector(&roots, probe)?,
@@ -127,7 +127,7 @@ impl Dialer {
 }
 
 /// Opens a TCP connection without a proxy or TLS.
-pub(crate) async fn direct(host: &Host, reach: Reach) -> Result<Stream, Error> {
+pub(crate) async fn direct(host: &Host, reach: AllowedAddresses) -> Result<Stream, Error> {
     let target = format!("tcp://{host}")
         .parse()
         .map_err(|_| ErrorCode::Invalid.because("the host is malformed"))?;
@@ -138,7 +138,7 @@ pub(crate) async fn direct(host: &Host, reach: Reach) -> Result<Stream, Error> {
 pub(crate) async fn upgrade(
     stream: Stream,
     host: &Host,
-    tls: &Settings,
+    tls: &TlsSettings,
     roots: &Arc<SystemRoots>,
 ) -> Result<(Stream, Vec<Vec<u8>>), Error> {
     let stream = handshake(
@@ -174,7 +174,7 @@ fn is_https(uri: &Uri) -> bool {
     uri.scheme_str() == Some("https")
 }
 
-async fn tcp(host: &Host, reach: Reach, target: &Uri) -> Result<Stream, Error> {
+async fn tcp(host: &Host, reach: AllowedAddresses, target: &Uri) -> Result<Stream, Error> {
     let host = host.clone();
     let mut connector = HttpConnector::new_with_resolver(service_fn(move |name| {
         address::resolve(name, host.clone(), reach)
@@ -203,11 +203,11 @@ async fn connect_to_proxy(
     roots: &Arc<SystemRoots>,
     authority_advice: &'static str,
 ) -> Result<Stream, Error> {
-    let stream = tcp(&proxy.host, Reach::Private, &proxy.uri).await?;
+    let stream = tcp(&proxy.host, AllowedAddresses::Private, &proxy.uri).await?;
     if !is_https(&proxy.uri) {
         return Ok(stream);
     }
-    let anonymous = Settings {
+    let anonymous = TlsSettings {
         trust: trust.clone(),
         authority_advice,
         identity: None,

@@ -120,12 +120,12 @@ fn proxy_url(text: &str) -> Option<Url> {
 
 /// Which proxy is used for which host.
 pub struct Proxies {
-    http: Option<Variable>,
-    https: Option<Variable>,
+    http: Option<ProxyVariable>,
+    https: Option<ProxyVariable>,
     exceptions: String,
 }
 
-struct Variable {
+struct ProxyVariable {
     name: &'static str,
     value: String,
 }
@@ -149,7 +149,7 @@ impl Proxies {
             // In a CGI program, whoever sends the request can set `HTTP_PROXY`.
             let is_forged = name == "HTTP_PROXY" && environment.get("REQUEST_METHOD").is_some();
             let value = value(name).filter(|_| !is_forged)?.trim().to_owned();
-            Some(Variable { name, value })
+            Some(ProxyVariable { name, value })
         };
         let [http, https] =
             ["HTTP_PROXY", "HTTPS_PROXY"].map(|name| proxy(name).or_else(|| proxy("ALL_PROXY")));
@@ -169,7 +169,7 @@ impl Proxies {
     }
 
     fn find(&self, scheme: &str, host: &Host) -> Option<Result<Proxy, String>> {
-        let Variable { name, value } = self.select(scheme, host.name(), host.port())?;
+        let ProxyVariable { name, value } = self.select(scheme, host.name(), host.port())?;
         Some(
             Proxy::parse(value)
                 .map_err(|reason| format!("cannot use the proxy in {name}: {reason}")),
@@ -184,7 +184,7 @@ impl Proxies {
             .filter(|url| url.scheme().starts_with("http") || url.scheme().starts_with("socks"))
     }
 
-    fn select(&self, scheme: &str, name: &str, port: Option<u16>) -> Option<&Variable> {
+    fn select(&self, scheme: &str, name: &str, port: Option<u16>) -> Option<&ProxyVariable> {
         let (proxy, default_port) = if scheme == "https" {
             (&self.https, 443)
         } else {

@@ -87,7 +87,7 @@ pub struct Identity {
 }
 
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Settings {
+pub(crate) struct TlsSettings {
     pub(crate) trust: Trust,
     /// What the user should do if the server's authority is not trusted.
     pub(crate) authority_advice: &'static str,
@@ -102,18 +102,18 @@ pub(crate) struct Settings {
 /// Captures the server's certificate chain, and aborts the handshake once the server's signature
 /// has been accepted.
 #[derive(Debug, Default)]
-pub(crate) struct Probe {
+pub(crate) struct CertificateProbe {
     presented: OnceLock<Vec<Vec<u8>>>,
     verified: OnceLock<()>,
 }
 
-impl Probe {
+impl CertificateProbe {
     pub(crate) fn chain(&self) -> Option<Vec<Vec<u8>>> {
         self.verified.get().and(self.presented.get()).cloned()
     }
 }
 
-impl Settings {
+impl TlsSettings {
     /// What to tell the user about a server whose authority is unknown. Providers see this too, so
     /// it has no path.
     pub(crate) fn advice(&self, roots: &SystemRoots) -> &'static str {
@@ -128,7 +128,7 @@ impl Settings {
     pub(crate) fn connector(
         &self,
         roots: &Arc<SystemRoots>,
-        probe: Option<Arc<Probe>>,
+        probe: Option<Arc<CertificateProbe>>,
     ) -> Result<TlsConnector, Error> {
         let verifier = Verifier {
             authorities: Authorities::new(&self.trust, roots)?,
@@ -287,7 +287,7 @@ impl Authorities {
 #[derive(Debug)]
 struct Verifier {
     authorities: Authorities,
-    probe: Option<Arc<Probe>>,
+    probe: Option<Arc<CertificateProbe>>,
 }
 
 type Signed = Result<HandshakeSignatureValid, rustls::Error>;

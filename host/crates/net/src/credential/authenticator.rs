@@ -9,8 +9,8 @@ use pravo_model::limits::{Limit, Limits};
 use tokio::sync::Mutex;
 use tokio::time::timeout;
 
-use super::Context;
-use super::resolved::Resolved;
+use super::CredentialContext;
+use super::resolved::ResolvedCredential;
 use crate::error::{Error, ErrorCode, Outage};
 use crate::kubeconfig::KubeContext;
 use crate::waits::NOTICEABLE;
@@ -25,21 +25,21 @@ const RETRY_PAUSE: Duration = Duration::from_secs(2);
 /// A renewal is retried for this many times the limit `request-time`.
 const RENEWAL_TIME_FACTOR: u32 = 5;
 
-pub(crate) enum Origin {
+pub(crate) enum CredentialOrigin {
     /// The grants for one host.
     Granted(Vec<Host>),
     Cluster(Box<KubeContext>),
 }
 
 pub(crate) struct Authenticator {
-    origin: Origin,
-    state: Mutex<State>,
+    origin: CredentialOrigin,
+    state: Mutex<LoginState>,
 }
 
 #[derive(Default)]
-struct State {
+struct LoginState {
     /// The result of the last login that succeeded.
-    credential: Option<Arc<Resolved>>,
+    credential: Option<Arc<ResolvedCredential>>,
     /// Whether the server has answered that credential with 401.
     is_rejected: bool,
     /// Set if the last login failed.
@@ -50,7 +50,7 @@ struct State {
 }
 
 impl Authenticator {
-    pub(crate) fn new(origin: Origin) -> Self {
+    pub(crate) fn new(origin: CredentialOrigin) -> Self {
         Self {
             origin,
             state: Mutex::default(),
@@ -60,9 +60,9 @@ impl Authenticator {
     /// Returns a valid credential. `refused` is one that the server has answered with 401.
     pub(crate) async fn current(
         &self,
-        refused: Option<&Resolved>,
-        context: Context<'_>,
-    ) -> Result<Arc<Resolved>, Error> {
+        refused: Option<&ResolvedCredential>,
+        context: CredentialContext<'_>,
+    ) -> Result<Arc<ResolvedCredential>, Error> {
         let mut state = self.state.lock().await;
         if let Some(outcome) = state.reusable(refused) {
             return outcome;
@@ -93,11 +93,13 @@ impl Authenticator {
 
     /// Logs in once. An interrupt ends only a slow login, because the operations that are still
     /// running may need a new credential.
-    async fn attempt(&self, context: Context<'_>) -> Result<Resolved, Error> {
+    async fn attempt(&self, context: CredentialContext<'_>) -> Result<ResolvedCredential, Error> {
         let mut login = Box::pin(async {
             match &self.origin {
-                Origin::Granted(grants) => context.obtain(grants).await,
-                Origin::Cluster(cluster) => cluster.login(context.sources, context.limits).await,
+                CredentialOrigin::Granted(grants) => context.obtain(grants).await,
+                CredentialOrigin::Cluster(cluster) => {
+                    cluster.login(context.sources, context.limits).await
+                }
             }
         });
         if let Ok(outcome) = timeout(NOTICEABLE, &mut login).await {
@@ -118,7 +120,7 @@ impl Authenticator {
     }
 }
 
-impl Origin {
+impl CredentialOrigin {
     /// The host and its credential, as the approval names them.
     fn describe(&self) -> String {
         match self {
@@ -134,9 +136,12 @@ impl Origin {
     }
 }
 
-impl State {
+impl LoginState {
     /// What a request gets without a new login.
-    fn reusable(&self, refused: Option<&Resolved>) -> Option<Result<Arc<Resolved>, Error>> {
+    fn reusable(
+        &self,
+        refused: Option<&ResolvedCredential>,
+    ) -> Option<Result<Arc<ResolvedCredential>, Error>> {
         let is_cooling_down = self.cooldown_ends.is_some_and(|end| Instant::now() < end);
         if let Some(error) = &self.failure {
             let valid = self.still_valid().filter(|valid| refused != Some(valid));
@@ -153,7 +158,7 @@ impl State {
         (is_good || (is_cooling_down && refused.is_some())).then(|| Ok(Arc::clone(credential)))
     }
 
-    fn still_valid(&self) -> Option<Arc<Resolved>> {
+    fn still_valid(&self) -> Option<Arc<ResolvedCredential>> {
         self.credential.clone().filter(|credential| {
             !self.is_rejected
                 && credential
@@ -178,7 +183,11 @@ impl State {
         Some(limits.time(Limit::RequestTime) * factor).filter(|limit| waited < *limit)
     }
 
-    fn succeed(&mut self, mut renewed: Resolved, was_refused: bool) -> Arc<Resolved> {
+    fn succeed(
+        &mut self,
+        mut renewed: ResolvedCredential,
+        was_refused: bool,
+    ) -> Arc<ResolvedCredential> {
         if let Some(earlier) = &self.credential {
             renewed.keep_hiding(earlier);
         }
@@ -192,7 +201,7 @@ impl State {
     }
 
     /// Notes a failed login, and falls back to the earlier credential if that is still valid.
-    fn fail(&mut self, mut error: Error) -> Result<Arc<Resolved>, Error> {
+    fn fail(&mut self, mut error: Error) -> Result<Arc<ResolvedCredential>, Error> {
         // This login has worked before, so the provider may try again as after any network failure.
         if error.outage().is_some() && self.credential.is_some() {
             error.code = ErrorCode::Connect;
@@ -208,11 +217,11 @@ mod tests {
     use super::*;
 
     /// A credential that is due for renewal, and valid for this long.
-    fn due(seconds: u64) -> Resolved {
-        Resolved {
+    fn due(seconds: u64) -> ResolvedCredential {
+        ResolvedCredential {
             renew_at: Some(SystemTime::UNIX_EPOCH),
             valid_until: Some(SystemTime::now() + Duration::from_secs(seconds)),
-            ..Resolved::default()
+            ..ResolvedCredential::default()
         }
     }
 
@@ -221,7 +230,7 @@ mod tests {
         let down = ErrorCode::Credential
             .because("down")
             .with_outage(Some(Outage::Unreachable));
-        let (mut state, limits) = (State::default(), Limits::default());
+        let (mut state, limits) = (LoginState::default(), Limits::default());
         assert!(state.wait_limit(&down, &limits).is_none());
 
         let valid = state.succeed(due(3_600), false);

@@ -9,8 +9,8 @@ use http_body_util::{BodyExt, Limited};
 use pravo_model::capability::Host;
 use url::Url;
 
-use super::granted::Context;
-use super::resolved::Resolved;
+use super::granted::CredentialContext;
+use super::resolved::ResolvedCredential;
 use crate::aws::{Access, AwsLogin, Failure, Message};
 use crate::connection::address::host_of;
 use crate::egress::{Body, Request, TlsOptions};
@@ -25,13 +25,13 @@ const EXPIRY_MARGIN: Duration = Duration::from_secs(15);
 
 pub(super) async fn add_to(
     login: &AwsLogin,
-    resolved: &mut Resolved,
+    resolved: &mut ResolvedCredential,
     grant: &Host,
     tls: &TlsOptions,
-    context: Context<'_>,
+    context: CredentialContext<'_>,
 ) -> Result<(), Error> {
     let issued = login
-        .fetch(&Gateway {
+        .fetch(&GatewayAccess {
             grant,
             tls,
             context,
@@ -81,13 +81,13 @@ fn explain(failure: &Failure) -> String {
 }
 
 /// Login services are reached like token endpoints, and programs run like a grant's commands.
-struct Gateway<'a> {
+struct GatewayAccess<'a> {
     grant: &'a Host,
     tls: &'a TlsOptions,
-    context: Context<'a>,
+    context: CredentialContext<'a>,
 }
 
-impl Access for Gateway<'_> {
+impl Access for GatewayAccess<'_> {
     fn send(&self, request: Message) -> BoxFuture<'_, Result<Vec<u8>, LoginError>> {
         async move {
             let url = Url::parse(&request.uri().to_string()).ok();
@@ -132,7 +132,7 @@ impl Access for Gateway<'_> {
         program: &'a str,
         arguments: &'a [String],
     ) -> BoxFuture<'a, Result<Vec<u8>, LoginError>> {
-        let Context {
+        let CredentialContext {
             sources, limits, ..
         } = self.context;
         async move {
@@ -148,7 +148,7 @@ impl Access for Gateway<'_> {
     }
 }
 
-impl Gateway<'_> {
+impl GatewayAccess<'_> {
     async fn send_to(&self, host: &Host, message: Message) -> Result<Vec<u8>, LoginError> {
         let (head, body) = message.into_parts();
         let is_plain = head.uri.scheme_str() == Some("http");

@@ -7,9 +7,9 @@ use pravo_model::text::one_line;
 use pravo_secrets::masker::without_login;
 use serde_json::{Map, Value};
 
-use super::granted::Context;
+use super::granted::CredentialContext;
 use super::jwt::SigningKey;
-use super::resolved::Resolved;
+use super::resolved::ResolvedCredential;
 use crate::egress::Request;
 use crate::error::{Error, ErrorCode, Outage};
 
@@ -32,9 +32,9 @@ pub struct GithubApp {
 impl GithubApp {
     pub(super) async fn add_to(
         &self,
-        resolved: &mut Resolved,
+        resolved: &mut ResolvedCredential,
         grant: &Host,
-        context: Context<'_>,
+        context: CredentialContext<'_>,
     ) -> Result<(), Error> {
         let failed = |reason: &str| {
             ErrorCode::Credential.because(format!(

@@ -5,17 +5,17 @@ use pravo_model::limits::Limits;
 use tokio_util::sync::CancellationToken;
 
 use super::login::Login;
-use super::oauth::{Exchange, TokenClient};
-use super::resolved::Resolved;
-use super::source::Sources;
+use super::oauth::{TokenClient, TokenRequest};
+use super::resolved::ResolvedCredential;
+use super::source::SecretSources;
 use crate::aws::Keys;
 use crate::connection::tls::Identity;
 use crate::error::{Error, ErrorCode};
 
 /// What it takes to obtain a credential.
 #[derive(Clone, Copy)]
-pub(crate) struct Context<'a> {
-    pub(crate) sources: &'a Sources,
+pub(crate) struct CredentialContext<'a> {
+    pub(crate) sources: &'a SecretSources,
     pub(crate) limits: &'a Limits,
     pub(crate) tokens: &'a dyn TokenClient,
     pub(crate) interrupt: &'a CancellationToken,
@@ -23,7 +23,7 @@ pub(crate) struct Context<'a> {
     pub(crate) login: Option<&'a Login>,
 }
 
-impl Context<'_> {
+impl CredentialContext<'_> {
     /// Completes once the run is interrupted, or the provider is asked to stop.
     pub(super) async fn interrupted(self) {
         self.interrupt
@@ -32,8 +32,8 @@ impl Context<'_> {
     }
 
     /// Combines the credentials of the grants for one host.
-    pub(super) async fn obtain(self, grants: &[Host]) -> Result<Resolved, Error> {
-        let mut resolved = Resolved::default();
+    pub(super) async fn obtain(self, grants: &[Host]) -> Result<ResolvedCredential, Error> {
+        let mut resolved = ResolvedCredential::default();
         for grant in grants {
             if let Some(credential) = &grant.terms().credential {
                 self.add(credential, &mut resolved).await?;
@@ -45,7 +45,11 @@ impl Context<'_> {
         Ok(resolved)
     }
 
-    async fn add(self, credential: &Credential, resolved: &mut Resolved) -> Result<(), Error> {
+    async fn add(
+        self,
+        credential: &Credential,
+        resolved: &mut ResolvedCredential,
+    ) -> Result<(), Error> {
         match credential {
             Credential::Bearer(token) => resolved.bearer(&self.read(token).await?),
             Credential::Basic { user, password } => {
@@ -69,9 +73,9 @@ impl Context<'_> {
         self,
         credential: &ExtendedCredential,
         grant: &Host,
-        resolved: &mut Resolved,
+        resolved: &mut ResolvedCredential,
     ) -> Result<(), Error> {
-        let exchange = Exchange::new(self.sources, self.limits);
+        let exchange = TokenRequest::new(self.sources, self.limits);
         match credential {
             // Nothing is added. See `egress::substitute`.
             ExtendedCredential::Placeholder(_) => Ok(()),
@@ -122,7 +126,7 @@ impl Context<'_> {
     async fn add_aws(
         self,
         source: Option<&SecretSource>,
-        resolved: &mut Resolved,
+        resolved: &mut ResolvedCredential,
     ) -> Result<(), Error> {
         let keys = match source {
             Some(source) => Keys::from_json(&self.read(source).await?),

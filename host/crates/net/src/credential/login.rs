@@ -5,8 +5,8 @@ use std::sync::Arc;
 use pravo_model::capability::{Host, SecretSource};
 
 use super::github::GithubApp;
-use super::granted::Context;
-use super::resolved::Resolved;
+use super::granted::CredentialContext;
+use super::resolved::ResolvedCredential;
 use super::vault::{VaultLogin, VaultToken};
 use crate::aws::AwsLogin;
 use crate::egress::TlsOptions;
@@ -46,9 +46,9 @@ pub enum Secret {
 impl Login {
     pub(super) async fn add_to(
         &self,
-        resolved: &mut Resolved,
+        resolved: &mut ResolvedCredential,
         grant: &Host,
-        context: Context<'_>,
+        context: CredentialContext<'_>,
     ) -> Result<(), Error> {
         resolved.identity = resolved
             .identity

@@ -17,10 +17,10 @@ pub(crate) mod source;
 pub(crate) mod stopwatch;
 mod vault;
 
-pub(crate) use self::authenticator::{Authenticator, Origin};
+pub(crate) use self::authenticator::{Authenticator, CredentialOrigin};
 pub use self::files::{CredentialFiles, expand_variables, paths_in};
 pub use self::github::GithubApp;
-pub(crate) use self::granted::Context;
+pub(crate) use self::granted::CredentialContext;
 pub use self::login::{Login, Secret};
 pub(crate) use self::oauth::TokenClient;
 pub use self::resolved::MIN_HIDDEN;

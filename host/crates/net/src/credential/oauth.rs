@@ -15,8 +15,8 @@ use serde_json::{Map, Value};
 use url::form_urlencoded;
 
 use super::jwt::SigningKey;
-use super::resolved::{Resolved, basic_token};
-use super::source::Sources;
+use super::resolved::{ResolvedCredential, basic_token};
+use super::source::SecretSources;
 use crate::egress::{Body, Request, Response};
 use crate::error::{Error, ErrorCode, Outage};
 
@@ -33,8 +33,8 @@ pub(crate) trait TokenClient: Sync {
 }
 
 /// A token request that is being put together.
-pub(super) struct Exchange<'a> {
-    sources: &'a Sources,
+pub(super) struct TokenRequest<'a> {
+    sources: &'a SecretSources,
     limits: &'a Limits,
     form: Vec<(String, String)>,
     authorization: Option<String>,
@@ -42,8 +42,8 @@ pub(super) struct Exchange<'a> {
     secrets: Vec<String>,
 }
 
-impl<'a> Exchange<'a> {
-    pub(super) fn new(sources: &'a Sources, limits: &'a Limits) -> Self {
+impl<'a> TokenRequest<'a> {
+    pub(super) fn new(sources: &'a SecretSources, limits: &'a Limits) -> Self {
         Self {
             sources,
             limits,
@@ -113,7 +113,7 @@ impl<'a> Exchange<'a> {
         url: String,
         grant: &Host,
         client: &dyn TokenClient,
-        credential: &mut Resolved,
+        credential: &mut ResolvedCredential,
     ) -> Result<(), Error> {
         let failed = |reason: &str| {
             ErrorCode::Credential.because(format!(

@@ -25,7 +25,7 @@ const MARGIN: Duration = Duration::from_secs(10);
 
 /// What a credential adds to a request.
 #[derive(Default)]
-pub(crate) struct Resolved {
+pub(crate) struct ResolvedCredential {
     pub(crate) headers: HeaderMap,
     pub(crate) identity: Option<Identity>,
     pub(crate) signer: Option<Signer>,
@@ -39,7 +39,7 @@ pub(crate) struct Resolved {
     pub(crate) valid_until: Option<SystemTime>,
 }
 
-impl Resolved {
+impl ResolvedCredential {
     pub(crate) fn header(&mut self, name: &str, value: &str) -> Result<(), Error> {
         let key = HeaderName::try_from(name).map_err(|_| {
             ErrorCode::Credential.because(format!("{name:?} is not a valid header name"))
@@ -134,7 +134,7 @@ impl Resolved {
 }
 
 /// Two credentials are equal if a server cannot tell them apart.
-impl PartialEq for Resolved {
+impl PartialEq for ResolvedCredential {
     fn eq(&self, other: &Self) -> bool {
         (&self.headers, &self.identity, &self.signer)
             == (&other.headers, &other.identity, &other.signer)

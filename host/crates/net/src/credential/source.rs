@@ -23,7 +23,7 @@ pub(crate) const MAX_SECRET: u64 = 4 << 20;
 const LOGIN_TIME_FACTOR: u32 = 15;
 
 /// The environment and the directories in which secrets are looked up.
-pub(crate) struct Sources {
+pub(crate) struct SecretSources {
     pub(crate) root: PathBuf,
     pub(crate) environment: Environment,
     /// The working directory of commands. The default is the root.
@@ -32,7 +32,7 @@ pub(crate) struct Sources {
     pub(crate) waits: Waits,
 }
 
-impl Sources {
+impl SecretSources {
     pub(crate) fn new(root: &Path, environment: &Environment) -> Self {
         Self {
             root: root.to_owned(),

@@ -16,10 +16,10 @@ tokio::task_local! {
 
 /// Runs while at least one [`Lap`] is alive.
 #[derive(Default)]
-pub(crate) struct Stopwatch(Mutex<State>);
+pub(crate) struct Stopwatch(Mutex<StopwatchState>);
 
 #[derive(Default)]
-struct State {
+struct StopwatchState {
     laps: usize,
     running_since: Option<Instant>,
     earlier: Duration,

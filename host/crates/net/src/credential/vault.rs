@@ -8,8 +8,8 @@ use pravo_model::text::one_line;
 use pravo_secrets::masker::without_login;
 use serde_json::{Map, Value};
 
-use super::granted::Context;
-use super::resolved::{MIN_HIDDEN, Resolved};
+use super::granted::CredentialContext;
+use super::resolved::{MIN_HIDDEN, ResolvedCredential};
 use crate::egress::{Body, Request, TlsOptions};
 use crate::error::{Error, ErrorCode, Outage};
 
@@ -50,10 +50,10 @@ pub struct AuthMethod {
 impl VaultLogin {
     pub(super) async fn add_to(
         &self,
-        resolved: &mut Resolved,
+        resolved: &mut ResolvedCredential,
         grant: &Host,
         tls: &TlsOptions,
-        context: Context<'_>,
+        context: CredentialContext<'_>,
     ) -> Result<(), Error> {
         // These are not masked, because Vault does not echo them and they may be ordinary words.
         self.headers
@@ -83,10 +83,10 @@ impl VaultLogin {
     async fn log_in(
         &self,
         method: &AuthMethod,
-        resolved: &mut Resolved,
+        resolved: &mut ResolvedCredential,
         grant: &Host,
         tls: &TlsOptions,
-        context: Context<'_>,
+        context: CredentialContext<'_>,
     ) -> Result<String, Error> {
         let failed = |reason: &str| {
             ErrorCode::Credential.because(format!(
@@ -157,7 +157,7 @@ impl AuthMethod {
     }
 }
 
-impl Resolved {
+impl ResolvedCredential {
     /// The token for Vault, if the response at this path contains it. There it is masked even if it
     /// is as short as `root`.
     pub(crate) fn echoed_at(&self, path: &str) -> Option<String> {

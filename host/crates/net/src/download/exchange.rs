@@ -12,8 +12,8 @@ use reqwest::blocking::{self, Response};
 use url::Url;
 
 use super::{
-    Client, Error, Failed, MAX_REDIRECTS, is_https, is_transient, next_link, redirect_target,
-    transient,
+    Client, Error, FailedAttempt, MAX_REDIRECTS, is_https, is_transient, next_link,
+    redirect_target, transient,
 };
 
 /// How much of the body of an unsuccessful response is read.
@@ -157,7 +157,7 @@ impl Client {
         &self,
         client: &blocking::Client,
         request: &Request,
-    ) -> Result<(Response, bool), Failed> {
+    ) -> Result<(Response, bool), FailedAttempt> {
         let (mut url, mut is_at_origin) = (request.url.clone(), true);
         for _ in 0..=MAX_REDIRECTS {
             let response = self
@@ -187,7 +187,7 @@ impl Client {
         request: &Request,
         url: Url,
         is_at_origin: bool,
-    ) -> Result<Response, Failed> {
+    ) -> Result<Response, FailedAttempt> {
         let mut builder = client.request(request.method.clone(), url);
         for (name, value) in &request.headers {
             builder = builder.header(*name, value);
@@ -207,7 +207,7 @@ impl Client {
         }
         builder.send().map_err(|error| match tls_error(&error) {
             Some(rustls::Error::InvalidMessage(rustls::InvalidMessage::InvalidContentType)) => {
-                Failed::Final(Error::NotTls)
+                FailedAttempt::Final(Error::NotTls)
             }
             Some(refusal) => failed(refusal.to_string()),
             None => self.interrupted(&error.without_url()),
@@ -219,7 +219,7 @@ impl Client {
         response: Response,
         request: &Request,
         into: &mut impl Write,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FailedAttempt> {
         let announced = response
             .content_length()
             .filter(|_| request.method != Method::HEAD)
@@ -231,13 +231,13 @@ impl Client {
             || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))?
                 > request.max_bytes
         {
-            return Err(Failed::Final(Error::TooLarge(request.max_bytes)));
+            return Err(FailedAttempt::Final(Error::TooLarge(request.max_bytes)));
         }
         Ok(())
     }
 
-    fn paced(&self, response: Response) -> Paced {
-        Paced {
+    fn paced(&self, response: Response) -> PacedBody {
+        PacedBody {
             response,
             timeout: self.timeout,
             start: Instant::now(),
@@ -247,14 +247,14 @@ impl Client {
 }
 
 /// A body that fails if it arrives too slowly.
-struct Paced {
+struct PacedBody {
     response: Response,
     timeout: Duration,
     start: Instant,
     received: u64,
 }
 
-impl Read for Paced {
+impl Read for PacedBody {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
         if self.start.elapsed() > time_for(self.timeout, self.received) {
             return Err(io::Error::other(format!(
@@ -272,8 +272,8 @@ fn time_for(timeout: Duration, bytes: u64) -> Duration {
     timeout + Duration::from_secs(bytes / MIN_RATE)
 }
 
-fn failed(reason: impl Into<String>) -> Failed {
-    Failed::Final(Error::Other(reason.into()))
+fn failed(reason: impl Into<String>) -> FailedAttempt {
+    FailedAttempt::Final(Error::Other(reason.into()))
 }
 
 /// The cause of a failure, if the server answered but TLS could not be established.

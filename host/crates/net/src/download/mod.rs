@@ -125,7 +125,7 @@ impl Document {
 }
 
 /// Why one attempt failed.
-enum Failed {
+enum FailedAttempt {
     /// Another attempt may succeed. The server may have asked for a pause.
     Transient {
         error: Error,
@@ -134,7 +134,7 @@ enum Failed {
     Final(Error),
 }
 
-impl Failed {
+impl FailedAttempt {
     /// Names the origin that has failed, if redirects have led away from the one that was `asked`.
     fn at(self, reached: &Url, asked: &Url) -> Self {
         let redirected = |error| Error::Redirected {
@@ -156,7 +156,7 @@ impl Failed {
 enum Authorization<'t> {
     None,
     Bearer(&'t str),
-    Basic(netrc::Entry),
+    Basic(netrc::NetrcEntry),
 }
 
 impl Authorization<'_> {
@@ -225,7 +225,7 @@ impl Client {
         let authorization = self.authorization(url, login)?;
         self.retrying(url, |client| {
             let unwritable = |error| {
-                Failed::Final(Error::File {
+                FailedAttempt::Final(Error::File {
                     doing: "write to",
                     path: directory.to_owned(),
                     error,
@@ -255,7 +255,7 @@ impl Client {
     fn retrying<T>(
         &self,
         url: &Url,
-        attempt: impl Fn(&blocking::Client) -> Result<T, Failed>,
+        attempt: impl Fn(&blocking::Client) -> Result<T, FailedAttempt>,
     ) -> Result<T, Error> {
         let client = self
             .inner
@@ -267,8 +267,8 @@ impl Client {
             tracing::debug!(url = redacted(url), "request");
             match attempt(client) {
                 Ok(value) => return Ok(value),
-                Err(Failed::Final(error)) => return Err(error),
-                Err(Failed::Transient { error, pause }) => {
+                Err(FailedAttempt::Final(error)) => return Err(error),
+                Err(FailedAttempt::Transient { error, pause }) => {
                     let backoff = backoffs.next().ok_or(error)?;
                     std::thread::sleep(pause.unwrap_or(backoff).min(MAX_PAUSE));
                 }
@@ -300,8 +300,8 @@ impl Client {
         url: &Url,
         authorization: &Authorization<'_>,
         request: impl Fn(Url) -> RequestBuilder,
-    ) -> Result<Response, Failed> {
-        let failed = |reason: &str| Failed::Final(Error::Other(reason.to_owned()));
+    ) -> Result<Response, FailedAttempt> {
+        let failed = |reason: &str| FailedAttempt::Final(Error::Other(reason.to_owned()));
         let (mut next, mut is_at_origin) = (url.clone(), true);
         for _ in 0..=MAX_REDIRECTS {
             is_at_origin &= next.origin() == url.origin();
@@ -333,13 +333,13 @@ impl Client {
         response: Response,
         max_bytes: u64,
         into: &mut impl io::Write,
-    ) -> Result<(), Failed> {
+    ) -> Result<(), FailedAttempt> {
         let announced = response.content_length().unwrap_or(0);
         let mut body = response.take(max_bytes.saturating_add(1));
         if announced > max_bytes
             || io::copy(&mut body, into).map_err(|error| self.interrupted(&error))? > max_bytes
         {
-            return Err(Failed::Final(Error::Other(format!(
+            return Err(FailedAttempt::Final(Error::Other(format!(
                 "the answer is larger than {} MiB",
                 max_bytes >> 20
             ))));
@@ -347,7 +347,7 @@ impl Client {
         Ok(())
     }
 
-    fn interrupted(&self, error: &(dyn StdError + 'static)) -> Failed {
+    fn interrupted(&self, error: &(dyn StdError + 'static)) -> FailedAttempt {
         let wrapped = error
             .downcast_ref()
             .and_then(io::Error::get_ref)
@@ -356,7 +356,7 @@ impl Client {
             .downcast_ref()
             .or(wrapped)
             .is_some_and(reqwest::Error::is_timeout);
-        Failed::Transient {
+        FailedAttempt::Transient {
             error: if is_timeout {
                 Error::TimedOut(self.timeout)
             } else {
@@ -395,14 +395,14 @@ fn redirect_target(response: &Response) -> Option<Url> {
         .ok()
 }
 
-fn successful(response: Response, had_login: bool) -> Result<Response, Failed> {
+fn successful(response: Response, had_login: bool) -> Result<Response, FailedAttempt> {
     match response.status() {
         StatusCode::OK => Ok(response),
         status @ (StatusCode::UNAUTHORIZED | StatusCode::FORBIDDEN) => {
-            Err(Failed::Final(Error::Refused { status, had_login }))
+            Err(FailedAttempt::Final(Error::Refused { status, had_login }))
         }
         status if is_transient(status) => Err(transient(&response)),
-        status => Err(Failed::Final(Error::Status(status))),
+        status => Err(FailedAttempt::Final(Error::Status(status))),
     }
 }
 
@@ -410,13 +410,13 @@ fn is_transient(status: StatusCode) -> bool {
     status.is_server_error() || status == StatusCode::TOO_MANY_REQUESTS
 }
 
-fn transient(response: &Response) -> Failed {
+fn transient(response: &Response) -> FailedAttempt {
     let pause = response
         .headers()
         .get(RETRY_AFTER)
         .and_then(|value| value.to_str().ok()?.parse().ok())
         .map(Duration::from_secs);
-    Failed::Transient {
+    FailedAttempt::Transient {
         error: Error::Status(response.status()),
         pause,
     }

@@ -10,7 +10,7 @@ use super::Error;
 const MAX_BYTES: u64 = 1 << 20;
 
 #[derive(Clone, Default)]
-pub(super) struct Entry {
+pub(super) struct NetrcEntry {
     /// `None` for the entry `default`.
     machine: Option<String>,
     pub(super) login: String,
@@ -19,7 +19,7 @@ pub(super) struct Entry {
 
 /// The login for a URL. As in Terraform, a file that is missing or belongs to another user is
 /// ignored.
-pub(super) fn find(url: &Url, environment: &Environment) -> Result<Option<Entry>, Error> {
+pub(super) fn find(url: &Url, environment: &Environment) -> Result<Option<NetrcEntry>, Error> {
     use ErrorKind::{IsADirectory, NotADirectory, NotFound, PermissionDenied};
     let in_home = || {
         environment
@@ -53,7 +53,7 @@ pub(super) fn find(url: &Url, environment: &Environment) -> Result<Option<Entry>
 }
 
 /// The entry for the host with its port, or else for the host, or else the default one.
-fn select<'e>(entries: &'e [Entry], url: &Url) -> Option<&'e Entry> {
+fn select<'e>(entries: &'e [NetrcEntry], url: &Url) -> Option<&'e NetrcEntry> {
     let host = url.host_str()?;
     let with_port = format!("{host}:{}", url.port_or_known_default()?);
     [Some(with_port.as_str()), Some(host), None]
@@ -66,8 +66,8 @@ fn select<'e>(entries: &'e [Entry], url: &Url) -> Option<&'e Entry> {
 }
 
 /// Other programs share the file, so unknown keywords are skipped.
-fn parse(text: &str) -> Vec<Entry> {
-    let mut entries: Vec<Entry> = Vec::new();
+fn parse(text: &str) -> Vec<NetrcEntry> {
+    let mut entries: Vec<NetrcEntry> = Vec::new();
     // The keyword whose value comes next, which may be on another line.
     let mut keyword = None;
     let text = text.replace("\r\n", "\n");
@@ -75,16 +75,16 @@ fn parse(text: &str) -> Vec<Entry> {
     while let Some(line) = lines.next() {
         for word in line.split_whitespace() {
             match (keyword.take(), entries.last_mut()) {
-                (Some("machine"), _) => entries.push(Entry {
+                (Some("machine"), _) => entries.push(NetrcEntry {
                     machine: Some(word.to_ascii_lowercase()),
-                    ..Entry::default()
+                    ..NetrcEntry::default()
                 }),
                 (Some("login"), Some(entry)) => word.clone_into(&mut entry.login),
                 (Some("password"), Some(entry)) => word.clone_into(&mut entry.password),
                 (Some(_), _) => {}
                 (None, _) => match word {
                     "machine" | "login" | "password" | "account" => keyword = Some(word),
-                    "default" => entries.push(Entry::default()),
+                    "default" => entries.push(NetrcEntry::default()),
                     "macdef" => {
                         // A macro ends with an empty line.
                         lines.find(|line| line.trim().is_empty());

@@ -3,7 +3,7 @@
 use pravo_model::capability::{Host, SecretSource};
 
 use super::Egress;
-use super::policy::Checked;
+use super::policy::CheckedRequest;
 use super::route::Route;
 use crate::activity::{Caller, Kind, Occurrence, Target};
 use crate::error::{Cause, Error};
@@ -36,7 +36,7 @@ impl<'a> PendingEvent<'a> {
     }
 
     /// Notes that the policy has let the request pass.
-    pub(super) fn admit(&mut self, request: &Checked) {
+    pub(super) fn admit(&mut self, request: &CheckedRequest) {
         self.admit_as(
             if request.is_read {
                 Kind::Read

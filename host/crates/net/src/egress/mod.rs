@@ -4,7 +4,7 @@
 //! batch of requests. A [`Request`] goes through these steps:
 //!
 //! 1. `policy` checks it against the grants and the [`Phase`], before any name is resolved. Only
-//!    `policy` can create the `Checked` request that the later steps require.
+//!    `policy` can create the `CheckedRequest` request that the later steps require.
 //! 2. `send` waits for the host's `throttle`, obtains the credential, and asks `retry` whether to
 //!    try again.
 //! 3. `request` adds the credential, or the secrets that `substitute` has put in the place of
@@ -58,7 +58,7 @@ pub use self::message::{Body, Headers, Request, Response, TlsOptions};
 pub use self::placeholder::{Mark, PLACEHOLDER_MARK, is_placeholder};
 
 pub(crate) use self::policy::describe;
-pub(crate) use self::relay::{Buffers, Disclosed, Download, Relayed, Writers};
+pub(crate) use self::relay::{ApplyCalls, BodyBuffers, DisclosedSecrets, Download, RelayedRequest};
 pub use self::retry::Effect;
 use self::route::Route;
 pub use self::send::{Sender, Usage};
@@ -71,7 +71,7 @@ pub use crate::connection::proxy::Proxies;
 pub use crate::connection::tls::Identity;
 use crate::connection::tls::SystemRoots;
 use crate::credential::Login;
-use crate::credential::source::Sources;
+use crate::credential::source::SecretSources;
 pub use crate::error::{Error, ErrorCode};
 use crate::kubeconfig::{KubeContext, KubeconfigError};
 use crate::lock;
@@ -85,7 +85,7 @@ type Routes = Mutex<HashMap<Vec<Host>, Arc<Route>>>;
 
 /// What all providers of a run share: connections, credentials and the rate limits of hosts.
 pub struct Network {
-    sources: Sources,
+    sources: SecretSources,
     proxies: Proxies,
     roots: Arc<SystemRoots>,
     clients: Clients,
@@ -101,7 +101,7 @@ impl Network {
     /// Relative paths in grants are resolved against `root`. Nothing is read yet.
     pub fn new(root: &Path, environment: &Environment) -> Self {
         Self {
-            sources: Sources::new(root, environment),
+            sources: SecretSources::new(root, environment),
             proxies: Proxies::new(environment),
             roots: Arc::new(SystemRoots::new(environment)),
             clients: Clients::default(),

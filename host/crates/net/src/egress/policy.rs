@@ -18,9 +18,9 @@ use super::substitute::Substitution;
 use super::{Body, Egress, Headers, Request, TlsOptions};
 use crate::connection::address::host_of;
 use crate::connection::client::{MAX_HEADER_BYTES, MAX_HEADERS};
-use crate::connection::dial::Connector;
+use crate::connection::dial::ConnectionSettings;
 use crate::connection::proxy::Proxy;
-use crate::connection::tls::{HTTP1, HTTP2, Identity, Settings, Trust};
+use crate::connection::tls::{HTTP1, HTTP2, Identity, TlsSettings, Trust};
 use crate::error::{Cause, Error, ErrorCode};
 use pravo_model::text::one_line;
 
@@ -31,7 +31,7 @@ const MAX_URL: usize = 32 << 10;
 const WITH_SYSTEM: &str = "# and the system's authorities\n";
 
 /// A request that has passed all rules. Only this module can create one.
-pub(super) struct Checked {
+pub(super) struct CheckedRequest {
     pub(super) route: Arc<Route>,
     pub(super) host: Host,
     pub(super) method: Method,
@@ -55,7 +55,7 @@ pub(super) struct Checked {
     pub(super) substitution: Substitution,
 }
 
-impl Checked {
+impl CheckedRequest {
     /// The time until the provider's deadline, if it has set one at `start`.
     pub(super) fn time_left(&self, start: Instant) -> Option<Duration> {
         let total = self.timeout.filter(|_| self.timeout_is_total)?;
@@ -69,11 +69,11 @@ impl Checked {
         &self,
         egress: &Egress,
         identity: Option<Identity>,
-    ) -> Result<Connector, Error> {
+    ) -> Result<ConnectionSettings, Error> {
         let (network, cluster) = (&egress.network, self.route.cluster.as_ref());
         let trust = self.route.trust(&network.sources, &egress.limits).await?;
         let proxy = self.proxy(egress, &trust)?;
-        let mut tls = Settings {
+        let mut tls = TlsSettings {
             // HTTP/2 takes the host from the URL alone.
             protocols: if self
                 .headers
@@ -101,7 +101,7 @@ impl Checked {
                 ErrorCode::Invalid.because("the TLS server name is not a host name")
             })?);
         }
-        Ok(Connector {
+        Ok(ConnectionSettings {
             host: self.host.clone(),
             reach: self.route.reach(self.url.scheme() == "http"),
             proxy,
@@ -157,7 +157,7 @@ impl CheckedTcp {
         egress: &Egress,
         identity: Option<Identity>,
         own: TlsOptions,
-    ) -> Result<Settings, Error> {
+    ) -> Result<TlsSettings, Error> {
         let (trust, identity) = if own == TlsOptions::default() {
             (
                 self.route
@@ -169,7 +169,7 @@ impl CheckedTcp {
             check_own_tls(&self.route)?;
             (own_trust(&own), own.identity)
         };
-        Ok(Settings {
+        Ok(TlsSettings {
             trust,
             authority_advice: self.route.authority_advice(egress),
             identity,
@@ -201,7 +201,7 @@ pub(super) fn check(
     phase: Phase,
     request: Request,
     proxy: Option<&str>,
-) -> Result<Checked, Error> {
+) -> Result<CheckedRequest, Error> {
     let grants = egress.configured();
     check_within(
         egress,
@@ -219,14 +219,14 @@ pub(super) fn check_token_request(
     egress: &Egress,
     grant: &Host,
     request: Request,
-) -> Result<Checked, Error> {
+) -> Result<CheckedRequest, Error> {
     let grants = Grants {
         net: grant.token_server().into_iter().collect(),
         ..Grants::default()
     };
     let route = |host: &Host| Ok(Arc::new(Route::for_token(grants.grant_for(host)?, grant)));
     // Asking for a token changes nothing, so it may be repeated.
-    Ok(Checked {
+    Ok(CheckedRequest {
         is_read: true,
         ..check_within(egress, &grants, route, Phase::Apply, request, None)?
     })
@@ -256,9 +256,9 @@ fn check_within(
     phase: Phase,
     request: Request,
     proxy: Option<&str>,
-) -> Result<Checked, Error> {
-    let method = method(&request.method)?;
-    let (url, host) = target(&request.url)?;
+) -> Result<CheckedRequest, Error> {
+    let method = parse_method(&request.method)?;
+    let (url, host) = parse_target(&request.url)?;
     let route = route_to(&host)?;
     let Some(path) = route.relative_path(&url) else {
         return denied("the path is outside the approved URL of the cluster");
@@ -271,7 +271,7 @@ fn check_within(
     }
     // A credential could not be masked in an encoded body.
     let decodes = !request.keep_encoding || route.authenticator.is_some();
-    let headers = headers(&request.headers, decodes)?;
+    let headers = parse_headers(&request.headers, decodes)?;
     let tls = Some(request.tls).filter(|tls| *tls != TlsOptions::default());
     check_binding(&route, &url, &headers, tls.is_some(), |named| {
         route_to(named).is_ok()
@@ -362,7 +362,7 @@ fn check_within(
         replace_only_placeholders,
         ..
     } = request;
-    Ok(Checked {
+    Ok(CheckedRequest {
         route,
         host,
         method,
@@ -384,14 +384,14 @@ fn check_within(
     })
 }
 
-fn method(text: &str) -> Result<Method, Error> {
+fn parse_method(text: &str) -> Result<Method, Error> {
     text.parse()
         .ok()
         .filter(|_| text.len() <= 32)
         .ok_or_else(|| ErrorCode::Invalid.because("the method is malformed"))
 }
 
-fn target(text: &str) -> Result<(Url, Host), Error> {
+fn parse_target(text: &str) -> Result<(Url, Host), Error> {
     let invalid = |reason: &str| ErrorCode::Invalid.because(reason);
     if text.len() > MAX_URL {
         return Err(ErrorCode::TooLarge.because(format!("a URL can have at most {MAX_URL} bytes")));
@@ -408,7 +408,7 @@ fn target(text: &str) -> Result<(Url, Host), Error> {
     Ok((url, host))
 }
 
-fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
+fn parse_headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
     check_size(written)?;
     let mut headers = HeaderMap::new();
     for (name, value) in written {
@@ -438,7 +438,7 @@ fn headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
 }
 
 pub(super) fn check_size(headers: &Headers) -> Result<(), Error> {
-    if headers.len() > MAX_HEADERS || size(headers) > u64::from(MAX_HEADER_BYTES) {
+    if headers.len() > MAX_HEADERS || headers_size(headers) > u64::from(MAX_HEADER_BYTES) {
         return Err(ErrorCode::TooLarge.because(format!(
             "a message can have at most {MAX_HEADERS} headers, with {MAX_HEADER_BYTES} bytes in \
              total"
@@ -447,7 +447,7 @@ pub(super) fn check_size(headers: &Headers) -> Result<(), Error> {
     Ok(())
 }
 
-pub(super) fn size(headers: &Headers) -> u64 {
+pub(super) fn headers_size(headers: &Headers) -> u64 {
     headers
         .iter()
         .map(|(name, value)| (name.len() + value.len()) as u64)

@@ -14,11 +14,11 @@ use tokio_util::io::ReaderStream;
 use url::Url;
 
 use super::files::{blocking, file_error};
-use super::policy::Checked;
+use super::policy::CheckedRequest;
 use super::{Body, BodyFiles, CHUNK, placeholder};
 use crate::DEFAULT_USER_AGENT;
 use crate::connection::client::RequestBody;
-use crate::credential::resolved::Resolved;
+use crate::credential::resolved::ResolvedCredential;
 use crate::error::{Error, ErrorCode};
 
 /// A body that is ready to be sent.
@@ -30,8 +30,8 @@ pub(super) struct Payload {
 }
 
 pub(super) async fn outgoing(
-    request: &Checked,
-    credential: &Resolved,
+    request: &CheckedRequest,
+    credential: &ResolvedCredential,
     files: &Arc<dyn BodyFiles>,
 ) -> Result<http::Request<RequestBody>, Error> {
     assemble(
@@ -42,12 +42,12 @@ pub(super) async fn outgoing(
 }
 
 pub(super) fn assemble(
-    request: &Checked,
-    credential: &Resolved,
+    request: &CheckedRequest,
+    credential: &ResolvedCredential,
     payload: Payload,
 ) -> Result<http::Request<RequestBody>, Error> {
     if request.replace_only_placeholders {
-        placeholder::check(&request.headers, credential)?;
+        placeholder::check_only_placeholders_replaced(&request.headers, credential)?;
     }
     let Payload {
         body,

@@ -50,12 +50,12 @@ impl Budget {
 
 /// The part of a budget that one attempt has used. It is given back unless the caller receives the
 /// response.
-pub(super) struct Share<'b> {
+pub(super) struct BudgetShare<'b> {
     budget: &'b Budget,
     taken: u64,
 }
 
-impl<'b> Share<'b> {
+impl<'b> BudgetShare<'b> {
     pub(super) fn of(budget: &'b Budget) -> Self {
         Self { budget, taken: 0 }
     }
@@ -69,7 +69,7 @@ impl<'b> Share<'b> {
     }
 }
 
-impl Drop for Share<'_> {
+impl Drop for BudgetShare<'_> {
     fn drop(&mut self) {
         self.budget.used.fetch_sub(self.taken, Ordering::Relaxed);
     }
@@ -116,7 +116,7 @@ pub(super) async fn open(
 pub(super) fn head(
     response: &http::Response<Reader>,
     hidden: &[String],
-    budget: &mut Share<'_>,
+    budget: &mut BudgetShare<'_>,
 ) -> Result<Response, Error> {
     let mut headers: Headers = response
         .headers()
@@ -124,7 +124,7 @@ pub(super) fn head(
         .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
         .collect();
     policy::check_size(&headers)?;
-    budget.take(policy::size(&headers))?;
+    budget.take(policy::headers_size(&headers))?;
     let masker = Masker::new(hidden.to_vec());
     for (_, value) in &mut headers {
         if let Some(masked) = masker.mask(value) {
@@ -141,7 +141,7 @@ pub(super) fn head(
 pub(super) async fn body(
     mut source: Reader,
     hidden: &[String],
-    budget: &mut Share<'_>,
+    budget: &mut BudgetShare<'_>,
     mut sink: impl AsyncWrite + Unpin,
 ) -> Result<(), Error> {
     let mut masker = Masker::new(hidden.to_vec());

@@ -3,7 +3,7 @@
 use std::time::{Duration, SystemTime};
 
 use super::Response;
-use super::policy::Checked;
+use super::policy::CheckedRequest;
 use crate::error::{Error, ErrorCode};
 
 const MAX_ATTEMPTS: u32 = 4;
@@ -95,7 +95,7 @@ pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
 
 /// Whether a retry may help and is safe, because the server has not acted or the request is
 /// idempotent.
-pub(super) fn may_repeat(request: &Checked, outcome: &Result<Response, Error>) -> bool {
+pub(super) fn may_repeat(request: &CheckedRequest, outcome: &Result<Response, Error>) -> bool {
     let is_idempotent = request.is_read || request.method.is_idempotent();
     request.retry
         && match outcome

@@ -8,10 +8,10 @@ use url::Url;
 
 use super::Egress;
 use super::policy::own_trust;
-use crate::connection::address::Reach;
+use crate::connection::address::AllowedAddresses;
 use crate::connection::tls::Trust;
-use crate::credential::source::Sources;
-use crate::credential::{Authenticator, Login, Origin};
+use crate::credential::source::SecretSources;
+use crate::credential::{Authenticator, CredentialOrigin, Login};
 use crate::error::Error;
 use crate::kubeconfig::KubeContext;
 use pravo_model::limits::Limits;
@@ -36,7 +36,7 @@ impl Route {
         let authenticator = all
             .iter()
             .any(|grant| grant.terms().has_credential())
-            .then(|| Authenticator::new(Origin::Granted(all.to_vec())));
+            .then(|| Authenticator::new(CredentialOrigin::Granted(all.to_vec())));
         Self {
             host: host.clone(),
             authenticator,
@@ -69,7 +69,7 @@ impl Route {
     pub(super) fn cluster(context: KubeContext) -> Self {
         // As with kubectl, a server without TLS (`kubectl proxy`) gets no credentials.
         let authenticator = (context.server.scheme() == "https")
-            .then(|| Authenticator::new(Origin::Cluster(Box::new(context.clone()))));
+            .then(|| Authenticator::new(CredentialOrigin::Cluster(Box::new(context.clone()))));
         Self {
             host: context.host.clone(),
             authenticator,
@@ -87,11 +87,11 @@ impl Route {
 
     /// The addresses that a connection may go to. `is_plain_http` is whether it carries HTTP
     /// without TLS.
-    pub(super) fn reach(&self, is_plain_http: bool) -> Reach {
+    pub(super) fn reach(&self, is_plain_http: bool) -> AllowedAddresses {
         match self.allows_private() {
-            true if is_plain_http && self.host.terms().plain_http => Reach::Loopback,
-            true => Reach::Private,
-            false => Reach::Public,
+            true if is_plain_http && self.host.terms().plain_http => AllowedAddresses::Loopback,
+            true => AllowedAddresses::Private,
+            false => AllowedAddresses::Public,
         }
     }
 
@@ -132,7 +132,11 @@ impl Route {
         }
     }
 
-    pub(super) async fn trust(&self, sources: &Sources, limits: &Limits) -> Result<Trust, Error> {
+    pub(super) async fn trust(
+        &self,
+        sources: &SecretSources,
+        limits: &Limits,
+    ) -> Result<Trust, Error> {
         match (&self.cluster, &self.host.terms().authority) {
             (Some(cluster), _) => Ok(cluster.trust.clone()),
             (None, Some(source)) => {

@@ -10,18 +10,18 @@ use tokio::sync::SemaphorePermit;
 
 use super::event::PendingEvent;
 use super::files::{NoFiles, blocking, file_error};
-use super::policy::{self, Checked};
+use super::policy::{self, CheckedRequest};
 use super::request::{outgoing, uri};
-use super::response::{self, Budget, Share};
+use super::response::{self, Budget, BudgetShare};
 use super::retry::{self, Retries};
 use super::route::Route;
 use super::throttle::Throttle;
 use super::{BodyFiles, Effect, Egress, PendingFile, Phase, Request, Response, write_back};
 use crate::activity::Caller;
-use crate::connection::dial::{Connector, Dialer};
-use crate::connection::tls::{Probe, Trust};
-use crate::credential::resolved::{MIN_HIDDEN, Resolved};
-use crate::credential::{Context, TokenClient};
+use crate::connection::dial::{ConnectionSettings, Dialer};
+use crate::connection::tls::{CertificateProbe, Trust};
+use crate::credential::resolved::{MIN_HIDDEN, ResolvedCredential};
+use crate::credential::{CredentialContext, TokenClient};
 use crate::error::{Error, ErrorCode};
 use crate::lock;
 use crate::waits::NOTICEABLE;
@@ -103,12 +103,12 @@ impl<'a> Sender<'a> {
                 .await
                 .inspect_err(|error| self.egress.log_refusal(&shown, &error.message))?;
             let Some(cassette) = self.egress.network.cassette.get() else {
-                return self.attempts(&request, &shown).await;
+                return self.send_with_retries(&request, &shown).await;
             };
             // A cassette stores the body, so the body has to pass through memory.
-            let file = self.destination(request.save_to.take()).await?;
+            let file = self.start_file(request.save_to.take()).await?;
             let outcome = cassette
-                .exchange(&request, self.attempts(&request, &shown))
+                .exchange(&request, self.send_with_retries(&request, &shown))
                 .await;
             if cassette.is_playing() {
                 self.log(
@@ -117,7 +117,7 @@ impl<'a> Sender<'a> {
                     outcome.as_ref().err(),
                     Duration::ZERO,
                 );
-                self.note(&request, retry::effect(&outcome));
+                self.note_effect(&request, retry::effect(&outcome));
             }
             let mut response = outcome?;
             if let Some(file) = file.filter(|_| response.is_success()) {
@@ -175,14 +175,14 @@ impl<'a> Sender<'a> {
         request: Request,
         proxy: Option<&str>,
         shown: &str,
-    ) -> Result<Checked, Error> {
+    ) -> Result<CheckedRequest, Error> {
         let log = |error: &Error| self.egress.log_refusal(shown, &error.message);
         policy::check(self.egress, self.caller.phase, request, proxy).inspect_err(log)
     }
 
     async fn handshake(
         &self,
-        request: &Checked,
+        request: &CheckedRequest,
         verify: bool,
         shown: &str,
     ) -> Result<Vec<Vec<u8>>, Error> {
@@ -192,7 +192,7 @@ impl<'a> Sender<'a> {
         if !verify {
             connector.tls.trust = Trust::Unverified;
         }
-        let probe = Arc::new(Probe::default());
+        let probe = Arc::new(CertificateProbe::default());
         let dialer = Dialer::new(
             connector,
             self.egress.network.roots.clone(),
@@ -211,7 +211,7 @@ impl<'a> Sender<'a> {
         outcome
     }
 
-    fn note(&self, request: &Checked, effect: Effect) {
+    fn note_effect(&self, request: &CheckedRequest, effect: Effect) {
         if !request.is_read {
             let mut greatest = lock(&self.effect);
             *greatest = effect.max(*greatest);
@@ -232,7 +232,11 @@ impl<'a> Sender<'a> {
         tracing::info!(target: "http", provider = %self.egress.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
     }
 
-    async fn attempts(&self, request: &Checked, shown: &str) -> Result<Response, Error> {
+    async fn send_with_retries(
+        &self,
+        request: &CheckedRequest,
+        shown: &str,
+    ) -> Result<Response, Error> {
         let (mut retries, start) = (Retries::default(), Instant::now());
         let pause = self.throttle(&request.host).pause_left();
         if !pause.is_zero() {
@@ -251,7 +255,7 @@ impl<'a> Sender<'a> {
                 .credential(&request.route, None)
                 .await
                 .inspect_err(|error| self.log(shown, None, Some(error), Duration::ZERO))?;
-            let mut memory = Share::of(&self.memory);
+            let mut memory = BudgetShare::of(&self.memory);
             let (outcome, time) = self
                 .in_turn(
                     &request.route,
@@ -261,7 +265,7 @@ impl<'a> Sender<'a> {
                 )
                 .await;
             self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
-            self.note(request, retry::effect(&outcome));
+            self.note_effect(request, retry::effect(&outcome));
             if !self
                 .await_retry(request, &credential, &outcome, &mut retries, start)
                 .await?
@@ -274,8 +278,8 @@ impl<'a> Sender<'a> {
     /// Waits for the next attempt. Returns `false` if there will be none.
     async fn await_retry(
         &self,
-        request: &Checked,
-        credential: &Resolved,
+        request: &CheckedRequest,
+        credential: &ResolvedCredential,
         outcome: &Result<Response, Error>,
         retries: &mut Retries,
         start: Instant,
@@ -354,9 +358,9 @@ impl<'a> Sender<'a> {
     pub(super) async fn credential(
         &self,
         route: &Route,
-        refused: Option<&Resolved>,
-    ) -> Result<Arc<Resolved>, Error> {
-        let context = Context {
+        refused: Option<&ResolvedCredential>,
+    ) -> Result<Arc<ResolvedCredential>, Error> {
+        let context = CredentialContext {
             sources: &self.egress.network.sources,
             limits: &self.egress.limits,
             tokens: self.egress,
@@ -423,9 +427,9 @@ impl<'a> Sender<'a> {
 
     async fn exchange(
         &self,
-        request: &Checked,
-        credential: &Resolved,
-        memory: &mut Share<'_>,
+        request: &CheckedRequest,
+        credential: &ResolvedCredential,
+        memory: &mut BudgetShare<'_>,
     ) -> Result<Response, Error> {
         let connector = request
             .connector(self.egress, credential.identity.clone())
@@ -435,13 +439,13 @@ impl<'a> Sender<'a> {
             .network
             .clients
             .get(&connector, &self.egress.network.roots)?;
-        let file = self.destination(request.save_to.clone()).await?;
+        let file = self.start_file(request.save_to.clone()).await?;
         let incoming = client
             .send(|| outgoing(request, credential, &self.files))
             .await?;
         let (placeholders, substitution) = (&self.egress.placeholders, &request.substitution);
         substitution.check_status(incoming.status().as_u16())?;
-        let mut hidden = hidden(credential, &connector, incoming.status());
+        let mut hidden = secrets_to_mask(credential, &connector, incoming.status());
         hidden.extend(placeholders.hidden(substitution));
         let outcome: Result<_, Error> = async {
             let incoming = response::open(incoming, request.decodes).await?;
@@ -453,7 +457,7 @@ impl<'a> Sender<'a> {
         }
         .await;
         // If anything fails now, the server has acted and the caller does not learn the result.
-        outcome.inspect_err(|_| self.note(request, Effect::Unanswered))
+        outcome.inspect_err(|_| self.note_effect(request, Effect::Unanswered))
     }
 
     async fn receive(
@@ -461,12 +465,12 @@ impl<'a> Sender<'a> {
         incoming: http::Response<response::Reader>,
         hidden: &[String],
         file: Option<Box<dyn PendingFile>>,
-        memory: &mut Share<'_>,
+        memory: &mut BudgetShare<'_>,
     ) -> Result<Response, Error> {
         let mut response = response::head(&incoming, hidden, memory)?;
         match file.filter(|_| response.is_success()) {
             Some(file) => {
-                let mut written = Share::of(&self.written);
+                let mut written = BudgetShare::of(&self.written);
                 response::body(
                     incoming.into_body(),
                     hidden,
@@ -486,7 +490,7 @@ impl<'a> Sender<'a> {
         Ok(response)
     }
 
-    async fn destination(
+    async fn start_file(
         &self,
         path: Option<String>,
     ) -> Result<Option<Box<dyn PendingFile>>, Error> {
@@ -500,9 +504,9 @@ impl<'a> Sender<'a> {
 }
 
 /// The strings that are masked in a response.
-pub(super) fn hidden(
-    credential: &Resolved,
-    connector: &Connector,
+pub(super) fn secrets_to_mask(
+    credential: &ResolvedCredential,
+    connector: &ConnectionSettings,
     status: http::StatusCode,
 ) -> Vec<String> {
     // A proxy's error page may echo the request.
@@ -535,7 +539,7 @@ impl TokenClient for Egress {
         let checked = policy::check_token_request(self, grant, request);
         async move {
             Sender::new(self, Phase::Plan, Usage::default())
-                .attempts(&checked?, &shown)
+                .send_with_retries(&checked?, &shown)
                 .await
         }
         .boxed()

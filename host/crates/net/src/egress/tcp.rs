@@ -130,11 +130,11 @@ impl Sender<'_> {
             Ok(())
         };
         let outcome = outcome.await;
-        outcome.map_err(|error| self.failed(connection, error))
+        outcome.map_err(|error| self.note_failure(connection, error))
     }
 
     /// Names the connection in an error, and records that if it is a refusal.
-    fn failed(&self, connection: &TcpConnection, error: Error) -> Error {
+    fn note_failure(&self, connection: &TcpConnection, error: Error) -> Error {
         if error.is_refusal() {
             self.egress.record_refusal(
                 &self.caller,
@@ -142,7 +142,7 @@ impl Sender<'_> {
                 &error.message,
             );
         }
-        connection.named(error)
+        connection.with_host_name(error)
     }
 }
 
@@ -155,7 +155,7 @@ impl TcpConnection {
     /// usable after a timeout.
     pub async fn read(&mut self, most: usize, timeout: Option<Duration>) -> Result<Vec<u8>, Error> {
         let Some(stream) = &mut self.stream else {
-            return Err(self.named(closed()));
+            return Err(self.with_host_name(closed()));
         };
         let mut bytes = vec![0; most.min(CHUNK)];
         let timeout = timeout.unwrap_or(Duration::MAX);
@@ -164,8 +164,8 @@ impl TcpConnection {
                 bytes.truncate(length);
                 Ok(bytes)
             }
-            Ok(Err(error)) => Err(self.named(Error::streaming(error))),
-            Err(_) => Err(self.named(ErrorCode::Timeout.because(format!(
+            Ok(Err(error)) => Err(self.with_host_name(Error::streaming(error))),
+            Err(_) => Err(self.with_host_name(ErrorCode::Timeout.because(format!(
                 "nothing arrived within the provider's timeout of {timeout:?}"
             )))),
         }
@@ -178,7 +178,7 @@ impl TcpConnection {
     /// The connection is closed then.
     pub async fn write(&mut self, sender: &Sender<'_>, bytes: &[u8]) -> Result<(), Error> {
         let Some(mut stream) = self.stream.take() else {
-            return Err(self.named(closed()));
+            return Err(self.with_host_name(closed()));
         };
         let mark = self.written.push(bytes);
         let writing = async {
@@ -188,7 +188,7 @@ impl TcpConnection {
         };
         within_request_time(sender.egress, writing)
             .await
-            .map_err(|error| sender.failed(self, error))?;
+            .map_err(|error| sender.note_failure(self, error))?;
         self.stream = Some(stream);
         Ok(())
     }
@@ -199,7 +199,7 @@ impl TcpConnection {
         self.certificates.clone().unwrap_or_default()
     }
 
-    fn named(&self, error: Error) -> Error {
+    fn with_host_name(&self, error: Error) -> Error {
         error.about(&format!("TCP {}", self.target.host))
     }
 }

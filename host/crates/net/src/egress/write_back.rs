@@ -8,13 +8,13 @@ use percent_encoding::percent_decode_str;
 
 use super::files::{blocking, file_error};
 use super::placeholder::{Mark, Scanner};
-use super::policy::Checked;
+use super::policy::CheckedRequest;
 use super::{Body, BodyFiles, CHUNK};
 use crate::error::{Cause, Error};
 
 /// Checks the URL of any request, and the headers of a write. To a read with a mark in its URL, the
 /// server would answer that there is no such object.
-pub(super) fn check_head(request: &Checked) -> Result<(), Error> {
+pub(super) fn check_head(request: &CheckedRequest) -> Result<(), Error> {
     let url = Vec::from_iter(percent_decode_str(request.url.as_str()));
     refuse(Mark::find(&url), "the URL")?;
     let mut written = request.headers.iter().filter(|_| !request.is_read);
@@ -26,7 +26,10 @@ pub(super) fn check_head(request: &Checked) -> Result<(), Error> {
 }
 
 /// Checks all of a request whose body is in memory or in a file.
-pub(super) async fn check(request: &Checked, files: &Arc<dyn BodyFiles>) -> Result<(), Error> {
+pub(super) async fn check(
+    request: &CheckedRequest,
+    files: &Arc<dyn BodyFiles>,
+) -> Result<(), Error> {
     check_head(request)?;
     let mark = match &request.body {
         _ if request.is_read => None,

@@ -20,7 +20,7 @@ use crate::lock;
 /// If there are more certificates than this, all are forgotten.
 const MAX_CERTIFICATES: usize = 1_024;
 
-pub(super) struct Authority {
+pub(super) struct CertificateAuthority {
     issuer: Issuer<'static, KeyPair>,
     pem: String,
     /// The key of all server certificates.
@@ -28,7 +28,7 @@ pub(super) struct Authority {
     servers: Mutex<HashMap<String, Arc<ServerConfig>>>,
 }
 
-impl Authority {
+impl CertificateAuthority {
     pub(super) fn new() -> Result<Self, Error> {
         let mut parameters = CertificateParams::default();
         parameters.distinguished_name = subject("pravo gateway authority");
@@ -125,8 +125,13 @@ mod tests {
             .with_no_client_auth();
         let mut client =
             ClientConnection::new(config.into(), "a.test".try_into().unwrap()).unwrap();
-        let mut server =
-            ServerConnection::new(Authority::new().unwrap().server("a.test").unwrap()).unwrap();
+        let mut server = ServerConnection::new(
+            CertificateAuthority::new()
+                .unwrap()
+                .server("a.test")
+                .unwrap(),
+        )
+        .unwrap();
         let mut hello = Vec::new();
         client.write_tls(&mut hello).unwrap();
         server.read_tls(&mut hello.as_slice()).unwrap();

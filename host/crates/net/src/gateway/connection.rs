@@ -52,9 +52,9 @@ impl Gateway {
         if destination.port == DNS_PORT {
             return self.serve_dns(client).await.unwrap_or_default();
         }
-        match self.opening(&mut client, destination).await {
+        match self.peek_first_bytes(&mut client, destination).await {
             Some([TLS_HANDSHAKE, ..]) => self.serve_tls(client, destination).await,
-            Some(opening) => match obstacle(opening) {
+            Some(opening) => match why_not_http1(opening) {
                 Some(reason) => self.refuse_protocol(destination, reason),
                 None => self.serve_http(client, Origin::Plain(destination)).await,
             },
@@ -88,7 +88,7 @@ impl Gateway {
     }
 
     /// Waits for the client's first bytes, and leaves them in the buffer.
-    async fn opening<'c>(
+    async fn peek_first_bytes<'c>(
         &self,
         client: &'c mut (impl AsyncBufRead + Unpin),
         destination: &Destination,
@@ -156,7 +156,11 @@ impl Gateway {
             }
             Err(_) => return,
         };
-        match self.opening(&mut client, destination).await.map(obstacle) {
+        match self
+            .peek_first_bytes(&mut client, destination)
+            .await
+            .map(why_not_http1)
+        {
             Some(Some(reason)) => self.refuse_protocol(destination, reason),
             Some(None) => {
                 self.serve_http(client, Origin::Tls(destination, server_name.as_deref()))
@@ -274,7 +278,7 @@ fn other_names(destination: &Destination) -> String {
 }
 
 /// Why a connection that begins with these bytes cannot be served as HTTP/1.
-fn obstacle(opening: &[u8]) -> Option<&'static str> {
+fn why_not_http1(opening: &[u8]) -> Option<&'static str> {
     if opening.starts_with(b"PRI *") {
         return Some(ONLY_HTTP2);
     }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use tokio::sync::watch;
 
 use super::hold::Traffic;
-use crate::egress::{Disclosed, Writers};
+use crate::egress::{ApplyCalls, DisclosedSecrets};
 
 /// How many different refusals of a process are kept.
 const MAX_REFUSALS: usize = 16;
@@ -17,21 +17,22 @@ const MAX_REFUSALS: usize = 16;
 /// Whether writes pass, and what has been refused.
 #[derive(Default)]
 pub struct Gate {
-    writers: watch::Sender<usize>,
+    apply_calls: watch::Sender<usize>,
     refusals: watch::Sender<Vec<String>>,
     pub(super) traffic: watch::Sender<Traffic>,
-    pub(super) disclosed: Disclosed,
+    pub(super) disclosed: DisclosedSecrets,
 }
 
 impl Gate {
     /// Lets writes pass until the permit is dropped.
     pub fn allow_writes(self: &Arc<Self>) -> WritePermit {
-        self.writers.send_modify(|writers| *writers += 1);
+        self.apply_calls
+            .send_modify(|apply_calls| *apply_calls += 1);
         WritePermit(Arc::clone(self))
     }
 
-    pub(super) fn writers(&self) -> Writers {
-        Writers(self.writers.subscribe())
+    pub(super) fn apply_calls(&self) -> ApplyCalls {
+        ApplyCalls(self.apply_calls.subscribe())
     }
 
     /// Notes a text that pravo is about to give to the process. A credential in it is no longer
@@ -79,7 +80,9 @@ pub struct WritePermit(Arc<Gate>);
 
 impl Drop for WritePermit {
     fn drop(&mut self) {
-        self.0.writers.send_modify(|writers| *writers -= 1);
+        self.0
+            .apply_calls
+            .send_modify(|apply_calls| *apply_calls -= 1);
     }
 }
 
@@ -91,12 +94,12 @@ mod tests {
     #[test]
     fn writes_pass_until_the_last_apply_call_ends() {
         let gate = Arc::new(Gate::default());
-        assert_eq!(gate.writers().phase(), Phase::Plan);
+        assert_eq!(gate.apply_calls().phase(), Phase::Plan);
         let (first, second) = (gate.allow_writes(), gate.allow_writes());
         drop(first);
-        assert_eq!(gate.writers().phase(), Phase::Apply);
+        assert_eq!(gate.apply_calls().phase(), Phase::Apply);
         drop(second);
-        assert_eq!(gate.writers().phase(), Phase::Plan);
+        assert_eq!(gate.apply_calls().phase(), Phase::Plan);
     }
 
     #[test]

@@ -80,14 +80,14 @@ impl Gate {
     pub(super) async fn hold_and_refuse(&self, message: String) {
         self.traffic
             .send_modify(|traffic| traffic.held.push(message.clone()));
-        let _held = Held {
+        let _held = HeldRefusal {
             gate: self,
             message,
         };
         let mut traffic = self.traffic.subscribe();
         let others_end = async {
             loop {
-                let is_changing = self.writers().phase() == Phase::Apply;
+                let is_changing = self.apply_calls().phase() == Phase::Apply;
                 let patience = traffic.borrow_and_update().patience(is_changing);
                 if patience.is_zero() || timeout(patience, traffic.changed()).await.is_err() {
                     break;
@@ -99,12 +99,12 @@ impl Gate {
 }
 
 /// Notes the refusal when the wait ends, which it also does if the process gives up on the request.
-struct Held<'a> {
+struct HeldRefusal<'a> {
     gate: &'a Gate,
     message: String,
 }
 
-impl Drop for Held<'_> {
+impl Drop for HeldRefusal<'_> {
     fn drop(&mut self) {
         // No call can begin or end between the count and the refusal.
         self.gate.traffic.send_modify(|traffic| {

@@ -24,7 +24,7 @@ use super::names::{Destination, MAX_NAMES};
 use super::{Gateway, MAX_CONNECTIONS, MAX_KEPT_ALIVE};
 use crate::connection::address::host_of;
 use crate::connection::client::{MAX_HEADER_BYTES, MAX_HEADERS};
-use crate::egress::{Download, Error, ErrorCode, Headers, Relayed, describe};
+use crate::egress::{Download, Error, ErrorCode, Headers, RelayedRequest, describe};
 use crate::lock;
 
 /// The headers that belong to one connection (RFC 9110, section 7.6.1), and those that the gateway
@@ -132,15 +132,15 @@ impl Gateway {
         let shown = describe(head.method.as_str(), &format!("{base}{target}"));
         if let Err(reason) = self.check(&head, &base, origin) {
             self.refuse(&shown, &reason);
-            return Ok(refused(&format!("{shown}: {reason}")));
+            return Ok(refusal_response(&format!("{shown}: {reason}")));
         }
-        let headers = end_to_end(
+        let headers = without_hop_by_hop(
             head.headers
                 .iter()
                 .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
                 .collect(),
         );
-        let request = Relayed {
+        let request = RelayedRequest {
             method: head.method.to_string(),
             origin: base,
             target,
@@ -152,7 +152,7 @@ impl Gateway {
             .egress
             .relay(
                 request,
-                &self.gate.writers(),
+                &self.gate.apply_calls(),
                 &self.gate.disclosed,
                 &self.buffers,
             )
@@ -163,11 +163,11 @@ impl Gateway {
             Err(error) if error.is_unlisted() => {
                 self.gate.hold_and_refuse(error.message).await;
                 // Providers quote the answer, and pravo's own error already has the advice.
-                Ok(refused("this request, because it is not listed"))
+                Ok(refusal_response("this request, because it is not listed"))
             }
             Err(error) if is_refusal(&error) => {
                 self.gate.refuse(error.message.clone());
-                Ok(refused(&error.message))
+                Ok(refusal_response(&error.message))
             }
             Err(error) => {
                 self.note_failure(&error);
@@ -235,7 +235,7 @@ impl Gateway {
                 .zip(HeaderValue::try_from(value).ok())
         };
         response.headers_mut().extend(
-            end_to_end(download.head.headers)
+            without_hop_by_hop(download.head.headers)
                 .into_iter()
                 .filter_map(parsed),
         );
@@ -276,7 +276,7 @@ fn host_at(base: &str) -> Option<Host> {
     )
 }
 
-fn end_to_end(mut headers: Headers) -> Headers {
+fn without_hop_by_hop(mut headers: Headers) -> Headers {
     let connection = headers
         .iter()
         .filter(|(name, _)| name == CONNECTION.as_str())
@@ -290,7 +290,7 @@ fn end_to_end(mut headers: Headers) -> Headers {
 }
 
 /// Clients do not retry this status. Some would take a 403 to mean that a new object is gone, and drop its ID.
-fn refused(message: &str) -> Response<Body> {
+fn refusal_response(message: &str) -> Response<Body> {
     let text = Bytes::from(format!("pravo's gateway refused {message}\n"));
     let headers = [
         (

@@ -38,14 +38,14 @@ use tokio::net::TcpStream;
 use tokio::sync::Semaphore;
 use tokio_util::sync::CancellationToken;
 
-use self::authority::Authority;
+use self::authority::CertificateAuthority;
 pub use self::gate::{Gate, WritePermit};
 pub use self::hold::{Senders, TrafficGuard};
 use self::names::Names;
 use self::proxy::ProxyLogin;
 use self::unknown::UnknownHosts;
 use crate::activity::{Caller, Recorder};
-use crate::egress::{Buffers, Egress, Error};
+use crate::egress::{BodyBuffers, Egress, Error};
 
 /// How many connections one process may have open. Each may take two of pravo's file descriptors,
 /// of which there are often 1,024.
@@ -61,11 +61,11 @@ const DNS_PORT: u16 = 53;
 pub struct Gateway {
     egress: Arc<Egress>,
     gate: Arc<Gate>,
-    authority: Authority,
+    authority: CertificateAuthority,
     names: Names,
     unknown: UnknownHosts,
     proxy: ProxyLogin,
-    buffers: Buffers,
+    buffers: BodyBuffers,
     connections: Semaphore,
     /// The hosts that the process has sent HTTP requests to.
     http_hosts: Mutex<HashSet<Host>>,
@@ -85,11 +85,11 @@ impl Gateway {
         Ok(Arc::new(Self {
             egress: Arc::new(egress.behind_gateway()),
             gate: Arc::default(),
-            authority: Authority::new()?,
+            authority: CertificateAuthority::new()?,
             names,
             unknown: UnknownHosts::default(),
             proxy: ProxyLogin::new()?,
-            buffers: Buffers::default(),
+            buffers: BodyBuffers::default(),
             connections: Semaphore::new(MAX_CONNECTIONS),
             http_hosts: Mutex::default(),
             closed: CancellationToken::new(),
@@ -107,7 +107,7 @@ impl Gateway {
     }
 
     fn caller(&self) -> Caller {
-        self.egress.current_caller(self.gate.writers().phase())
+        self.egress.current_caller(self.gate.apply_calls().phase())
     }
 
     /// The certificate that the process has to trust, in PEM.

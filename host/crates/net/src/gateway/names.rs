@@ -64,14 +64,14 @@ impl std::fmt::Display for Destination {
 }
 
 #[derive(Default)]
-struct Table {
+struct AddressTable {
     names: Vec<Arc<str>>,
     addresses: HashMap<Arc<str>, Ipv4Addr>,
 }
 
 pub(super) struct Names {
-    table: Mutex<Table>,
-    search: Search,
+    table: Mutex<AddressTable>,
+    search: SearchDomains,
     /// The entries of /etc/hosts, which the process resolves without asking.
     hosts: HashMap<IpAddr, Vec<String>>,
 }
@@ -92,7 +92,7 @@ impl Names {
     pub(super) fn new(resolv_conf: &str, hosts: &str, hostname: &str) -> Self {
         Self {
             table: Mutex::default(),
-            search: Search::parse(resolv_conf, hostname),
+            search: SearchDomains::parse(resolv_conf, hostname),
             hosts: parse_hosts(hosts),
         }
     }
@@ -188,7 +188,7 @@ impl Names {
 }
 
 /// What a resolver appends to a name with few dots.
-struct Search {
+struct SearchDomains {
     /// The first search domain. A name that exists gets its address before any other is tried.
     domain: String,
     /// All search domains, and that of the machine's own name.
@@ -196,7 +196,7 @@ struct Search {
     ndots: usize,
 }
 
-impl Search {
+impl SearchDomains {
     fn parse(resolv_conf: &str, hostname: &str) -> Self {
         let (mut domain, mut ndots) = (
             hostname

@@ -58,14 +58,14 @@ impl ProxyLogin {
     async fn admit(&self, client: &mut Client) -> Option<Vec<u8>> {
         let _slot = self.strangers.try_acquire().ok()?;
         let head = timeout(LOGIN_TIME, read_head(client)).await.ok()??;
-        if self.is_in(&String::from_utf8_lossy(&head)) {
+        if self.has_password(&String::from_utf8_lossy(&head)) {
             return Some(head);
         }
         let _ = client.write_all(LOGIN_REQUIRED).await;
         None
     }
 
-    fn is_in(&self, head: &str) -> bool {
+    fn has_password(&self, head: &str) -> bool {
         let value = head
             .lines()
             .filter_map(|line| line.split_once(':'))

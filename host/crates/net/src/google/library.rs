@@ -35,7 +35,7 @@ const AWS_VARIABLES: [&str; 5] = [
     "AWS_DEFAULT_REGION",
 ];
 
-pub(super) struct Library {
+pub(super) struct LibraryLogin {
     origin: String,
     kind: String,
     json: Value,
@@ -43,7 +43,7 @@ pub(super) struct Library {
     loaded: Mutex<Option<AccessTokenCredentials>>,
 }
 
-impl Library {
+impl LibraryLogin {
     pub(super) fn new(
         origin: &str,
         json: &Value,
@@ -119,7 +119,7 @@ impl Library {
 }
 
 #[async_trait]
-impl Login for Library {
+impl Login for LibraryLogin {
     type Credential = GcpCredential;
 
     async fn fetch(&self) -> Result<Issued<GcpCredential>, LoginFailure> {

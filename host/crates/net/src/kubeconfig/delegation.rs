@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 use super::file::{Exec, MAX_KUBECONFIG};
 use super::{ExecPlugin, KubeContext};
-use crate::credential::source::Sources;
+use crate::credential::source::SecretSources;
 
 /// The fields whose paths are relative to their kubeconfig.
 const PATHS: [&str; 4] = [
@@ -51,8 +51,12 @@ impl KubeContext {
             .exec
             .as_ref()
             .ok_or("there is no exec plugin")?;
-        self.output_of(exec, &Sources::new(root, environment), &Limits::default())
-            .await
+        self.output_of(
+            exec,
+            &SecretSources::new(root, environment),
+            &Limits::default(),
+        )
+        .await
     }
 
     /// The text of a kubeconfig in which another command takes the place of that plugin. It can be stored

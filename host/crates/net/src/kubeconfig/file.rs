@@ -131,8 +131,10 @@ impl<T> Located<T> {
         data: &Option<String>,
         path: &Option<String>,
     ) -> Result<Option<String>, String> {
-        let Some(data) = set(data) else {
-            return set(path).map(|path| self.read(field, path)).transpose();
+        let Some(data) = non_empty(data) else {
+            return non_empty(path)
+                .map(|path| self.read(field, path))
+                .transpose();
         };
         let bytes = BASE64_STANDARD
             .decode(data.split_whitespace().collect::<String>())
@@ -150,7 +152,7 @@ impl<T> Located<T> {
 }
 
 /// In a kubeconfig, an empty string counts as not set.
-pub(super) fn set(text: &Option<String>) -> Option<&str> {
+pub(super) fn non_empty(text: &Option<String>) -> Option<&str> {
     text.as_deref().filter(|text| !text.is_empty())
 }
 
@@ -183,7 +185,7 @@ impl Kubeconfig {
                 merged.get_or_insert_default(),
                 path.parent().unwrap_or(path),
             );
-            merged.current_context = set(&merged.current_context)
+            merged.current_context = non_empty(&merged.current_context)
                 .map(str::to_owned)
                 .or(document.current_context);
             add(&mut merged.clusters, document.clusters, directory).map_err(invalid)?;

@@ -10,10 +10,10 @@ use serde::Deserialize;
 use serde_json::{Value, json};
 
 use super::KubeContext;
-use super::file::{AuthProvider, Exec, User, set};
+use super::file::{AuthProvider, Exec, User, non_empty};
 use crate::connection::tls::{Identity, Trust};
-use crate::credential::resolved::Resolved;
-use crate::credential::source::Sources;
+use crate::credential::resolved::ResolvedCredential;
+use crate::credential::source::SecretSources;
 use crate::error::{Error, ErrorCode};
 use pravo_model::limits::Limits;
 
@@ -36,8 +36,8 @@ struct Secrets {
 
 impl Secrets {
     fn is_empty(&self) -> bool {
-        set(&self.token)
-            .or(set(&self.client_certificate_data))
+        non_empty(&self.token)
+            .or(non_empty(&self.client_certificate_data))
             .is_none()
     }
 }
@@ -45,9 +45,9 @@ impl Secrets {
 impl KubeContext {
     pub(crate) async fn login(
         &self,
-        sources: &Sources,
+        sources: &SecretSources,
         limits: &Limits,
-    ) -> Result<Resolved, Error> {
+    ) -> Result<ResolvedCredential, Error> {
         let failed = |reason: String| {
             ErrorCode::Credential
                 .because(format!("cannot get the kubeconfig's credential: {reason}"))
@@ -57,33 +57,33 @@ impl KubeContext {
         if let Some(exec) = user
             .exec
             .as_ref()
-            .filter(|_| secrets.is_empty() && set(&user.username).is_none())
+            .filter(|_| secrets.is_empty() && non_empty(&user.username).is_none())
         {
             secrets = self.run(exec, sources, limits).await.map_err(|reason| {
                 failed(format!("the exec plugin {:?}: {reason}", exec.command))
             })?;
         }
-        if let Some(provider) = user
-            .auth_provider
-            .as_ref()
-            .filter(|_| set(&secrets.token).or(set(&user.username)).is_none())
-        {
+        if let Some(provider) = user.auth_provider.as_ref().filter(|_| {
+            non_empty(&secrets.token)
+                .or(non_empty(&user.username))
+                .is_none()
+        }) {
             secrets.token = Some(id_token(provider).map_err(failed)?);
         }
-        let mut credential = Resolved::default();
+        let mut credential = ResolvedCredential::default();
         credential.expire_at(secrets.expiration_timestamp.as_deref());
-        if set(&user.token_file).is_some() {
+        if non_empty(&user.token_file).is_some() {
             credential.renew_at = Some(SystemTime::now() + TOKEN_FILE_AGE);
         }
-        match (set(&secrets.token), set(&user.username)) {
+        match (non_empty(&secrets.token), non_empty(&user.username)) {
             (Some(token), _) => credential.bearer(token)?,
             (None, Some(name)) => {
-                credential.basic(name, set(&user.password).unwrap_or_default())?
+                credential.basic(name, non_empty(&user.password).unwrap_or_default())?
             }
             (None, None) => {}
         }
-        if let Some(certificate) = set(&secrets.client_certificate_data) {
-            let key = set(&secrets.client_key_data)
+        if let Some(certificate) = non_empty(&secrets.client_certificate_data) {
+            let key = non_empty(&secrets.client_key_data)
                 .ok_or_else(|| failed("the client certificate has no key".to_owned()))?;
             credential.identity = Some(Identity::new(certificate, key));
         }
@@ -100,7 +100,10 @@ impl KubeContext {
         };
         Ok(Secrets {
             // The file wins as long as it can be read.
-            token: match (set(&user.token_file).map(read), set(&user.token)) {
+            token: match (
+                non_empty(&user.token_file).map(read),
+                non_empty(&user.token),
+            ) {
                 (None | Some(Err(_)), Some(token)) => Some(token.to_owned()),
                 (from_file, _) => from_file.transpose()?,
             },
@@ -153,7 +156,7 @@ impl KubeContext {
     async fn run(
         &self,
         exec: &Exec,
-        sources: &Sources,
+        sources: &SecretSources,
         limits: &Limits,
     ) -> Result<Secrets, String> {
         let printed = self.output_of(exec, sources, limits).await?;
@@ -169,10 +172,13 @@ impl KubeContext {
     pub(super) async fn output_of(
         &self,
         exec: &Exec,
-        sources: &Sources,
+        sources: &SecretSources,
         limits: &Limits,
     ) -> Result<String, String> {
-        let interactive = match (set(&exec.interactive_mode), std::io::stdin().is_terminal()) {
+        let interactive = match (
+            non_empty(&exec.interactive_mode),
+            std::io::stdin().is_terminal(),
+        ) {
             (Some("Always"), false) => {
                 return Err(
                     "it has interactiveMode: Always, and standard input is not a terminal"
@@ -205,7 +211,7 @@ impl KubeContext {
             )
             .await;
         printed.map_err(|reason| {
-            set(&exec.install_hint)
+            non_empty(&exec.install_hint)
                 .into_iter()
                 .fold(reason, |reason, hint| {
                     format!("{reason}; if it is not installed: {hint}")
@@ -221,7 +227,7 @@ fn id_token(provider: &AuthProvider) -> Result<String, String> {
     let token = provider
         .config
         .as_ref()
-        .and_then(|config| set(&config.id_token))
+        .and_then(|config| non_empty(&config.id_token))
         .ok_or_else(|| format!("it has no id-token; {advice}"))?;
     let claims = token
         .split('.')
@@ -244,11 +250,11 @@ fn id_token(provider: &AuthProvider) -> Result<String, String> {
     }
 }
 
-fn impersonate(user: &User, credential: &mut Resolved) -> Result<(), Error> {
-    set(&user.as_user)
+fn impersonate(user: &User, credential: &mut ResolvedCredential) -> Result<(), Error> {
+    non_empty(&user.as_user)
         .into_iter()
         .try_for_each(|name| credential.header("impersonate-user", name))?;
-    set(&user.as_uid)
+    non_empty(&user.as_uid)
         .into_iter()
         .try_for_each(|uid| credential.header("impersonate-uid", uid))?;
     user.as_groups

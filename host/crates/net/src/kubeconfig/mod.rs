@@ -23,7 +23,7 @@ use crate::connection::address::host_of;
 use crate::connection::proxy::Proxy;
 use crate::connection::tls::{self, Trust};
 use crate::credential::source::locate;
-use file::{Exec, Kubeconfig, Located, Server, User, find, set};
+use file::{Exec, Kubeconfig, Located, Server, User, find, non_empty};
 pub use overrides::{ExecPlugin, Overrides};
 pub(crate) use pod::Pod;
 
@@ -87,8 +87,10 @@ impl KubeContext {
         root: &Path,
         environment: &Environment,
     ) -> Result<Self, KubeconfigError> {
-        let paths: Vec<PathBuf> = match (set(&selector.kubeconfig), environment.path("KUBECONFIG"))
-        {
+        let paths: Vec<PathBuf> = match (
+            non_empty(&selector.kubeconfig),
+            environment.path("KUBECONFIG"),
+        ) {
             (Some(path), _) => vec![locate(path, root, environment)],
             (None, Some(list)) => std::env::split_paths(list)
                 .filter(|path| !path.as_os_str().is_empty())
@@ -122,7 +124,7 @@ impl KubeContext {
             .clusters
             .iter()
             .any(|cluster| cluster.selector.kubeconfig == selector.kubeconfig);
-        if let Some(path) = set(&selector.kubeconfig).filter(|_| !is_approved) {
+        if let Some(path) = non_empty(&selector.kubeconfig).filter(|_| !is_approved) {
             scope
                 .check(&locate(path, root, environment))
                 .map_err(|error| KubeconfigError::Invalid {
@@ -139,7 +141,9 @@ impl KubeContext {
         pod: impl FnOnce() -> Option<Pod>,
     ) -> Result<Self, KubeconfigError> {
         match Self::read(selector, &[path]) {
-            Err(missing @ KubeconfigError::Missing(_)) if set(&selector.context).is_none() => {
+            Err(missing @ KubeconfigError::Missing(_))
+                if non_empty(&selector.context).is_none() =>
+            {
                 let pod = pod().ok_or(missing)?;
                 let invalid = |reason| KubeconfigError::Invalid {
                     path: pod.mount.display().to_string(),
@@ -171,16 +175,16 @@ impl KubeContext {
         selector: &ClusterSelector,
         files: &[PathBuf],
     ) -> Result<Self, String> {
-        let name = set(&selector.context).or(set(&kubeconfig.current_context));
+        let name = non_empty(&selector.context).or(non_empty(&kubeconfig.current_context));
         let name =
             name.ok_or("it has no current context; name one with context: \"…\" on the provider")?;
         let context = &find(&kubeconfig.contexts, "context", name)?.entry;
         let located = find(
             &kubeconfig.clusters,
             "cluster",
-            set(&context.cluster).unwrap_or_default(),
+            non_empty(&context.cluster).unwrap_or_default(),
         )?;
-        let user = set(&context.user)
+        let user = non_empty(&context.user)
             .map(|name| find(&kubeconfig.users, "user", name))
             .transpose()?
             .cloned()
@@ -189,21 +193,21 @@ impl KubeContext {
             .entry
             .auth_provider
             .as_ref()
-            .is_some_and(|provider| set(&provider.name) != Some("oidc"))
+            .is_some_and(|provider| non_empty(&provider.name) != Some("oidc"))
         {
             return Err(format!(
                 "the user of the context {name:?} has an auth-provider other than oidc, which \
                  kubectl no longer supports either; use an exec plugin"
             ));
         }
-        let (server, host) = server_url(set(&located.entry.server).unwrap_or_default())?;
-        if server.scheme() == "http" && set(&user.entry.as_user).is_some() {
+        let (server, host) = server_url(non_empty(&located.entry.server).unwrap_or_default())?;
+        if server.scheme() == "http" && non_empty(&user.entry.as_user).is_some() {
             return Err(format!(
                 "the user of the context {name:?} impersonates another, which needs an https \
                  server; pass --as to kubectl proxy instead"
             ));
         }
-        let proxy = set(&located.entry.proxy_url)
+        let proxy = non_empty(&located.entry.proxy_url)
             .map(Proxy::parse)
             .transpose()
             .map_err(|reason| format!("proxy-url: {reason}"))?;
@@ -214,7 +218,7 @@ impl KubeContext {
                 .is_some_and(|exec| exec.provide_cluster_info == Some(true))
         });
         let (trust, authority) = trust(located)?;
-        let server_name = set(&located.entry.tls_server_name);
+        let server_name = non_empty(&located.entry.tls_server_name);
         let cluster = Cluster {
             selector: selector.clone(),
             server: format!(
@@ -243,7 +247,7 @@ impl KubeContext {
             exec_config,
             server,
             host,
-            namespace: set(&context.namespace).map(str::to_owned),
+            namespace: non_empty(&context.namespace).map(str::to_owned),
             trust,
             server_name,
             proxy,
@@ -264,7 +268,7 @@ impl KubeContext {
     pub fn secret_files(&self) -> impl Iterator<Item = PathBuf> {
         let named = [&self.user.entry.token_file, &self.user.entry.client_key]
             .into_iter()
-            .filter_map(set);
+            .filter_map(non_empty);
         named
             .map(|path| self.user.directory.join(path))
             .chain(self.files.iter().cloned())

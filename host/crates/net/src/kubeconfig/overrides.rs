@@ -9,7 +9,9 @@ use pravo_files::Environment;
 use pravo_model::capability::ClusterSelector;
 
 use super::KubeContext;
-use super::file::{Context, Entries, Exec, Kubeconfig, Located, Server, User, Variable, find, set};
+use super::file::{
+    Context, Entries, Exec, Kubeconfig, Located, Server, User, Variable, find, non_empty,
+};
 use super::pod::{MOUNT, Pod};
 
 /// How a provider selects a cluster and logs in to it. Certificates and keys are PEM.
@@ -115,17 +117,17 @@ impl Overrides {
         self.override_server(&mut server.entry);
         self.override_user(&mut user, root);
         let user_entry = &user.entry;
-        if set(&server.entry.server).is_none() {
+        if non_empty(&server.entry.server).is_none() {
             return Err("the kubeconfig selects no cluster; set config_context or host".to_owned());
         }
         // Versions of the client differ in which of the two they prefer.
-        if self.token.is_some() && set(&user_entry.token_file).is_some() {
+        if self.token.is_some() && non_empty(&user_entry.token_file).is_some() {
             return Err(
                 "a token is set, and the kubeconfig's user has a tokenFile; keep one of them"
                     .to_owned(),
             );
         }
-        if set(&user_entry.token).is_some() && set(&user_entry.username).is_some() {
+        if non_empty(&user_entry.token).is_some() && non_empty(&user_entry.username).is_some() {
             return Err("both a token and a user name are set; keep one of them".to_owned());
         }
         Ok((server, user))
@@ -140,22 +142,22 @@ impl Overrides {
                 (Some(self.insecure), None);
             entry.certificate_authority_data = encoded(&self.authority);
         }
-        replace(&mut entry.server, self.server.clone());
+        override_if_set(&mut entry.server, self.server.clone());
         // Unlike the other settings, this one is only a default.
-        entry.proxy_url = set(&entry.proxy_url)
+        entry.proxy_url = non_empty(&entry.proxy_url)
             .map(str::to_owned)
             .or_else(|| self.proxy_url.clone());
     }
 
     fn override_user(&self, Located { entry, directory }: &mut Located<User>, root: &Path) {
-        replace(&mut entry.token, self.token.clone());
-        replace(&mut entry.username, self.username.clone());
-        replace(&mut entry.password, self.password.clone());
-        replace(
+        override_if_set(&mut entry.token, self.token.clone());
+        override_if_set(&mut entry.username, self.username.clone());
+        override_if_set(&mut entry.password, self.password.clone());
+        override_if_set(
             &mut entry.client_certificate_data,
             encoded(&self.client_certificate),
         );
-        replace(&mut entry.client_key_data, encoded(&self.client_key));
+        override_if_set(&mut entry.client_key_data, encoded(&self.client_key));
         let Some(plugin) = &self.exec else { return };
         entry.exec = Some(plugin.over(entry.exec.take()));
         // The command is relative to the root, and the files are still relative to their
@@ -165,7 +167,7 @@ impl Overrides {
             &mut entry.client_certificate,
             &mut entry.client_key,
         ] {
-            *path = set(path).map(|path| directory.join(path).display().to_string());
+            *path = non_empty(path).map(|path| directory.join(path).display().to_string());
         }
         root.clone_into(directory);
     }
@@ -182,11 +184,11 @@ impl ExecPlugin {
             .cloned()
             .map(|(name, value)| Variable { name, value })
             .collect();
-        replace(
+        override_if_set(
             &mut exec.args,
             Some(self.args.clone()).filter(|args| !args.is_empty()),
         );
-        replace(&mut exec.env, Some(env).filter(|env| !env.is_empty()));
+        override_if_set(&mut exec.env, Some(env).filter(|env| !env.is_empty()));
         exec
     }
 }
@@ -201,17 +203,21 @@ fn entries(
     let context = named(
         &file.contexts,
         "context",
-        set(&names.context).or(set(&file.current_context)),
+        non_empty(&names.context).or(non_empty(&file.current_context)),
     )?
     .entry;
     let server = named(
         &file.clusters,
         "cluster",
-        set(&names.cluster).or(set(&context.cluster)),
+        non_empty(&names.cluster).or(non_empty(&context.cluster)),
     )?;
     Ok((
         server,
-        named(&file.users, "user", set(&names.user).or(set(&context.user)))?,
+        named(
+            &file.users,
+            "user",
+            non_empty(&names.user).or(non_empty(&context.user)),
+        )?,
     ))
 }
 
@@ -230,10 +236,10 @@ fn only<T>(entry: Located<T>) -> Entries<T> {
     Entries::from([(NAME.to_owned(), entry)])
 }
 
-fn replace<T>(field: &mut Option<T>, value: Option<T>) {
+fn override_if_set<T>(field: &mut Option<T>, value: Option<T>) {
     *field = value.or(field.take());
 }
 
 fn encoded(pem: &Option<String>) -> Option<String> {
-    set(pem).map(|pem| BASE64_STANDARD.encode(pem))
+    non_empty(pem).map(|pem| BASE64_STANDARD.encode(pem))
 }

@@ -22,8 +22,13 @@ pub(crate) struct Pod {
 impl Pod {
     /// Returns `None` outside a pod, or if the pod has no token.
     pub(crate) fn find(mount: &Path, environment: &Environment) -> Option<Self> {
-        let set = |text: String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
-        let variable = |name| environment.text(name).map(str::to_owned).and_then(set);
+        let non_empty = |text: String| Some(text.trim().to_owned()).filter(|text| !text.is_empty());
+        let variable = |name| {
+            environment
+                .text(name)
+                .map(str::to_owned)
+                .and_then(non_empty)
+        };
         let (host, port) = (
             variable("KUBERNETES_SERVICE_HOST")?,
             variable("KUBERNETES_SERVICE_PORT")?,
@@ -36,7 +41,7 @@ impl Pod {
         let mounted_namespace = || {
             pravo_files::read_text(&mount.join("namespace"), MAX_SECRET)
                 .ok()
-                .and_then(set)
+                .and_then(non_empty)
         };
         mount.join("token").is_file().then(|| Self {
             mount: mount.to_owned(),

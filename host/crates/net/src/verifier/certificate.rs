@@ -164,7 +164,7 @@ impl Certificate {
 
     /// Follows libpq: the alternative names are checked, and the common name only if there is no
     /// alternative name of the host's kind (DNS or IP).
-    pub(super) fn names(&self, host: &ServerName<'_>) -> bool {
+    pub(super) fn is_valid_for_name(&self, host: &ServerName<'_>) -> bool {
         let (text, address) = match host {
             ServerName::IpAddress(IpAddr::V4(address)) => {
                 (host.to_str(), Some(address.as_ref().as_slice()))

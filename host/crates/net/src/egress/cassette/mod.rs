@@ -11,7 +11,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::Path;
 use std::sync::Mutex;
 
-use super::policy::{self, Checked};
+use super::policy::{self, CheckedRequest};
 use super::{Body, Response};
 use crate::error::{Error, ErrorCode};
 use crate::lock;
@@ -56,7 +56,7 @@ impl Cassette {
     /// If the file cannot be read, or is not a recording.
     pub fn play(path: &Path) -> io::Result<Self> {
         Ok(Self {
-            playing: Some(Mutex::new(read(path)?)),
+            playing: Some(Mutex::new(read_exchanges(path)?)),
             recording: None,
             stand_ins: Mutex::new(StandIns::new()),
         })
@@ -85,8 +85,8 @@ impl Cassette {
     /// # Errors
     /// As for [`Cassette::play`].
     pub fn missing_writes(recorded: &Path, played: &Path) -> io::Result<Vec<String>> {
-        let played = read(played)?;
-        let writes = read(recorded)?
+        let played = read_exchanges(played)?;
+        let writes = read_exchanges(recorded)?
             .into_keys()
             .filter(|request| !matches!(&*request.method, "GET" | "HEAD" | "OPTIONS" | HANDSHAKE));
         let mut missing: Vec<_> = writes
@@ -105,7 +105,7 @@ impl Cassette {
     /// Returns the response to a request. `live` is not awaited during playback.
     pub(super) async fn exchange(
         &self,
-        request: &Checked,
+        request: &CheckedRequest,
         live: impl Future<Output = Result<Response, Error>>,
     ) -> Result<Response, Error> {
         let (body, file) = match &request.body {
@@ -134,7 +134,7 @@ impl Cassette {
         };
         self.learn_secrets();
         let request = self.as_recorded(sent, request.aws_scope.is_some());
-        if let Some(recorded) = self.next(&request)? {
+        if let Some(recorded) = self.next_recorded(&request)? {
             return self.replay(recorded)?.into_response();
         }
         let result = live.await;
@@ -145,7 +145,7 @@ impl Cassette {
     /// Like [`Cassette::exchange`], for a server's certificates.
     pub(super) async fn certificates(
         &self,
-        request: &Checked,
+        request: &CheckedRequest,
         verify: bool,
         live: impl Future<Output = Result<Vec<Vec<u8>>, Error>>,
     ) -> Result<Vec<Vec<u8>>, Error> {
@@ -159,7 +159,7 @@ impl Cassette {
             login: BTreeMap::new(),
         };
         self.learn_secrets();
-        if let Some(recorded) = self.next(&request)? {
+        if let Some(recorded) = self.next_recorded(&request)? {
             return self.replay(recorded)?.into_certificates();
         }
         let result = live.await;
@@ -193,7 +193,7 @@ impl Cassette {
     }
 
     /// The next recorded exchange of a request, or `None` if nothing is being played back.
-    fn next(&self, request: &RecordedRequest) -> Result<Option<Exchange>, Error> {
+    fn next_recorded(&self, request: &RecordedRequest) -> Result<Option<Exchange>, Error> {
         let Some(mut exchanges) = self.playing.as_ref().map(lock) else {
             return Ok(None);
         };
@@ -267,7 +267,7 @@ impl Cassette {
     }
 }
 
-fn read(path: &Path) -> io::Result<Exchanges> {
+fn read_exchanges(path: &Path) -> io::Result<Exchanges> {
     let mut exchanges = Exchanges::new();
     for (position, exchange) in
         serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?)

@@ -4,7 +4,7 @@
 //! random order.
 
 /// The parameters that hold idempotency tokens.
-const TOKENS: [&str; 6] = [
+const IDEMPOTENCY_PARAMETERS: [&str; 6] = [
     "clienttoken",
     "clientrequesttoken",
     "idempotencytoken",
@@ -29,7 +29,7 @@ fn without_position(part: &str) -> Option<String> {
     let Some((name, value)) = part.split_once(['=', ':', '>']) else {
         return Some(part.to_owned());
     };
-    if TOKENS
+    if IDEMPOTENCY_PARAMETERS
         .iter()
         .any(|token| token.eq_ignore_ascii_case(name.trim_matches('"')))
     {

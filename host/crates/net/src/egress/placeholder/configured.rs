@@ -8,7 +8,7 @@ use base64::prelude::BASE64_STANDARD;
 use http::HeaderMap;
 use http::header::AUTHORIZATION;
 
-use crate::credential::resolved::Resolved;
+use crate::credential::resolved::ResolvedCredential;
 use crate::error::{Error, ErrorCode};
 
 /// A placeholder contains one of these. The second is for providers that accept only digits or
@@ -19,7 +19,10 @@ const MARKS: [&str; 2] = ["placeholder", "00000000"];
 const EMPTY: [&str; 5] = ["", ":", "basic", "bearer", "token"];
 
 /// Checks that the credential replaces only placeholders.
-pub(in crate::egress) fn check(headers: &HeaderMap, credential: &Resolved) -> Result<(), Error> {
+pub(in crate::egress) fn check_only_placeholders_replaced(
+    headers: &HeaderMap,
+    credential: &ResolvedCredential,
+) -> Result<(), Error> {
     let mut replaced = credential
         .headers
         .keys()

@@ -10,7 +10,7 @@ mod configured;
 mod mark;
 mod shape;
 
-pub(super) use self::configured::check;
+pub(super) use self::configured::check_only_placeholders_replaced;
 pub use self::configured::is_placeholder;
 pub(super) use self::mark::{MASK, Scanner};
 pub use self::mark::{Mark, PLACEHOLDER_MARK};

@@ -12,16 +12,16 @@ use crate::lock;
 /// Credentials are obtained on demand and renewed, so the texts are kept to be searched for later
 /// ones.
 #[derive(Default)]
-pub(crate) struct Disclosed(Mutex<Known>);
+pub(crate) struct DisclosedSecrets(Mutex<Disclosures>);
 
 #[derive(Default)]
-struct Known {
+struct Disclosures {
     texts: HashSet<String>,
     /// Whether each secret is in one of the texts.
     secrets: HashMap<String, bool>,
 }
 
-impl Disclosed {
+impl DisclosedSecrets {
     pub(crate) fn add(&self, text: &str) {
         let mut known = lock(&self.0);
         if text.len() >= MIN_HIDDEN && !known.texts.contains(text) {
@@ -42,7 +42,7 @@ impl Disclosed {
 
     /// The secrets that the process has been given in full, in all their spellings.
     pub(super) fn among(&self, secrets: &[String]) -> Vec<String> {
-        let Known {
+        let Disclosures {
             texts,
             secrets: known,
         } = &mut *lock(&self.0);

@@ -59,10 +59,10 @@ impl Download {
                 .boxed(),
         };
         if parts.headers.contains_key(TRANSFER_ENCODING) {
-            download.remove(&CONTENT_LENGTH);
+            download.remove_header(&CONTENT_LENGTH);
         }
         Ok(match masker.has_secrets() && method != Method::HEAD {
-            true if response::is_gzip(&parts.headers) => download.searched(masker).await,
+            true if response::is_gzip(&parts.headers) => download.scan_gzip(masker).await,
             true => download.masked(masker),
             false => download,
         })
@@ -77,7 +77,7 @@ impl Download {
             body: stream::iter([Ok(body)]).boxed(),
         };
         if method != Method::HEAD {
-            download.remove(&CONTENT_LENGTH);
+            download.remove_header(&CONTENT_LENGTH);
             download
                 .head
                 .headers
@@ -88,7 +88,7 @@ impl Download {
 
     /// Reads until the body ends or is longer than `most`.
     pub(super) async fn read(mut self, most: usize) -> Result<Response, Error> {
-        self.remove(&TRANSFER_ENCODING);
+        self.remove_header(&TRANSFER_ENCODING);
         while self.head.body.len() <= most
             && let Some(chunk) = self.body.next().await
         {
@@ -97,7 +97,7 @@ impl Download {
         Ok(self.head)
     }
 
-    fn remove(&mut self, header: &HeaderName) {
+    fn remove_header(&mut self, header: &HeaderName) {
         self.head
             .headers
             .retain(|(name, _)| name != header.as_str());
@@ -105,7 +105,7 @@ impl Download {
 
     fn masked(mut self, masker: Masker) -> Self {
         if !masker.keeps_length() {
-            self.remove(&CONTENT_LENGTH);
+            self.remove_header(&CONTENT_LENGTH);
         }
         Self {
             body: masker.apply(self.body),
@@ -113,7 +113,7 @@ impl Download {
         }
     }
 
-    async fn searched(mut self, masker: Masker) -> Self {
+    async fn scan_gzip(mut self, masker: Masker) -> Self {
         let (mut scanner, deadline) = (
             GzipScanner::new(masker.clone()),
             Instant::now() + PREVIEW_TIME,
@@ -143,8 +143,8 @@ impl Download {
     }
 
     fn decoded(mut self) -> Self {
-        self.remove(&CONTENT_ENCODING);
-        self.remove(&CONTENT_LENGTH);
+        self.remove_header(&CONTENT_ENCODING);
+        self.remove_header(&CONTENT_LENGTH);
         let mut decoder = GzipDecoder::new(StreamReader::new(self.body.map_err(io::Error::other)));
         decoder.multiple_members(true);
         Self {

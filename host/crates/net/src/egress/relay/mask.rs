@@ -113,13 +113,13 @@ impl Filter for Masker {
 }
 
 /// Looks for secrets in what is written to it.
-struct Search {
+struct SecretSearch {
     masker: Masker,
     searched: u64,
     has_found: bool,
 }
 
-impl Write for Search {
+impl Write for SecretSearch {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
         self.has_found |= self.masker.advance(Bytes::copy_from_slice(bytes)).1;
         self.searched += bytes.len() as u64;
@@ -133,7 +133,7 @@ impl Write for Search {
 
 /// Passes on a body in gzip as it is, and fails if there is a secret in it.
 pub(super) struct GzipScanner {
-    decoder: MultiGzDecoder<Search>,
+    decoder: MultiGzDecoder<SecretSearch>,
     /// Whether the body has turned out not to be gzip, as a range from the middle of an object
     /// does.
     is_opaque: bool,
@@ -144,7 +144,7 @@ pub(super) struct GzipScanner {
 
 impl GzipScanner {
     pub(super) fn new(masker: Masker) -> Self {
-        let decoder = MultiGzDecoder::new(Search {
+        let decoder = MultiGzDecoder::new(SecretSearch {
             masker,
             searched: 0,
             has_found: false,

@@ -23,19 +23,19 @@ use pravo_model::text::one_line;
 use tokio::sync::watch;
 use url::Url;
 
-pub(crate) use self::disclosed::Disclosed;
+pub(crate) use self::disclosed::DisclosedSecrets;
 pub(crate) use self::download::Download;
 pub(super) use self::filter::Filter;
 pub(super) use self::mask::Masker;
-pub(crate) use self::upload::Buffers;
+pub(crate) use self::upload::BodyBuffers;
 use self::upload::Upload;
 use super::event::PendingEvent;
-use super::policy::{self, Checked};
+use super::policy::{self, CheckedRequest};
 use super::request::{self, Payload};
 use super::substitute::MAX_LOGIN_BYTES;
 use super::{Body, Egress, Headers, Phase, Request, Sender, Usage, write_back};
 use crate::connection::address::host_of;
-use crate::credential::resolved::Resolved;
+use crate::credential::resolved::ResolvedCredential;
 use crate::error::{Error, ErrorCode};
 use crate::lock;
 
@@ -45,9 +45,9 @@ const MAX_TURN: Duration = Duration::from_secs(1);
 
 /// The number of apply calls that are running.
 #[derive(Clone)]
-pub(crate) struct Writers(pub(crate) watch::Receiver<usize>);
+pub(crate) struct ApplyCalls(pub(crate) watch::Receiver<usize>);
 
-impl Writers {
+impl ApplyCalls {
     pub(crate) fn phase(&self) -> Phase {
         if *self.0.borrow() > 0 {
             Phase::Apply
@@ -58,12 +58,12 @@ impl Writers {
 
     async fn ended(mut self) {
         // An error means that the gateway is gone, which ends all calls too.
-        let _ = self.0.wait_for(|writers| *writers == 0).await;
+        let _ = self.0.wait_for(|apply_calls| *apply_calls == 0).await;
     }
 }
 
 /// A request as a program has sent it, without the headers that belong to its connection.
-pub(crate) struct Relayed {
+pub(crate) struct RelayedRequest {
     pub(crate) method: String,
     /// The scheme, host and port.
     pub(crate) origin: String,
@@ -77,12 +77,12 @@ impl Egress {
     /// Sends a request if the policy allows it, and returns as soon as the response begins.
     pub(crate) async fn relay(
         &self,
-        request: Relayed,
-        writers: &Writers,
-        disclosed: &Disclosed,
-        buffers: &Buffers,
+        request: RelayedRequest,
+        apply_calls: &ApplyCalls,
+        disclosed: &DisclosedSecrets,
+        buffers: &BodyBuffers,
     ) -> Result<Download, Error> {
-        let Relayed {
+        let RelayedRequest {
             method,
             origin,
             target,
@@ -114,9 +114,13 @@ impl Egress {
             .unwrap_or(shown);
         let issues_nothing = self.reads_stored_secret(&request).await;
         let relay = Relay {
-            sender: Sender::new(self, self.current_caller(writers.phase()), Usage::default()),
+            sender: Sender::new(
+                self,
+                self.current_caller(apply_calls.phase()),
+                Usage::default(),
+            ),
             shown: &shown,
-            writers,
+            apply_calls,
             disclosed,
             buffers,
         };
@@ -164,7 +168,7 @@ impl Egress {
 
 /// Checks that parsing the URL has not changed what it refers to. For S3, `a/../b` and `b` are
 /// different objects.
-fn check_target(request: &Checked, target: &str) -> Result<(), Error> {
+fn check_target(request: &CheckedRequest, target: &str) -> Result<(), Error> {
     let path = target.split_once('?').map_or(target, |(path, _)| path);
     if !percent_decode_str(path).eq(percent_decode_str(request.url.path())) {
         let reason = format!(
@@ -202,7 +206,7 @@ fn accepted_encodings(headers: &Headers) -> Option<HeaderValue> {
 
 /// Undoes what the policy arranges for components, which have no HTTP client and no signer of their
 /// own.
-fn adapt(request: &mut Checked, accepted: Option<HeaderValue>) {
+fn adapt_for_relay(request: &mut CheckedRequest, accepted: Option<HeaderValue>) {
     if let Some(accepted) =
         accepted.filter(|_| request.decodes && !request.headers.contains_key(RANGE))
     {
@@ -223,7 +227,7 @@ fn adapt(request: &mut Checked, accepted: Option<HeaderValue>) {
 
 /// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the
 /// body against it.
-fn declared_hash(request: &Checked) -> Option<&str> {
+fn declared_hash(request: &CheckedRequest) -> Option<&str> {
     request.aws_scope.as_ref().filter(|scope| scope.is_s3())?;
     request.headers.get("x-amz-content-sha256")?.to_str().ok()
 }
@@ -232,9 +236,9 @@ fn declared_hash(request: &Checked) -> Option<&str> {
 struct Relay<'a> {
     sender: Sender<'a>,
     shown: &'a str,
-    writers: &'a Writers,
-    disclosed: &'a Disclosed,
-    buffers: &'a Buffers,
+    apply_calls: &'a ApplyCalls,
+    disclosed: &'a DisclosedSecrets,
+    buffers: &'a BodyBuffers,
 }
 
 impl Relay<'_> {
@@ -251,7 +255,7 @@ impl Relay<'_> {
         let log = |error: &Error| egress.log_refusal(self.shown, &error.message);
         check_target(&request, target).inspect_err(log)?;
         write_back::check_head(&request).inspect_err(log)?;
-        adapt(&mut request, accepted);
+        adapt_for_relay(&mut request, accepted);
         if egress.network.cassette().is_some()
             || (request.aws_scope.is_some() && declared_hash(&request).is_none())
         {
@@ -263,10 +267,10 @@ impl Relay<'_> {
         self.respond(request, upload).await
     }
 
-    async fn respond(&self, request: Checked, upload: Upload) -> Result<Download, Error> {
+    async fn respond(&self, request: CheckedRequest, upload: Upload) -> Result<Download, Error> {
         let network = &self.sender.egress.network;
         let Some(cassette) = network.cassette() else {
-            return self.attempts(&request, upload).await;
+            return self.send_with_renewal(&request, upload).await;
         };
         if cassette.is_playing() {
             let outcome = cassette.exchange(&request, std::future::pending()).await;
@@ -278,7 +282,7 @@ impl Relay<'_> {
             );
             return outcome.map(|response| Download::played(response, &request.method));
         }
-        match self.attempts(&request, upload).await {
+        match self.send_with_renewal(&request, upload).await {
             Ok(download) => Ok(record::recorded(
                 download,
                 network.clone(),
@@ -293,7 +297,11 @@ impl Relay<'_> {
     }
 
     /// Sends the request, and once more if the server rejects a credential that can be renewed.
-    async fn attempts(&self, request: &Checked, upload: Upload) -> Result<Download, Error> {
+    async fn send_with_renewal(
+        &self,
+        request: &CheckedRequest,
+        upload: Upload,
+    ) -> Result<Download, Error> {
         let (is_repeatable, upload) = (upload.whole().is_some(), Mutex::new(upload));
         let credential = self.credential(request, None).await?;
         let download = self.attempt(request, &credential, &upload).await?;
@@ -310,9 +318,9 @@ impl Relay<'_> {
 
     async fn credential(
         &self,
-        request: &Checked,
-        refused: Option<&Resolved>,
-    ) -> Result<Arc<Resolved>, Error> {
+        request: &CheckedRequest,
+        refused: Option<&ResolvedCredential>,
+    ) -> Result<Arc<ResolvedCredential>, Error> {
         // Only the outage of a login service can be something other than a refusal.
         let outcome = self
             .sender
@@ -330,8 +338,8 @@ impl Relay<'_> {
 
     async fn attempt(
         &self,
-        request: &Checked,
-        credential: &Resolved,
+        request: &CheckedRequest,
+        credential: &ResolvedCredential,
         upload: &Mutex<Upload>,
     ) -> Result<Download, Error> {
         let throttle = self.sender.throttle(&request.host);
@@ -355,8 +363,8 @@ impl Relay<'_> {
 
     async fn exchange(
         &self,
-        request: &Checked,
-        credential: &Resolved,
+        request: &CheckedRequest,
+        credential: &ResolvedCredential,
         upload: &Mutex<Upload>,
     ) -> Result<Download, Error> {
         let egress = self.sender.egress;
@@ -367,8 +375,10 @@ impl Relay<'_> {
             .network
             .clients
             .get(&connector, &egress.network.roots)?;
-        let writers = (!request.is_read).then_some(self.writers);
-        let is_late = || writers.is_some_and(|writers| !writers.phase().allows(Mutation::Request));
+        let apply_calls = (!request.is_read).then_some(self.apply_calls);
+        let is_late = || {
+            apply_calls.is_some_and(|apply_calls| !apply_calls.phase().allows(Mutation::Request))
+        };
         let late = || {
             ErrorCode::Denied.because(
                 "the apply call ended before this write was complete, and only reads are sent \
@@ -379,7 +389,7 @@ impl Relay<'_> {
             if is_late() {
                 return Err(late());
             }
-            let (body, length) = lock(upload).body(writers)?;
+            let (body, length) = lock(upload).body(apply_calls)?;
             let digest = match (declared_hash(request), &request.body) {
                 (Some(declared), _) => Some(declared.to_owned()),
                 (None, Body::Bytes(body)) if request.aws_scope.is_some() => {
@@ -406,7 +416,7 @@ impl Relay<'_> {
                 error
             }
         })?;
-        let mut hidden = super::send::hidden(credential, &connector, incoming.status());
+        let mut hidden = super::send::secrets_to_mask(credential, &connector, incoming.status());
         let (placeholders, substitution) = (&egress.placeholders, &request.substitution);
         substitution.check_status(incoming.status().as_u16())?;
         let secrets = placeholders.hidden(substitution);

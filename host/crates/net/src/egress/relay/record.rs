@@ -9,16 +9,16 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use super::filter::Filter;
 use super::upload::MAX_HELD;
-use super::{Buffers, Download};
-use crate::egress::policy::Checked;
+use super::{BodyBuffers, Download};
+use crate::egress::policy::CheckedRequest;
 use crate::egress::{Network, Response};
 use crate::error::{Error, ErrorCode};
 
 pub(super) fn recorded(
     download: Download,
     network: Arc<Network>,
-    request: Checked,
-    buffers: &Buffers,
+    request: CheckedRequest,
+    buffers: &BodyBuffers,
 ) -> Download {
     let Download { head, body } = download;
     let response = Some(Response {
@@ -29,7 +29,7 @@ pub(super) fn recorded(
     let length = head
         .header("content-length")
         .and_then(|length| length.parse().ok());
-    let recorder = Recorder {
+    let recorder = ResponseRecorder {
         network,
         request,
         length,
@@ -43,9 +43,9 @@ pub(super) fn recorded(
     }
 }
 
-struct Recorder {
+struct ResponseRecorder {
     network: Arc<Network>,
-    request: Checked,
+    request: CheckedRequest,
     length: Option<usize>,
     /// `None` once it has been recorded.
     response: Option<Response>,
@@ -53,7 +53,7 @@ struct Recorder {
     share: Option<OwnedSemaphorePermit>,
 }
 
-impl Filter for Recorder {
+impl Filter for ResponseRecorder {
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error> {
         let Some(response) = &mut self.response else {
             return Ok(chunk);
@@ -91,7 +91,7 @@ impl Filter for Recorder {
     }
 }
 
-impl Recorder {
+impl ResponseRecorder {
     fn record(
         &mut self,
         outcome: impl FnOnce(Response) -> Result<Response, Error>,
@@ -108,7 +108,7 @@ impl Recorder {
     }
 }
 
-impl Drop for Recorder {
+impl Drop for ResponseRecorder {
     fn drop(&mut self) {
         if let Err(error) = self.finish() {
             tracing::warn!("{error}");

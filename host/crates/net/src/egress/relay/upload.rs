@@ -11,7 +11,7 @@ use http_body_util::{BodyExt, Full, StreamBody};
 use hyper::body::{Body, Frame, Incoming};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
-use super::Writers;
+use super::ApplyCalls;
 use crate::connection::client::RequestBody;
 use crate::egress::placeholder::{Mark, Scanner};
 use crate::error::{Error, ErrorCode};
@@ -25,13 +25,13 @@ pub(super) const MAX_HELD: u32 = 128 << 20;
 
 /// The memory for the bodies of one process. Requests wait for their share, and one that has a
 /// share of the first pool can wait for the second without a deadlock.
-pub(crate) struct Buffers {
+pub(crate) struct BodyBuffers {
     inspected: Arc<Semaphore>,
     held: Arc<Semaphore>,
     pub(super) recorded: Arc<Semaphore>,
 }
 
-impl Default for Buffers {
+impl Default for BodyBuffers {
     fn default() -> Self {
         let pool = |bytes: u32| Arc::new(Semaphore::new(bytes as usize));
         Self {
@@ -43,12 +43,12 @@ impl Default for Buffers {
 }
 
 /// Bytes that count against a pool for as long as anything refers to them.
-struct Counted {
+struct CountedBytes {
     bytes: Vec<u8>,
     _share: Option<OwnedSemaphorePermit>,
 }
 
-impl AsRef<[u8]> for Counted {
+impl AsRef<[u8]> for CountedBytes {
     fn as_ref(&self) -> &[u8] {
         &self.bytes
     }
@@ -57,13 +57,13 @@ impl AsRef<[u8]> for Counted {
 pub(super) struct Upload {
     /// What has been read so far.
     start: Bytes,
-    rest: Rest,
+    rest: RestOfBody,
     length: Option<u64>,
     is_cut_off: Arc<AtomicBool>,
     streamed_mark: Arc<OnceLock<Mark>>,
 }
 
-enum Rest {
+enum RestOfBody {
     None,
     Unread(Incoming),
     Sent,
@@ -71,11 +71,11 @@ enum Rest {
 
 impl Upload {
     /// Reads the body if it is small.
-    pub(super) async fn begin(body: Incoming, buffers: &Buffers) -> Result<Self, Error> {
+    pub(super) async fn begin(body: Incoming, buffers: &BodyBuffers) -> Result<Self, Error> {
         let length = body.size_hint().exact();
         let mut upload = Self {
             start: Bytes::new(),
-            rest: Rest::Unread(body),
+            rest: RestOfBody::Unread(body),
             length,
             is_cut_off: Arc::default(),
             streamed_mark: Arc::default(),
@@ -85,7 +85,7 @@ impl Upload {
     }
 
     /// Reads all of the body.
-    pub(super) async fn complete(&mut self, buffers: &Buffers) -> Result<Bytes, Error> {
+    pub(super) async fn complete(&mut self, buffers: &BodyBuffers) -> Result<Bytes, Error> {
         self.read(MAX_HELD, &buffers.held).await?;
         let too_large = || {
             ErrorCode::TooLarge.because(format!(
@@ -98,7 +98,7 @@ impl Upload {
 
     /// The body, if all of it has been read.
     pub(super) fn whole(&self) -> Option<Bytes> {
-        matches!(self.rest, Rest::None).then(|| self.start.clone())
+        matches!(self.rest, RestOfBody::None).then(|| self.start.clone())
     }
 
     /// Reads until the body ends or turns out to be larger than `most`.
@@ -106,7 +106,7 @@ impl Upload {
         let expected = self.length.map_or(Some(most), |length| {
             u32::try_from(length).ok().filter(|length| *length <= most)
         });
-        let (Rest::Unread(body), Some(expected)) = (&mut self.rest, expected) else {
+        let (RestOfBody::Unread(body), Some(expected)) = (&mut self.rest, expected) else {
             return Ok(());
         };
         let mut share = pool
@@ -118,7 +118,7 @@ impl Upload {
         bytes.reserve_exact(self.length.map_or(0, |_| expected as usize));
         while bytes.len() <= most as usize {
             let Some(frame) = body.frame().await else {
-                self.rest = Rest::None;
+                self.rest = RestOfBody::None;
                 break;
             };
             let frame = frame.map_err(|error| {
@@ -128,7 +128,7 @@ impl Upload {
             bytes.extend_from_slice(&frame.into_data().unwrap_or_default());
         }
         bytes.shrink_to_fit();
-        self.start = Bytes::from_owner(Counted {
+        self.start = Bytes::from_owner(CountedBytes {
             _share: share.split(bytes.len().min(share.num_permits())),
             bytes,
         });
@@ -136,10 +136,10 @@ impl Upload {
     }
 
     /// The body to send, and its length if that is known. A streamed body can be sent once. That of
-    /// a write breaks off when `writers` have ended, or before a mark is complete.
+    /// a write breaks off when `apply_calls` have ended, or before a mark is complete.
     pub(super) fn body(
         &mut self,
-        writers: Option<&Writers>,
+        apply_calls: Option<&ApplyCalls>,
     ) -> Result<(RequestBody, Option<u64>), Error> {
         if let Some(whole) = self.whole() {
             return Ok((
@@ -147,13 +147,13 @@ impl Upload {
                 Some(self.start.len() as u64),
             ));
         }
-        let Rest::Unread(rest) = std::mem::replace(&mut self.rest, Rest::Sent) else {
+        let RestOfBody::Unread(rest) = std::mem::replace(&mut self.rest, RestOfBody::Sent) else {
             return Err(ErrorCode::Connect.because(
                 "the server did not accept the request; it may be overloaded or shutting down",
             ));
         };
         let (mut scanner, streamed_mark) = (
-            writers.map(|_| Scanner::default()),
+            apply_calls.map(|_| Scanner::default()),
             self.streamed_mark.clone(),
         );
         let unless_marked = move |chunk: Bytes| {
@@ -167,10 +167,10 @@ impl Upload {
                 Ok(chunk)
             })
         };
-        let (writers, is_cut_off) = (writers.cloned(), self.is_cut_off.clone());
+        let (apply_calls, is_cut_off) = (apply_calls.cloned(), self.is_cut_off.clone());
         let ended = async move {
-            match writers {
-                Some(writers) => writers.ended().await,
+            match apply_calls {
+                Some(apply_calls) => apply_calls.ended().await,
                 None => std::future::pending().await,
             }
             is_cut_off.store(true, Ordering::SeqCst);

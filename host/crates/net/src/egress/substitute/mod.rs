@@ -34,26 +34,26 @@ const MAX_KNOWN: usize = 256;
 #[derive(Default)]
 pub struct Placeholders {
     inputs: BTreeSet<SecretInput>,
-    table: Mutex<Table>,
+    table: Mutex<SecretTable>,
 }
 
 #[derive(Default)]
-struct Table {
-    known: VecDeque<Arc<Known>>,
+struct SecretTable {
+    known: VecDeque<Arc<KnownSecret>>,
     count: usize,
 }
 
 /// A secret or a token, and what stands in for it.
-struct Known {
+struct KnownSecret {
     /// For a token, the secret of its login.
     input: SecretInput,
-    role: Role,
+    role: SecretRole,
     secret: String,
     placeholder: String,
 }
 
 #[derive(PartialEq)]
-enum Role {
+enum SecretRole {
     Secret,
     /// What a secret has before its first colon. That is often a name, so it is not masked in responses.
     User,
@@ -61,9 +61,9 @@ enum Role {
     Token(String),
 }
 
-impl Known {
+impl KnownSecret {
     fn is_token(&self) -> bool {
-        matches!(self.role, Role::Token(_))
+        matches!(self.role, SecretRole::Token(_))
     }
 }
 
@@ -142,7 +142,7 @@ impl Placeholders {
     pub fn secrets(&self) -> Vec<(SecretInput, String)> {
         self.known()
             .iter()
-            .filter(|known| known.role != Role::User)
+            .filter(|known| known.role != SecretRole::User)
             .map(|known| (known.input.clone(), known.secret.clone()))
             .collect()
     }
@@ -155,17 +155,17 @@ impl Placeholders {
             // The provider may split it, or the colon may be part of a password.
             Some((user, secret)) if !user.is_empty() && !secret.is_empty() => {
                 let parts = [
-                    self.add(input, Role::User, user),
-                    self.add(input, Role::Secret, secret),
+                    self.add(input, SecretRole::User, user),
+                    self.add(input, SecretRole::Secret, secret),
                 ];
-                self.add_as(input, Role::Secret, value, |_| parts.join(":"))
+                self.add_as(input, SecretRole::Secret, value, |_| parts.join(":"))
             }
-            _ => self.add(input, Role::Secret, value),
+            _ => self.add(input, SecretRole::Secret, value),
         }
     }
 
     /// Returns the placeholder, which stays the same for as long as the secret does.
-    fn add(&self, input: &SecretInput, role: Role, secret: &str) -> String {
+    fn add(&self, input: &SecretInput, role: SecretRole, secret: &str) -> String {
         self.add_as(input, role, secret, |number| {
             super::placeholder::placeholder(secret, number)
         })
@@ -174,13 +174,14 @@ impl Placeholders {
     fn add_as(
         &self,
         input: &SecretInput,
-        role: Role,
+        role: SecretRole,
         secret: &str,
         placeholder: impl FnOnce(usize) -> String,
     ) -> String {
-        let Table { known, count } = &mut *lock(&self.table);
-        let is_same =
-            |old: &&Arc<Known>| (&old.input, &old.role, &*old.secret) == (input, &role, secret);
+        let SecretTable { known, count } = &mut *lock(&self.table);
+        let is_same = |old: &&Arc<KnownSecret>| {
+            (&old.input, &old.role, &*old.secret) == (input, &role, secret)
+        };
         if let Some(old) = known.iter().find(is_same) {
             return old.placeholder.clone();
         }
@@ -191,7 +192,7 @@ impl Placeholders {
         }
         *count += 1;
         let placeholder = placeholder(*count);
-        known.push_back(Arc::new(Known {
+        known.push_back(Arc::new(KnownSecret {
             input: input.clone(),
             role,
             secret: secret.to_owned(),
@@ -201,7 +202,7 @@ impl Placeholders {
     }
 
     /// The longest come first, since one placeholder may start with another.
-    fn known(&self) -> Vec<Arc<Known>> {
+    fn known(&self) -> Vec<Arc<KnownSecret>> {
         let mut known = Vec::from_iter(lock(&self.table).known.iter().cloned());
         known.sort_by_key(|one| std::cmp::Reverse(one.placeholder.len()));
         known
@@ -211,7 +212,7 @@ impl Placeholders {
     pub(super) fn hidden(&self, substitution: &Substitution) -> Vec<String> {
         let known = self.known();
         let masked = known.iter().filter(|one| {
-            one.role == Role::Secret || one.is_token() && substitution.login.is_none()
+            one.role == SecretRole::Secret || one.is_token() && substitution.login.is_none()
         });
         let secrets = masked.map(|one| &one.secret).chain(&substitution.encoded);
         secrets

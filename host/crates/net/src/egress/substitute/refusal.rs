@@ -8,23 +8,23 @@ use pravo_model::capability::{
 };
 use pravo_model::text::one_line;
 
-use super::Role;
-use super::request::{Search, Spot};
+use super::SecretRole;
+use super::request::{PlaceholderSearch, RequestPart};
 use crate::error::{Error, ErrorCode};
 
 const MAX_SHOWN: usize = 80;
 
 /// Fails if the search has found a placeholder that must not be replaced. `grant` is that of the host.
 pub(super) fn check(
-    search: &Search<'_>,
+    search: &PlaceholderSearch<'_>,
     all: &Grants,
     grant: Option<&Host>,
     is_plain: bool,
 ) -> Result<(), Error> {
     let worst = search.misplaced.iter().min_by_key(|(known, spot)| {
         (
-            !matches!(spot, Spot::Elsewhere(_)),
-            known.role == Role::User,
+            !matches!(spot, RequestPart::Elsewhere(_)),
+            known.role == SecretRole::User,
         )
     });
     let reason = match (worst, &search.foreign) {
@@ -44,7 +44,9 @@ pub(super) fn check(
                 "the provider has put the placeholder for {token}{} into {spot}{login}",
                 known.input
             );
-            match grant.and_then(|grant| advised(all, grant, wanted(search)?, is_plain)) {
+            match grant
+                .and_then(|grant| advised_hosts(all, grant, places_needed(search)?, is_plain))
+            {
                 Some(net) => format!(
                     "{problem}, which is not approved. The provider chose that place, and could \
                      read back what the service stores. If the service expects its credential \
@@ -85,13 +87,13 @@ pub(super) fn way_out(input: &SecretInput) -> String {
 }
 
 /// The places with which the request would pass, if there are any.
-fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
+fn places_needed(search: &PlaceholderSearch<'_>) -> Option<SecretPlaces> {
     let (mut places, request) = (search.places.clone(), search.request);
     let is_login = search.is_oauth
         || search
             .misplaced
             .iter()
-            .any(|(_, spot)| matches!(spot, Spot::Field(_)));
+            .any(|(_, spot)| matches!(spot, RequestPart::Field(_)));
     let rule = format!(
         "{} {}{}",
         request.method,
@@ -101,7 +103,7 @@ fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
     let login = is_login.then(|| rule.parse()).transpose().ok()?;
     for (known, spot) in &search.misplaced {
         let place = places.0.entry(known.input.clone()).or_default();
-        if known.role == Role::Secret {
+        if known.role == SecretRole::Secret {
             *place = SecretPlace {
                 login: login.clone(),
                 token_header: place.token_header.take(),
@@ -109,12 +111,14 @@ fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
             };
         }
         match (&known.role, spot) {
-            (Role::Secret, Spot::Header(name)) => place.header = Some(name.clone()),
-            (Role::Secret, Spot::BasicUser) => place.basic_user = true,
-            (Role::Secret, Spot::Field(name)) => place.field = Some(name.clone()),
-            (Role::Token(_), Spot::Header(name)) => place.token_header = Some(name.clone()),
+            (SecretRole::Secret, RequestPart::Header(name)) => place.header = Some(name.clone()),
+            (SecretRole::Secret, RequestPart::BasicUser) => place.basic_user = true,
+            (SecretRole::Secret, RequestPart::Field(name)) => place.field = Some(name.clone()),
+            (SecretRole::Token(_), RequestPart::Header(name)) => {
+                place.token_header = Some(name.clone())
+            }
             // It follows the rest of its secret.
-            (Role::User, Spot::BasicUser | Spot::Field(_)) => {}
+            (SecretRole::User, RequestPart::BasicUser | RequestPart::Field(_)) => {}
             _ => return None,
         }
     }
@@ -122,14 +126,19 @@ fn wanted(search: &Search<'_>) -> Option<SecretPlaces> {
 }
 
 /// The whole list `net`, which starts with the changed grant.
-fn advised(all: &Grants, grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Vec<Host>> {
+fn advised_hosts(
+    all: &Grants,
+    grant: &Host,
+    places: SecretPlaces,
+    is_plain: bool,
+) -> Option<Vec<Host>> {
     let written = all.as_written(grant).unwrap_or_else(|| grant.clone());
     // A secret keeps the list that it has with another host.
     let shares_secret = |other: &&Host| {
         let theirs = other.terms().secret_places();
         theirs.is_some_and(|theirs| theirs.0.keys().any(|input| places.0.contains_key(input)))
     };
-    let changed = widened(&written, places.clone(), is_plain)?
+    let changed = with_places(&written, places.clone(), is_plain)?
         .with_lists_of(all.written_hosts().iter().filter(shares_secret));
     let others = all
         .written_hosts()
@@ -154,18 +163,18 @@ fn without_guess(grant: Host, corrected: &SecretPlaces) -> Host {
             place.token_header = place.header.take();
         }
     }
-    widened(&grant, places, false).unwrap_or(grant)
+    with_places(&grant, places, false).unwrap_or(grant)
 }
 
 /// The grant with these places, and its other terms as they are.
-fn widened(grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Host> {
+fn with_places(grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Host> {
     let mut terms = grant.terms().clone();
     (terms.credential, terms.extended) = (None, Some(ExtendedCredential::Placeholder(places)));
     terms.plain_http |= is_plain;
     Some(grant.with_terms(terms)).filter(|grant| grant.check_terms().is_ok())
 }
 
-impl fmt::Display for Spot {
+impl fmt::Display for RequestPart {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Header(name) => write!(f, "the header {}", one_line(name, MAX_SHOWN)),

@@ -15,7 +15,7 @@ use serde_json::Value as Json;
 use url::form_urlencoded;
 
 use super::tokens::{MAX_LOGIN_BYTES, each_string};
-use super::{Known, Placeholders, Role, refusal};
+use super::{KnownSecret, Placeholders, SecretRole, refusal};
 use crate::egress::placeholder::{MARKS, has_mark};
 use crate::error::{Error, ErrorCode};
 
@@ -37,7 +37,7 @@ pub(in crate::egress) struct Substitution {
 
 /// Where a placeholder has been found.
 #[derive(Clone, PartialEq)]
-pub(super) enum Spot {
+pub(super) enum RequestPart {
     Header(String),
     BasicUser,
     Field(String),
@@ -45,16 +45,16 @@ pub(super) enum Spot {
     Elsewhere(&'static str),
 }
 
-pub(super) struct Search<'a> {
+pub(super) struct PlaceholderSearch<'a> {
     pub(super) request: &'a HttpRequest<'a>,
     pub(super) places: &'a SecretPlaces,
-    known: Vec<Arc<Known>>,
+    known: Vec<Arc<KnownSecret>>,
     /// Whether the request asks for a token by OAuth 2, so that it has to be approved as a login.
     pub(super) is_oauth: bool,
-    replaced: Vec<Arc<Known>>,
-    pub(super) misplaced: Vec<(Arc<Known>, Spot)>,
+    replaced: Vec<Arc<KnownSecret>>,
+    pub(super) misplaced: Vec<(Arc<KnownSecret>, RequestPart)>,
     /// A place with a placeholder that this run has not issued, or that has been altered.
-    pub(super) foreign: Option<Spot>,
+    pub(super) foreign: Option<RequestPart>,
 }
 
 impl Placeholders {
@@ -77,7 +77,7 @@ impl Placeholders {
             .find(|grant| grant.terms().secret_places().is_some());
         let unbound = SecretPlaces::default();
         let body = request.body.unwrap_or_default();
-        let mut search = Search {
+        let mut search = PlaceholderSearch {
             request,
             places: binding
                 .and_then(|grant| grant.terms().secret_places())
@@ -103,7 +103,7 @@ impl Placeholders {
         for part in [request.path, request.query] {
             search.replace(
                 &percent_decode_str(part).decode_utf8_lossy(),
-                &Spot::Elsewhere("the URL"),
+                &RequestPart::Elsewhere("the URL"),
             );
         }
         let mut sent = headers.clone();
@@ -115,7 +115,7 @@ impl Placeholders {
             substitution.encoded.extend(basic.clone());
             let basic = basic.map(|token| format!("Basic {token}"));
             if let Some(text) =
-                basic.or_else(|| search.replace(&text, &Spot::Header(name.to_string())))
+                basic.or_else(|| search.replace(&text, &RequestPart::Header(name.to_string())))
             {
                 *value = HeaderValue::from_bytes(text.as_bytes()).map_err(|_| {
                     ErrorCode::Credential.because(format!(
@@ -183,7 +183,7 @@ fn media_type(headers: &HeaderMap) -> Option<String> {
     }
 }
 
-impl Search<'_> {
+impl PlaceholderSearch<'_> {
     fn is_login(&self, place: &SecretPlace) -> bool {
         let HttpRequest {
             method,
@@ -198,7 +198,7 @@ impl Search<'_> {
             .is_some_and(|rule| rule.matches(method, host, path, query))
     }
 
-    fn allows(&self, known: &Known, spot: &Spot) -> bool {
+    fn allows(&self, known: &KnownSecret, spot: &RequestPart) -> bool {
         let Some(place) = self.places.0.get(&known.input) else {
             return false;
         };
@@ -207,29 +207,33 @@ impl Search<'_> {
             approved.is_some_and(|approved| approved.eq_ignore_ascii_case(name))
         };
         match (&known.role, spot) {
-            (Role::Secret | Role::User, Spot::Header(name)) => {
+            (SecretRole::Secret | SecretRole::User, RequestPart::Header(name)) => {
                 is_right_request && is_named(place.header.as_deref(), name)
             }
-            (Role::Secret, Spot::BasicUser) => is_right_request && place.basic_user,
-            (Role::Secret, Spot::Field(name)) => {
+            (SecretRole::Secret, RequestPart::BasicUser) => is_right_request && place.basic_user,
+            (SecretRole::Secret, RequestPart::Field(name)) => {
                 self.is_login(place) && place.field.as_ref() == Some(name)
             }
-            (Role::Token(issued), Spot::Header(name)) => {
+            (SecretRole::Token(issued), RequestPart::Header(name)) => {
                 let is_cookie = (issued.as_str(), name.as_str()) == ("set-cookie", "cookie");
                 is_named(place.header_for_tokens(), name) || is_cookie && place.login.is_some()
             }
             // A refresh token goes back in the field that it came in.
-            (Role::Token(issued), Spot::Field(name)) => self.is_login(place) && issued == name,
-            (Role::User, Spot::BasicUser) => {
+            (SecretRole::Token(issued), RequestPart::Field(name)) => {
+                self.is_login(place) && issued == name
+            }
+            (SecretRole::User, RequestPart::BasicUser) => {
                 is_right_request && is_named(place.header.as_deref(), DEFAULT_HEADER)
             }
-            (Role::User, Spot::Field(_)) => self.is_login(place),
-            (Role::Token(_), Spot::BasicUser) | (_, Spot::Elsewhere(_)) => false,
+            (SecretRole::User, RequestPart::Field(_)) => self.is_login(place),
+            (SecretRole::Token(_), RequestPart::BasicUser) | (_, RequestPart::Elsewhere(_)) => {
+                false
+            }
         }
     }
 
     /// The text with its secrets, if it has placeholders. Each is replaced only once in a request.
-    fn replace(&mut self, text: &str, spot: &Spot) -> Option<String> {
+    fn replace(&mut self, text: &str, spot: &RequestPart) -> Option<String> {
         let (mut result, mut rest) = (String::new(), text);
         while let Some(start) = MARKS.iter().filter_map(|mark| rest.find(mark)).min() {
             let (before, marked) = rest.split_at(start);
@@ -247,7 +251,7 @@ impl Search<'_> {
                 .any(|earlier| Arc::ptr_eq(earlier, &known))
             {
                 self.misplaced
-                    .push((known, Spot::Elsewhere("two places of one request")));
+                    .push((known, RequestPart::Elsewhere("two places of one request")));
                 return None;
             }
             self.replaced.push(known.clone());
@@ -271,8 +275,8 @@ impl Search<'_> {
             .filter(|text| has_mark(text))?;
         let (user, password) = plain.split_at(plain.find(':').unwrap_or(plain.len()));
         let parts = [
-            (user, Spot::BasicUser),
-            (password, Spot::Header(DEFAULT_HEADER.to_owned())),
+            (user, RequestPart::BasicUser),
+            (password, RequestPart::Header(DEFAULT_HEADER.to_owned())),
         ];
         let parts =
             parts.map(|(part, spot)| self.replace(part, &spot).unwrap_or_else(|| part.to_owned()));
@@ -281,7 +285,7 @@ impl Search<'_> {
 
     /// The body is parsed as its type says and encoded anew, so that the server sees the same fields.
     fn replace_fields(&mut self, body: &[u8], headers: &HeaderMap) -> Option<String> {
-        const BODY: Spot = Spot::Elsewhere("the body");
+        const BODY: RequestPart = RequestPart::Elsewhere("the body");
         let is_small = body.len() <= MAX_LOGIN_BYTES;
         let is_json = media_type(headers).is_some_and(|name| {
             name.is_empty() || name == "application/json" || name.ends_with("+json")
@@ -289,7 +293,7 @@ impl Search<'_> {
         let replaced = if is_small && is_form(headers) {
             let mut form = form_urlencoded::Serializer::new(String::new());
             for (name, value) in form_urlencoded::parse(body) {
-                let secret = self.replace(&value, &Spot::Field(name.to_string()));
+                let secret = self.replace(&value, &RequestPart::Field(name.to_string()));
                 form.append_pair(&name, secret.as_deref().unwrap_or(&value));
             }
             form.finish()
@@ -305,7 +309,7 @@ impl Search<'_> {
                 };
                 if has_mark(value)
                     && is_plain()
-                    && let Some(secret) = self.replace(value, &Spot::Field(path.join(".")))
+                    && let Some(secret) = self.replace(value, &RequestPart::Field(path.join(".")))
                 {
                     *value = secret;
                 }

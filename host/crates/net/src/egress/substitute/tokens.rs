@@ -7,7 +7,7 @@ use pravo_model::capability::SecretInput;
 use pravo_model::json;
 use serde_json::Value as Json;
 
-use super::{Placeholders, Role, refusal};
+use super::{Placeholders, SecretRole, refusal};
 use crate::credential::resolved::MIN_HIDDEN;
 use crate::egress::{Mark, Response, response};
 use crate::error::{Error, ErrorCode};
@@ -17,7 +17,7 @@ pub(in crate::egress) const MAX_LOGIN_BYTES: usize = 256 << 10;
 const MAX_TOKENS: usize = 32;
 
 /// How the names of tokens end, in lower case and without separators.
-const ENDINGS: &str = "access auth authorization bearer credential jwt key password refresh secret session \
+const TOKEN_NAME_ENDINGS: &str = "access auth authorization bearer credential jwt key password refresh secret session \
                        sessionid sid ticket token tokenid";
 
 impl Placeholders {
@@ -40,7 +40,7 @@ impl Placeholders {
             response
                 .headers
                 .iter()
-                .filter_map(|(name, value)| in_header(name, value)),
+                .filter_map(|(name, value)| token_in_header(name, value)),
         );
         let mut body = String::from_utf8_lossy(&response.body).into_owned();
         if let Ok(mut fields) = json::parse(&response.body) {
@@ -59,10 +59,12 @@ impl Placeholders {
         if tokens.len() > MAX_TOKENS || tokens.is_empty() && response.is_success() {
             return Err(withheld("pravo cannot tell which part of it is the token"));
         }
-        let pairs =
-            Vec::from_iter(tokens.iter().map(|(name, token)| {
-                (token, self.add(input, Role::Token(name.to_owned()), token))
-            }));
+        let pairs = Vec::from_iter(tokens.iter().map(|(name, token)| {
+            (
+                token,
+                self.add(input, SecretRole::Token(name.to_owned()), token),
+            )
+        }));
         // A token may be repeated under another name.
         let conceal = |text: &str| {
             let replace = |text: String, (token, placeholder): &(&String, String)| {
@@ -79,7 +81,7 @@ impl Placeholders {
     }
 }
 
-fn in_header(name: &str, value: &[u8]) -> Option<(String, String)> {
+fn token_in_header(name: &str, value: &[u8]) -> Option<(String, String)> {
     let value = str::from_utf8(value).ok()?;
     let token = match name {
         "set-cookie" => value
@@ -96,7 +98,9 @@ fn in_header(name: &str, value: &[u8]) -> Option<(String, String)> {
 
 fn is_token_name(name: &str) -> bool {
     let name = name.to_ascii_lowercase().replace(['_', '-'], "");
-    ENDINGS.split(' ').any(|ending| name.ends_with(ending))
+    TOKEN_NAME_ENDINGS
+        .split(' ')
+        .any(|ending| name.ends_with(ending))
 }
 
 fn is_token_byte(byte: u8) -> bool {

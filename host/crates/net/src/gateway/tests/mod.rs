@@ -32,7 +32,7 @@ use tokio::sync::oneshot;
 use super::{Gateway, Names};
 use crate::connection::client::RequestBody;
 use crate::connection::stream::{Duplex, Stream};
-use crate::connection::tls::{HTTP1, HTTP2, Settings, SystemRoots, Trust};
+use crate::connection::tls::{HTTP1, HTTP2, SystemRoots, TlsSettings, Trust};
 use crate::egress::tests::gzip;
 use crate::egress::tests::server::{Answer, Server, certified};
 use crate::egress::{Cassette, Egress, Network};
@@ -181,7 +181,7 @@ async fn handshake(
     authority: &str,
     protocols: &'static [&'static [u8]],
 ) -> io::Result<Stream> {
-    let settings = Settings {
+    let settings = TlsSettings {
         authority_advice: "trust the gateway",
         trust: Trust::Only(authority.into()),
         identity: None,
