@@ -129,10 +129,10 @@ impl AzureSource {
     fn choose(config: Config, cloud: Cloud, network: &Network) -> Result<Self, String> {
         let environment = &network.environment;
         if config.names_login() {
-            let uses_cli = config.credential_type().map_or(
-                config.is_on(AzureConfigKey::UseAzureCli) && !config.has_credentials(),
-                |kind| kind == "azure_cli",
-            );
+            let uses_cli = match config.credential_type() {
+                Some(kind) => kind == "azure_cli",
+                None => config.is_on(AzureConfigKey::UseAzureCli) && !config.has_credentials(),
+            };
             return if uses_cli {
                 Ok(Self::Cli(None))
             } else {

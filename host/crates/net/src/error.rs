@@ -154,7 +154,7 @@ impl Error {
         Self {
             code: self.code,
             message: one_line(&format!("{request}: {}", self.message), 4_000),
-            cause: self.cause.filter(|_| keeps_cause),
+            cause: if keeps_cause { self.cause } else { None },
         }
     }
 

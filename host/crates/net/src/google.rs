@@ -189,12 +189,11 @@ fn provider(
     let impersonated = text(json, "service_account_impersonation_url");
     let source = match text(json, "type").as_deref() {
         None | Some("service_account") => return service_account(origin, json, environment),
-        Some("impersonated_service_account") => match json
-            .get("source_credentials")
-            .filter(|_| impersonated.is_some())
-        {
-            Some(source) => provider(origin, source, client, environment)?,
-            None => {
+        Some("impersonated_service_account") => match json.get("source_credentials") {
+            Some(source) if impersonated.is_some() => {
+                provider(origin, source, client, environment)?
+            }
+            _ => {
                 return Err(format!(
                     "{origin} are missing source_credentials or service_account_impersonation_url"
                 ));

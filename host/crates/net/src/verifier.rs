@@ -103,11 +103,9 @@ impl ServerCertVerifier for Verifier {
                 Ok(())
             }
         });
-        match (
-            strictly,
-            Certificate::parse(own)
-                .filter(|own| own.is_informal() && !self.own_authorities.is_empty()),
-        ) {
+        let informal = Certificate::parse(own)
+            .filter(|own| own.is_informal() && !self.own_authorities.is_empty());
+        match (strictly, informal) {
             (Err(_), Some(own)) => {
                 let chain: Vec<Certificate> = chain.iter().filter_map(Certificate::parse).collect();
                 own.verify(&chain, &self.own_authorities, now, self.algorithms.all)?;

@@ -44,9 +44,17 @@ pub enum Target<'a> {
     Path(&'a str),
 }
 
+/// A [`Target`], taken apart for grouping and masking.
+struct TargetParts<'a> {
+    text: &'a str,
+    /// The origin or the directory, by which events are counted if there are too many.
+    group: &'a str,
+    /// The length of the start of the text that needs no masking.
+    public: usize,
+}
+
 impl<'a> Target<'a> {
-    /// Its text, its host or directory, and the length of the start that needs no masking.
-    fn parts(self) -> (&'a str, &'a str, usize) {
+    fn parts(self) -> TargetParts<'a> {
         let (Self::Approved(text) | Self::Address(text) | Self::Path(text)) = self;
         let scheme = ["http://", "https://"]
             .into_iter()
@@ -61,14 +69,18 @@ impl<'a> Target<'a> {
             Self::Address(_) => (origin, scheme),
             Self::Path(_) => (text.rfind('/').map_or(0, |at| at + 1), 0),
         };
-        (text, text.get(..group).unwrap_or_default(), public)
+        TargetParts {
+            text,
+            group: text.get(..group).unwrap_or_default(),
+            public,
+        }
     }
 }
 
 struct Tally {
     position: usize,
     count: u64,
-    /// See [`Target::parts`].
+    /// See [`TargetParts::public`].
     public: usize,
     /// The reason for the first refusal. It may quote the target, so it is not part of the key.
     reason: Option<String>,
@@ -95,7 +107,11 @@ impl EventList {
             target,
             outcome,
         } = *occurrence;
-        let (target, group, public) = target.parts();
+        let TargetParts {
+            text: target,
+            group,
+            public,
+        } = target.parts();
         let is_refused = kind == Kind::Refused;
         let mut key = Event {
             phase,
@@ -112,11 +128,13 @@ impl EventList {
             abridged: false,
         };
         if !self.fits(&key, room(kind)) {
-            (key.resource, key.target, key.abridged) =
-                (None, one_line(group, MAX_TARGET) + "…", true);
+            key.resource = None;
+            key.target = one_line(group, MAX_TARGET) + "…";
+            key.abridged = true;
             if !self.fits(&key, MAX_GROUPS) {
-                (key.operation, key.target, key.outcome) =
-                    ("…".to_owned(), "…".to_owned(), String::new());
+                key.operation = "…".to_owned();
+                key.target = "…".to_owned();
+                key.outcome = String::new();
             }
         }
         let position = self.tallies.len();
@@ -148,7 +166,7 @@ impl EventList {
     }
 
     pub(super) fn masked(&self, masker: &Masker) -> Vec<Event> {
-        let mut all = Vec::from_iter(&self.tallies);
+        let mut all: Vec<_> = self.tallies.iter().collect();
         all.sort_unstable_by_key(|(_, tally)| tally.position);
         let event = |(key, tally): (&Event, &Tally)| {
             let (public, rest) = key
@@ -176,9 +194,10 @@ pub(super) fn join_equal(events: &mut Vec<Event>) {
     let mut counts = HashMap::<Event, (usize, u64)>::new();
     for (position, mut event) in events.drain(..).enumerate() {
         let count = std::mem::take(&mut event.count);
-        counts.entry(event).or_insert((position, 0)).1 += count;
+        let (_, total) = counts.entry(event).or_insert((position, 0));
+        *total += count;
     }
-    let mut joined = Vec::from_iter(counts);
+    let mut joined: Vec<_> = counts.into_iter().collect();
     joined.sort_unstable_by_key(|(_, (position, _))| *position);
     events.extend(
         joined

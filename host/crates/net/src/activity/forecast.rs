@@ -85,7 +85,9 @@ impl Instance {
         planned: &Value,
     ) -> Forecast {
         let (kind, fields) = ChangeKind::of(type_name, prior, planned);
-        let (mut refused, mut doubtful, mut may_pass) = (BTreeSet::new(), BTreeSet::new(), false);
+        let mut refused = BTreeSet::new();
+        let mut doubtful = BTreeSet::new();
+        let mut may_pass = false;
         for change in used.seen.changes.iter().filter(|one| one.kind == kind) {
             match self.replay(change, &fields) {
                 Forecast::Allowed => may_pass = true,
@@ -104,7 +106,10 @@ impl Instance {
     }
 
     fn replay(&self, change: &RecordedChange, fields: &ObjectFields) -> Forecast {
-        let (mut missing, mut is_refused, mut writes) = (BTreeSet::new(), false, Vec::new());
+        let mut missing = BTreeSet::new();
+        let mut is_refused = false;
+        let mut has_writes = false;
+        let mut all_writes_fail = true;
         for request in &change.requests {
             if self.grants.grant_for(&request.host).is_err() {
                 return Forecast::NoRecord;
@@ -117,11 +122,14 @@ impl Instance {
                 })
             });
             is_refused |= fails && request.certain;
-            writes.extend(request.writes.then_some(fails));
+            if request.writes {
+                has_writes = true;
+                all_writes_fail &= fails;
+            }
             missing.extend(rules);
         }
         // Whichever of the writes was its own, it would be refused.
-        if is_refused || (!writes.is_empty() && !writes.contains(&false)) {
+        if is_refused || (has_writes && all_writes_fail) {
             Forecast::Refused(missing)
         } else if missing.is_empty() {
             Forecast::Allowed

@@ -70,12 +70,12 @@ impl Used {
         if !self.hosts.contains(host)
             && let Ok(grant) = grants.grant_for(host)
         {
-            self.hosts
-                .insert(without_terms(if self.hosts.len() < MAX_LISTED {
-                    host
-                } else {
-                    grant
-                }));
+            let noted = if self.hosts.len() < MAX_LISTED {
+                host
+            } else {
+                grant
+            };
+            self.hosts.insert(without_terms(noted));
         }
     }
 

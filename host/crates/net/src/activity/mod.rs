@@ -103,7 +103,8 @@ impl Journal {
         if recorders.is_empty() {
             return Vec::new();
         }
-        let (masker, mut reported) = (self.masker(&recorders), lock(&self.reported));
+        let masker = self.masker(&recorders);
+        let mut reported = lock(&self.reported);
         let mut refusals = Vec::new();
         for ProviderActivity {
             provider, events, ..
@@ -113,9 +114,8 @@ impl Journal {
                 .into_iter()
                 .filter(|event| event.kind == Kind::Refused)
             {
-                if reported
-                    .insert([&provider.package, &event.operation, &event.target].map(String::clone))
-                {
+                let key = [&provider.package, &event.operation, &event.target].map(String::clone);
+                if reported.insert(key) {
                     refusals.push((provider.package.clone(), event));
                 }
             }
@@ -169,7 +169,8 @@ impl Journal {
         let mut masker = lock(&self.masker);
         masker.learn(&self.secrets.take());
         for (name, value) in self.environment.variables() {
-            let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
+            let name = name.to_string_lossy();
+            let value = value.to_string_lossy();
             let is_secret = may_be_secret(&name, &value)
                 || (granted.contains(&*name) && !names_ordinary(&name));
             // `PWD` and `KUBECONFIG` hold paths.

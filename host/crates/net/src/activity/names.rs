@@ -101,7 +101,9 @@ impl ObjectNames {
     pub(super) fn learn_resource(&mut self, type_name: &str, object: &Value) {
         self.learn(object);
         let noun = last_word(type_name);
-        if let Some(path) = object.attribute("path").as_str().filter(|_| is_scope(noun)) {
+        if is_scope(noun)
+            && let Some(path) = object.attribute("path").as_str()
+        {
             self.learn_text(path, noun);
         }
     }
@@ -173,8 +175,8 @@ impl ObjectNames {
                 (NameShape::Key, [folders @ .., _], [] | [""]) if length > 1 => Some(folders),
                 _ => None,
             }
-        });
-        folders.filter(|_| rest.iter().copied().all(is_one_segment))
+        })?;
+        rest.iter().copied().all(is_one_segment).then_some(folders)
     }
 
     /// Puts wildcards into the path of a rule, and adds to `parents`. An action of AWS is unchanged.
@@ -185,8 +187,11 @@ impl ObjectNames {
                 start: String::new(),
             };
         };
-        let (mut patterns, mut start) = (Vec::new(), None);
-        let (mut is_in_collection, mut follows_name, mut follows_id) = (false, false, false);
+        let mut patterns = Vec::new();
+        let mut start = None;
+        let mut is_in_collection = false;
+        let mut follows_name = false;
+        let mut follows_id = false;
         let mut rest = text.segments.as_slice();
         while let Some((&segment, after)) = rest.split_first() {
             if let Some([_, folders @ ..]) = self.folders(rest) {
@@ -218,7 +223,8 @@ impl ObjectNames {
                 }
                 patterns.push(segment);
             }
-            (follows_name, follows_id) = (is_name || is_scope, is_id);
+            follows_name = is_name || is_scope;
+            follows_id = is_id;
             is_in_collection |= !is_prefix(segment);
             rest = after;
         }

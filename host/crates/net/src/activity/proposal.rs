@@ -38,60 +38,21 @@ impl Instance {
     /// Like [`Instance::narrowest`], with a list for each host. An existing list keeps its rules.
     #[doc(hidden)]
     pub fn propose_requests(&self, used: &Used) -> Option<Proposal> {
-        let (mut wanted, seen) = (used.clone(), &used.seen);
+        let mut wanted = used.clone();
+        let seen = &used.seen;
         for sent in seen.requests.iter().filter(|sent| sent.refused) {
             wanted.add_host(&self.grants, &sent.host);
         }
         let narrowest = self.narrowest(&wanted)?;
-        let (mut omitted_deletions, mut added) = (BTreeSet::new(), BTreeSet::new());
-        let with_list = |grant: &Host| {
-            if grant.terms().tcp {
-                return grant.clone();
-            }
-            let mut shared = SharedNames::default();
-            let (kept, omitted): (Vec<&Sent>, Vec<&Sent>) = seen
-                .requests
-                .iter()
-                .filter(|sent| self.is_grant_for(grant, &sent.host))
-                .filter(|sent| !sent.refused || grant.lists_requests())
-                .partition(|sent| {
-                    sent.deletes
-                        .iter()
-                        .all(|name| seen.has(name, Operation::Create))
-                });
-            kept.iter()
-                .chain(&omitted)
-                .for_each(|sent| shared.add(sent));
-            let mut rules = grant.terms().requests.clone().unwrap_or_default();
-            let listed = Vec::from_iter(rules.iter().map(ToString::to_string));
-            let missing_rules = |sent: &Sent| {
-                let mut rules = shared.rules_for(sent);
-                rules.retain(|rule| {
-                    let text = rule.to_string();
-                    // A rule that the operator has narrowed stays so, until it refuses something.
-                    !listed
-                        .iter()
-                        .any(|own| covers(own, &text) || (!sent.refused && covers(&text, own)))
-                });
-                rules
-            };
-            for rule in kept
-                .into_iter()
-                .flat_map(missing_rules)
-                .flat_map(|rule| with_paging(&rule))
-            {
-                if rules.insert(rule.clone()) && grant.lists_requests() {
-                    added.insert(rule);
-                }
-            }
-            let is_left_out =
-                |sent: &&Sent| missing_rules(sent).iter().any(|rule| !rules.contains(rule));
-            for sent in omitted.into_iter().filter(is_left_out) {
-                omitted_deletions.extend(sent.deletes.iter().cloned());
-            }
-            grant.with_requests(Some(rules))
-        };
-        let net = narrowest.net.iter().flatten().map(with_list).collect();
+        let mut omitted_deletions = BTreeSet::new();
+        let mut added = BTreeSet::new();
+        let net = narrowest
+            .net
+            .iter()
+            .flatten()
+            .map(|grant| self.with_proposed_list(grant, seen, &mut added, &mut omitted_deletions))
+            .collect();
+
         Some(Proposal {
             allow: Allow {
                 net: Some(net),
@@ -104,6 +65,62 @@ impl Instance {
             added,
             is_incomplete: seen.incomplete,
         })
+    }
+
+    /// Returns the grant with a list that allows the requests in `seen`. Also fills `added` and
+    /// `omitted_deletions`, which become the fields of [`Proposal`] with those names.
+    fn with_proposed_list(
+        &self,
+        grant: &Host,
+        seen: &Seen,
+        added: &mut BTreeSet<ReadRule>,
+        omitted_deletions: &mut BTreeSet<String>,
+    ) -> Host {
+        if grant.terms().tcp {
+            return grant.clone();
+        }
+        let mut shared = SharedNames::default();
+        let (kept, omitted): (Vec<&Sent>, Vec<&Sent>) = seen
+            .requests
+            .iter()
+            .filter(|sent| self.is_grant_for(grant, &sent.host))
+            .filter(|sent| !sent.refused || grant.lists_requests())
+            .partition(|sent| {
+                sent.deletes
+                    .iter()
+                    .all(|name| seen.has(name, Operation::Create))
+            });
+        for sent in kept.iter().chain(&omitted) {
+            shared.add(sent);
+        }
+        let mut rules = grant.terms().requests.clone().unwrap_or_default();
+        let listed: Vec<_> = rules.iter().map(ToString::to_string).collect();
+        let missing_rules = |sent: &Sent| {
+            let mut rules = shared.rules_for(sent);
+            rules.retain(|rule| {
+                let text = rule.to_string();
+                // A rule that the operator has narrowed stays so, until it refuses something.
+                !listed
+                    .iter()
+                    .any(|own| covers(own, &text) || (!sent.refused && covers(&text, own)))
+            });
+            rules
+        };
+        for rule in kept
+            .into_iter()
+            .flat_map(missing_rules)
+            .flat_map(|rule| with_paging(&rule))
+        {
+            if rules.insert(rule.clone()) && grant.lists_requests() {
+                added.insert(rule);
+            }
+        }
+        let is_left_out =
+            |sent: &&Sent| missing_rules(sent).iter().any(|rule| !rules.contains(rule));
+        for sent in omitted.into_iter().filter(is_left_out) {
+            omitted_deletions.extend(sent.deletes.iter().cloned());
+        }
+        grant.with_requests(Some(rules))
     }
 
     /// Whether an entry of `$allow`, which may name a setting, applies to a host.
@@ -119,12 +136,11 @@ impl Seen {
     }
 
     fn unseen(&self) -> BTreeMap<String, Vec<Operation>> {
-        let missing = |name: &str| {
-            Vec::from_iter(
-                Operation::ALL
-                    .into_iter()
-                    .filter(|operation| !self.has(name, *operation)),
-            )
+        let missing = |name: &str| -> Vec<_> {
+            Operation::ALL
+                .into_iter()
+                .filter(|operation| !self.has(name, *operation))
+                .collect()
         };
         self.operations
             .iter()

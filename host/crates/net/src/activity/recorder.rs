@@ -172,7 +172,9 @@ impl Recorder {
     pub(super) fn clear(&self) {
         *lock(&self.requests) = RequestLog::default();
         let mut state = lock(&self.state);
-        (state.instances, state.events, state.used) = Default::default();
+        state.instances = Vec::new();
+        state.events = EventList::default();
+        state.used = Used::default();
     }
 }
 

@@ -104,9 +104,9 @@ impl Report {
                 })
                 .or_insert(part);
         }
-        providers
-            .values_mut()
-            .for_each(|provider| super::events::join_equal(&mut provider.events));
+        for provider in providers.values_mut() {
+            super::events::join_equal(&mut provider.events);
+        }
         Self {
             providers: providers.into_values().collect(),
         }
@@ -127,12 +127,13 @@ impl ProviderActivity {
             Sandbox::Gateway => vec!["files"],
             Sandbox::Process => vec!["requests", "files"],
         };
-        kinds.extend(
-            self.events
-                .iter()
-                .any(|event| event.kind == Kind::Connection)
-                .then_some("tcp"),
-        );
+        if self
+            .events
+            .iter()
+            .any(|event| event.kind == Kind::Connection)
+        {
+            kinds.push("tcp");
+        }
         kinds
     }
 }

@@ -155,17 +155,21 @@ impl RequestLog {
     }
 
     fn add(&mut self, request: &HttpRequest<'_>, sent: String, is_read: bool, refused: bool) {
-        let fits = sent.len() <= MAX_RULE && self.pending.len() < MAX_PENDING;
+        if sent.len() > MAX_RULE || self.pending.len() >= MAX_PENDING {
+            self.seen.incomplete = true;
+            return;
+        }
+
         // The better guess is made at the end, so requests are only joined now if room is short.
-        let kind = fits.then(|| match self.pending.len() < MAX_PENDING / 2 {
-            true => sent.parse::<ReadRule>(),
-            false => self
-                .names
+        let parsed = if self.pending.len() < MAX_PENDING / 2 {
+            sent.parse::<ReadRule>()
+        } else {
+            self.names
                 .generalise(&sent, &mut Parents::new())
                 .rule
-                .parse(),
-        });
-        let Some(Ok(rule)) = kind else {
+                .parse()
+        };
+        let Ok(rule) = parsed else {
             self.seen.incomplete = true;
             return;
         };
@@ -188,16 +192,18 @@ impl RequestLog {
     /// Adds a request to the running changes whose values account for most of its path.
     fn add_to_changes(&mut self, host: &Host, rule: &str, writes: bool, calls: usize) {
         let has_other_calls = calls > self.running.len();
-        let mut senders = Vec::from_iter(self.running.values_mut().map(|change| {
-            (
-                change.fields.template(rule, &ObjectFields::default()).1,
-                change,
-            )
-        }));
+        let mut senders: Vec<_> = self
+            .running
+            .values_mut()
+            .map(|change| {
+                let (_, explained) = change.fields.template(rule, &ObjectFields::default());
+                (explained, change)
+            })
+            .collect();
         let best = senders.iter().map(|(explained, _)| *explained).max();
         senders.retain(|(explained, _)| Some(*explained) == best);
-        let kinds = senders.iter().map(|(_, change)| &change.kind);
-        let certain = BTreeSet::from_iter(kinds).len() == 1 && (writes || !has_other_calls);
+        let kinds: BTreeSet<_> = senders.iter().map(|(_, change)| &change.kind).collect();
+        let certain = kinds.len() == 1 && (writes || !has_other_calls);
         for (_, change) in senders {
             if change.requests.len() < MAX_PER_CHANGE {
                 change.requests.insert(RecordedRequest {
@@ -225,7 +231,8 @@ impl RequestLog {
             let general = self
                 .names
                 .generalise(&without_secrets(sent, masker)?, &mut parents);
-            let (host, rule) = (public_host(&kind.host)?, general.rule.parse().ok()?);
+            let host = public_host(&kind.host)?;
+            let rule = general.rule.parse().ok()?;
             Some((
                 Sent {
                     host,
@@ -235,16 +242,17 @@ impl RequestLog {
                 general.start,
             ))
         };
-        let (mut seen, mut starts) = (self.seen.clone(), BTreeMap::<Sent, String>::new());
+        let mut seen = self.seen.clone();
+        let mut starts = BTreeMap::<Sent, String>::new();
         for sent in self.pending.iter().map(public) {
-            match sent.filter(|_| starts.len() < MAX_STORED) {
-                Some((kind, start)) => {
+            match sent {
+                Some((kind, start)) if starts.len() < MAX_STORED => {
                     starts
                         .entry(kind)
                         .and_modify(|known| *known = common_start(known, &start))
                         .or_insert(start);
                 }
-                None => seen.incomplete = true,
+                _ => seen.incomplete = true,
             }
         }
         seen.requests.extend(
@@ -299,11 +307,12 @@ pub(super) fn without_secrets(rule: &str, masker: &Masker) -> Option<String> {
         return is_public(rule).then(|| rule.to_owned());
     };
     let masked = masker.mask(path);
-    let segments = path
+    let segments: Vec<_> = path
         .split('/')
         .zip(masked.split('/'))
-        .map(|(sent, shown)| if sent == shown { sent } else { "*" });
-    let rule = format!("{method}/{}{query}", Vec::from_iter(segments).join("/"));
+        .map(|(sent, shown)| if sent == shown { sent } else { "*" })
+        .collect();
+    let rule = format!("{method}/{}{query}", segments.join("/"));
     (path.matches('/').count() == masked.matches('/').count() && is_public(&rule)).then_some(rule)
 }
 
@@ -324,9 +333,9 @@ impl Recorder {
     pub fn note_read(&self, type_name: &str, objects: &[CurrentObject]) {
         if self.has_hosts() {
             let mut requests = lock(&self.requests);
-            objects
-                .iter()
-                .for_each(|object| requests.names.learn_resource(type_name, &object.value));
+            for object in objects {
+                requests.names.learn_resource(type_name, &object.value);
+            }
             requests
                 .seen
                 .operations
@@ -344,7 +353,8 @@ impl Recorder {
             return None;
         }
         let (kind, fields) = ChangeKind::of(type_name, &request.prior, &request.planned);
-        let (mut requests, mut names) = (lock(&self.requests), ObjectNames::default());
+        let mut requests = lock(&self.requests);
+        let mut names = ObjectNames::default();
         for object in [&request.prior, &request.planned] {
             names.learn(object);
             requests.names.learn_resource(type_name, object);
@@ -374,7 +384,8 @@ impl Recorder {
         if grants.grant_for(request.host).is_err() {
             return;
         }
-        let (rules, calls) = (request.rules_to_list(grants), self.running_calls());
+        let rules = request.rules_to_list(grants);
+        let calls = self.running_calls();
         let mut requests = lock(&self.requests);
         for change in requests.running.values_mut() {
             change.may_have_written |= !is_read;

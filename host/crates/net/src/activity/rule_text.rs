@@ -67,5 +67,9 @@ pub(super) fn covers(wide: &str, narrow: &str) -> bool {
 /// The segments that two paths start with.
 pub(super) fn common_start(one: &str, other: &str) -> String {
     let pairs = one.split('/').zip(other.split('/'));
-    Vec::from_iter(pairs.map_while(|(one, other)| (one == other).then_some(one))).join("/")
+    let common: Vec<_> = pairs
+        .take_while(|(one, other)| one == other)
+        .map(|(segment, _)| segment)
+        .collect();
+    common.join("/")
 }

@@ -7,12 +7,18 @@ use pravo_model::capability::ReadRule;
 use super::requests::Sent;
 use super::rule_text::{RuleText, common_start};
 
-/// The path before a wildcard, and whether that wildcard stands for a key in a tree.
-type Place = (String, bool);
+/// Where a rule has its first wildcard.
+#[derive(PartialEq, Eq, Hash)]
+struct WildcardPlace {
+    /// The path before the wildcard.
+    before: String,
+    /// Whether the wildcard stands for a key in a tree.
+    is_tree_key: bool,
+}
 
 /// What the permitted requests to a host have in common, whatever their methods.
 #[derive(Default)]
-pub(super) struct SharedNames(HashMap<Place, SharedStart>);
+pub(super) struct SharedNames(HashMap<WildcardPlace, SharedStart>);
 
 struct SharedStart {
     start: String,
@@ -21,17 +27,26 @@ struct SharedStart {
 }
 
 /// The place of the first wildcard, and the segments after it.
-fn split_at_first_wildcard<'a>(text: &'a RuleText<'a>) -> Option<(Place, &'a [&'a str])> {
+fn split_at_first_wildcard<'a>(text: &'a RuleText<'a>) -> Option<(WildcardPlace, &'a [&'a str])> {
     let mut parts = text.segments.splitn(2, |segment| *segment == "*");
-    let (before, after) = (parts.next()?, parts.next()?);
-    Some(((before.join("/"), matches!(after, ["**"])), after))
+    let before = parts.next()?;
+    let after = parts.next()?;
+    let place = WildcardPlace {
+        before: before.join("/"),
+        is_tree_key: matches!(after, ["**"]),
+    };
+    Some((place, after))
 }
 
 impl SharedNames {
     pub(super) fn add(&mut self, sent: &Sent) {
+        if sent.refused {
+            return;
+        }
+
         let rule = sent.rule.to_string();
-        let text = RuleText::parse(&rule).filter(|_| !sent.refused);
-        if let Some((place, after)) = text.as_ref().and_then(split) {
+        let text = RuleText::parse(&rule);
+        if let Some((place, after)) = text.as_ref().and_then(split_at_first_wildcard) {
             let shared = self.0.entry(place).or_insert_with(|| SharedStart {
                 start: sent.start.clone(),
                 has_members: false,
@@ -56,16 +71,21 @@ impl SharedNames {
             .map(|shared| &shared.start)
             .filter(|start| common_start(start, &sent.start) == **start)
             .unwrap_or(&sent.start);
-        let folder = (place.1 && sent.folder).then(|| format!("{}/{start}/", place.0));
-        let path = match place {
-            _ if start.is_empty() => return None,
-            (before, true) => format!("{before}/{start}/*/**"),
-            (before, false) if shared?.has_members => {
-                [[before.as_str(), start.as_str()].as_slice(), after]
-                    .concat()
-                    .join("/")
-            }
-            _ => return None,
+        if start.is_empty() {
+            return None;
+        }
+
+        let folder =
+            (place.is_tree_key && sent.folder).then(|| format!("{}/{start}/", place.before));
+        let before = place.before;
+        let path = if place.is_tree_key {
+            format!("{before}/{start}/*/**")
+        } else if shared?.has_members {
+            [[before.as_str(), start.as_str()].as_slice(), after]
+                .concat()
+                .join("/")
+        } else {
+            return None;
         };
         folder
             .into_iter()

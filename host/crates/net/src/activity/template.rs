@@ -12,6 +12,13 @@ const MAX_DEPTH: usize = 4;
 /// The most values of one field, and the most requests from one template.
 const MAX_VALUES: usize = 256;
 
+// How likely a value is to be the source of a segment in a path. The lowest rank wins, and a part
+// of a value ranks one above the whole value.
+const RANK_NAME: u8 = 0;
+const RANK_OTHER_STRING: u8 = 2;
+const RANK_MAP_KEY: u8 = 4;
+const RANK_UNKNOWN: u8 = 5;
+
 /// The values of an object that can be in a path. A field is the path of an attribute without
 /// indices. It can end in `:keys` for the keys of a map, or in `:first` or `:rest` for the parts of
 /// a value before and after its first slash.
@@ -35,14 +42,19 @@ impl ObjectFields {
         let is_name = is_naming(field.rsplit('.').next().unwrap_or(field));
         match value {
             Value::String(text) => {
-                let (text, rank) = (text.trim_matches('/'), if is_name { 0 } else { 2 });
+                let text = text.trim_matches('/');
+                let rank = if is_name {
+                    RANK_NAME
+                } else {
+                    RANK_OTHER_STRING
+                };
                 self.insert(field, text, rank);
                 if let Some((first, rest)) = text.split_once('/') {
                     self.insert(&format!("{field}:first"), first, rank + 1);
                     self.insert(&format!("{field}:rest"), rest, rank + 1);
                 }
             }
-            Value::Number(number) if is_name => self.insert(field, &number.to_string(), 0),
+            Value::Number(number) if is_name => self.insert(field, &number.to_string(), RANK_NAME),
             Value::List(elements) if depth < MAX_DEPTH => {
                 for element in elements {
                     self.collect(field, element, depth + 1);
@@ -51,14 +63,14 @@ impl ObjectFields {
             Value::Map(entries) if depth < MAX_DEPTH => {
                 for (name, value) in entries.as_slice() {
                     if depth == 1 {
-                        self.insert(&format!("{field}:keys"), name.as_str(), 4);
+                        self.insert(&format!("{field}:keys"), name.as_str(), RANK_MAP_KEY);
                     }
                     if is_naming(name.as_str()) {
                         self.collect(&format!("{field}.{}", name.as_str()), value, depth + 1);
                     }
                 }
             }
-            _ if value.is_unknown() => self.insert(field, "*", 5),
+            _ if value.is_unknown() => self.insert(field, "*", RANK_UNKNOWN),
             _ => {}
         }
     }
@@ -95,7 +107,9 @@ impl ObjectFields {
         let Some(text) = RuleText::parse(rule) else {
             return (rule.to_owned(), 0);
         };
-        let (mut parts, mut explained, mut is_in_prefix) = (Vec::new(), 0, true);
+        let mut parts = Vec::new();
+        let mut explained = 0;
+        let mut is_in_prefix = true;
         let mut rest = text.segments.as_slice();
         while let Some((&segment, after)) = rest.split_first() {
             is_in_prefix &= is_prefix(segment);
@@ -112,7 +126,7 @@ impl ObjectFields {
                 let is_chosen = varying
                     .sources
                     .get(segment)
-                    .is_some_and(|(rank, _)| *rank == 0);
+                    .is_some_and(|(rank, _)| *rank == RANK_NAME);
                 let varies = is_generated(segment) || (is_chosen && !is_fixed);
                 parts.push(if varies { "*" } else { segment }.to_owned());
                 rest = after;

@@ -97,15 +97,17 @@ impl Config {
     /// The configured endpoint of a service such as `s3` or `sso_oidc`.
     pub fn endpoint(&self, service: &str) -> Result<Option<String>, String> {
         let key = format!("{service}.endpoint_url");
-        let url = self
-            .environment
-            .value(&[
-                &format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()),
-                "AWS_ENDPOINT_URL",
-            ])
-            .or_else(|| self.services.get(&key))
-            .or_else(|| self.profile.all.get("endpoint_url"))
-            .filter(|_| !self.flag("ignore_configured_endpoint_urls"));
+        let url = if self.flag("ignore_configured_endpoint_urls") {
+            None
+        } else {
+            self.environment
+                .value(&[
+                    &format!("AWS_ENDPOINT_URL_{}", service.to_uppercase()),
+                    "AWS_ENDPOINT_URL",
+                ])
+                .or_else(|| self.services.get(&key))
+                .or_else(|| self.profile.all.get("endpoint_url"))
+        };
         self.overrides
             .get(&key)
             .cloned()

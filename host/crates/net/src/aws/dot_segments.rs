@@ -45,7 +45,8 @@ impl DotSegments {
         request: &mut HttpRequest,
         credential: &AwsCredential,
     ) -> Result<(), Box<dyn Error>> {
-        let (url, method) = (request.uri().to_string(), request.method().clone());
+        let url = request.uri().to_string();
+        let method = request.method().clone();
         *request.uri_mut() = url.replace(PLACEHOLDER, ".%2F").parse()?;
         let digest = request
             .headers()

@@ -109,10 +109,8 @@ impl AwsLogin {
             }
             .credentials(&self.source)
             .await?;
-            let (id, secret) = (
-                keys.access_key_id().to_owned(),
-                keys.secret_access_key().to_owned(),
-            );
+            let id = keys.access_key_id().to_owned();
+            let secret = keys.secret_access_key().to_owned();
             Ok(Issued {
                 keys: Keys::new(id, secret, keys.session_token().map(str::to_owned)),
                 expiry: keys.expiry(),
@@ -193,17 +191,16 @@ impl KeyFetcher<'_> {
                 });
             }
         };
-        check_credential("the access key", keys.access_key_id())
-            .and_then(|()| {
-                check_credential(
-                    "the session token",
-                    keys.session_token().unwrap_or_default(),
-                )
-            })
-            .map_err(|reason| Failure::Unusable {
-                reason,
-                help: "Check the program or service that issues the credentials.",
-            })?;
+        let unusable = |reason| Failure::Unusable {
+            reason,
+            help: "Check the program or service that issues the credentials.",
+        };
+        check_credential("the access key", keys.access_key_id()).map_err(unusable)?;
+        check_credential(
+            "the session token",
+            keys.session_token().unwrap_or_default(),
+        )
+        .map_err(unusable)?;
         Ok(keys)
     }
 
@@ -277,14 +274,12 @@ impl KeyFetcher<'_> {
             WebToken::File(setting, path) => self.config.environment.read_named(setting, path)?,
             WebToken::Given(token) => token.clone(),
         };
-        assumed(
-            request
-                .web_identity_token(token)
-                .send()
-                .await
-                .map_err(LoginError::of)?
-                .credentials,
-        )
+        let answer = request
+            .web_identity_token(token)
+            .send()
+            .await
+            .map_err(LoginError::of)?;
+        assumed(answer.credentials)
     }
 
     async fn single_sign_on(&self, sso: &SingleSignOn) -> Result<Credentials, LoginError> {
@@ -347,12 +342,13 @@ impl KeyFetcher<'_> {
             }
         };
         let get = |role: &str| {
-            let request = Request::get(format!(
+            let mut request = Request::get(format!(
                 "{endpoint}/latest/meta-data/iam/security-credentials/{role}"
             ));
-            self.metadata(session.iter().fold(request, |request, token| {
-                request.header("x-aws-ec2-metadata-token", token)
-            }))
+            if let Some(token) = &session {
+                request = request.header("x-aws-ec2-metadata-token", token);
+            }
+            self.metadata(request)
         };
         let role = get("").await?;
         parse(get(&role).await?.as_bytes()).map(from_keys)

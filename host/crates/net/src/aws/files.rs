@@ -129,28 +129,28 @@ impl Files {
         } else {
             None
         };
-        let mut found = (
-            self.config.section(&prefixed)?,
-            self.credentials.section(name)?,
-        );
+        let mut config = self.config.section(&prefixed)?;
+        let mut credentials = self.credentials.section(name)?;
         if let Some(default) = unprefixed_default {
-            found.0 = Some(
-                found
-                    .0
-                    .map_or(default.clone(), |prefixed| default.overlaid(&prefixed)),
-            );
+            config = Some(match config {
+                Some(prefixed) => default.overlaid(&prefixed),
+                None => default,
+            });
         }
+
         // The CLI would find no such profile, so accepting a header in the other file's style
         // cannot select a different identity.
-        if self.accepts_other_style && matches!(found, (None, None)) {
-            found = (
-                self.config.section(name)?,
-                self.credentials.section(&prefixed)?,
-            );
+        if self.accepts_other_style && config.is_none() && credentials.is_none() {
+            config = self.config.section(name)?;
+            credentials = self.credentials.section(&prefixed)?;
         }
-        let exists = found.0.is_some() || found.1.is_some();
-        let (config, credentials) = (found.0.unwrap_or_default(), found.1.unwrap_or_default());
-        Ok(exists.then(|| Profile {
+        if config.is_none() && credentials.is_none() {
+            return Ok(None);
+        }
+
+        let config = config.unwrap_or_default();
+        let credentials = credentials.unwrap_or_default();
+        Ok(Some(Profile {
             name: name.to_owned(),
             all: config.clone().overlaid(&credentials),
             config,
@@ -288,18 +288,12 @@ impl IniFile {
         let Some(section) = self.0.get(title) else {
             return Ok(None);
         };
-        section.conflict.clone().map_or_else(
-            || {
-                Ok(Some(
-                    self.0
-                        .get("DEFAULT")
-                        .cloned()
-                        .unwrap_or_default()
-                        .overlaid(section),
-                ))
-            },
-            Err,
-        )
+        if let Some(conflict) = &section.conflict {
+            return Err(conflict.clone());
+        }
+
+        let defaults = self.0.get("DEFAULT").cloned().unwrap_or_default();
+        Ok(Some(defaults.overlaid(section)))
     }
 }
 

@@ -28,7 +28,9 @@ pub fn profile(config: &str, credentials: &str, name: &str) -> Settings {
 /// The settings of all sections with this title. Each value is cut to its first word, which suits
 /// regions, URLs and ARNs.
 pub fn section(file: &str, title: &str) -> Settings {
-    let (mut found, mut is_inside, mut parent) = (Settings::new(), false, None);
+    let mut found = Settings::new();
+    let mut is_inside = false;
+    let mut parent = None;
     for line in Line::all(file.lines()) {
         if let Some(header) = line.header() {
             is_inside = header
@@ -36,7 +38,7 @@ pub fn section(file: &str, title: &str) -> Settings {
                 .map(|word| word.trim_matches('"'))
                 .eq(title.split_whitespace());
             parent = None;
-        } else if let Some((key, value)) = setting(line).filter(|_| is_inside) {
+        } else if is_inside && let Some((key, value)) = setting(line) {
             let value = value
                 .split_whitespace()
                 .next()
@@ -47,12 +49,11 @@ pub fn section(file: &str, title: &str) -> Settings {
             if value.is_empty() {
                 parent = parent.or(Some((key, line.indentation)));
             } else {
-                found.insert(
-                    parent
-                        .map_or_else(|| key.to_owned(), |(outer, _)| format!("{outer}.{key}"))
-                        .to_lowercase(),
-                    value.to_owned(),
-                );
+                let full_key = match parent {
+                    Some((outer, _)) => format!("{outer}.{key}"),
+                    None => key.to_owned(),
+                };
+                found.insert(full_key.to_lowercase(), value.to_owned());
             }
         }
     }

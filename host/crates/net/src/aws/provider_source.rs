@@ -36,7 +36,10 @@ impl AwsSource {
         } else {
             in_variables(config)?
         };
-        in_variables.map_or_else(|| of_profile(config, &config.profile, &[]), Ok)
+        match in_variables {
+            Some(source) => Ok(source),
+            None => of_profile(config, &config.profile, &[]),
+        }
     }
 }
 
@@ -59,10 +62,8 @@ fn in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
 
 fn keys_in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
     let get = |names| config.environment.credential(names);
-    let (id, secret) = (
-        get(&["AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"])?,
-        get(&["AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"])?,
-    );
+    let id = get(&["AWS_ACCESS_KEY_ID", "AWS_ACCESS_KEY"])?;
+    let secret = get(&["AWS_SECRET_ACCESS_KEY", "AWS_SECRET_KEY"])?;
     let token = get(&["AWS_SESSION_TOKEN"])?;
     Ok(id
         .zip(secret)
@@ -71,25 +72,26 @@ fn keys_in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
 
 /// `chain` names the profiles that lead to this one through `source_profile`.
 fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsSource, String> {
-    let (all, name) = (&profile.all, profile.name.as_str());
+    let all = &profile.all;
+    let name = profile.name.as_str();
     let keys = [&profile.credentials, &profile.config]
         .into_iter()
         .find(|section| section.get("aws_access_key_id").is_some());
     // A profile can be its own source.
     if chain.contains(&name) || chain.len() == MAX_CHAIN {
-        let keys = keys
-            .filter(|_| chain.contains(&name))
-            .ok_or_else(|| format!("source_profile forms a loop through the profile {name:?}"))?;
-        return source::keys_in(profile, keys);
+        return match keys {
+            Some(keys) if chain.contains(&name) => source::keys_in(profile, keys),
+            _ => Err(format!(
+                "source_profile forms a loop through the profile {name:?}"
+            )),
+        };
     }
     let kinds: Vec<_> = EXCLUSIVE
         .into_iter()
         .filter(|key| all.get(key).is_some())
         .collect();
-    if let Some(kind) = kinds
-        .iter()
-        .find(|kind| **kind != "credential_process")
-        .filter(|_| all.get("role_arn").is_none())
+    if all.get("role_arn").is_none()
+        && let Some(kind) = kinds.iter().find(|kind| **kind != "credential_process")
     {
         return Err(format!(
             "the profile {name:?} has {kind}, so it needs a role_arn"
@@ -127,10 +129,8 @@ fn of_source_profile(
     profile: &Profile,
     chain: &[&str],
 ) -> Result<AwsSource, String> {
-    let (name, source) = (
-        &profile.name,
-        profile.all.get("source_profile").unwrap_or_default(),
-    );
+    let name = &profile.name;
+    let source = profile.all.get("source_profile").unwrap_or_default();
     let found = config.files.profile(&source)?.ok_or_else(|| {
         format!("the source_profile {source:?} of the profile {name:?} does not exist")
     })?;
@@ -138,10 +138,8 @@ fn of_source_profile(
 }
 
 fn of_credential_source(config: &Config, profile: &Profile) -> Result<AwsSource, String> {
-    let (name, kind) = (
-        &profile.name,
-        profile.all.get("credential_source").unwrap_or_default(),
-    );
+    let name = &profile.name;
+    let kind = profile.all.get("credential_source").unwrap_or_default();
     let found = match kind.as_str() {
         "Environment" => keys_in_variables(config)?,
         "EcsContainer" => source::container(&config.environment)?,
@@ -166,7 +164,8 @@ fn of_own_login(
     profile: &Profile,
     is_selected: bool,
 ) -> Result<AwsSource, String> {
-    let (all, name) = (&profile.all, profile.name.clone());
+    let all = &profile.all;
+    let name = profile.name.clone();
     if SINGLE_SIGN_ON.iter().any(|key| all.get(key).is_some()) {
         Ok(AwsSource::SingleSignOn(source::single_sign_on(
             config, profile,

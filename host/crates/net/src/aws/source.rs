@@ -103,7 +103,8 @@ impl AwsSource {
     /// A profile in `$settings.state` works like the CLI's `--profile`: credentials in variables
     /// are ignored.
     pub fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
-        let (profile, environment) = (&config.profile, &config.environment);
+        let profile = &config.profile;
+        let environment = &config.environment;
         if !is_profile_in_settings && let Some(keys) = keys_in_variables(environment)? {
             return Ok(keys);
         }
@@ -219,10 +220,8 @@ pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource,
             check_credential(&what, &value)?;
         }
     }
-    let (id, secret) = (
-        required(profile, section, "aws_access_key_id")?,
-        required(profile, section, "aws_secret_access_key")?,
-    );
+    let id = required(profile, section, "aws_access_key_id")?;
+    let secret = required(profile, section, "aws_secret_access_key")?;
     let token = section
         .get("aws_session_token")
         .or_else(|| section.get("aws_security_token"));
@@ -330,7 +329,8 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
 
 /// The profile's own credentials, as opposed to those from a source profile.
 fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSource>, String> {
-    let (all, name) = (&profile.all, profile.name.clone());
+    let all = &profile.all;
+    let name = profile.name.clone();
     Ok(Some(if all.get("web_identity_token_file").is_some() {
         web_identity(profile)?
     } else if all.has("sso_account_id") || all.has("sso_role_name") {
@@ -352,7 +352,8 @@ fn own_credentials(config: &Config, profile: &Profile) -> Result<Option<AwsSourc
 }
 
 pub(super) fn web_identity(profile: &Profile) -> Result<AwsSource, String> {
-    let (all, setting) = (&profile.all, "web_identity_token_file");
+    let all = &profile.all;
+    let setting = "web_identity_token_file";
     let token = WebToken::File(setting, required(profile, all, setting)?);
     Ok(AwsSource::WebIdentity {
         role: Role::new(required(profile, all, "role_arn")?, all),

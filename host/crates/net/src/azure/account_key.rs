@@ -79,7 +79,8 @@ impl Login for AccountKeyLookup {
 
 impl AccountKeyLookup {
     async fn token(&self) -> Result<String, LoginFailure> {
-        let (scope, environment) = (format!("{}/.default", self.manager), &self.environment);
+        let scope = format!("{}/.default", self.manager);
+        let environment = &self.environment;
         let token = match &self.principal {
             Some(Principal::Application(application)) => {
                 let issued = application

@@ -43,9 +43,10 @@ impl Config {
     }
 
     pub(super) fn with(self, key: AzureConfigKey, value: Option<String>) -> Self {
-        value
-            .into_iter()
-            .fold(self, |config, value| Self(config.0.with_config(key, value)))
+        match value {
+            Some(value) => Self(self.0.with_config(key, value)),
+            None => self,
+        }
     }
 
     /// Whether it contains credentials, rather than only selecting the CLI or a managed identity.
@@ -58,7 +59,7 @@ impl Config {
         [Token, AccessKey, SasKey, FabricSessionToken]
             .into_iter()
             .any(has)
-            || has(ClientId) && has(AuthorityId) && (has(ClientSecret) || has(FederatedTokenFile))
+            || (has(ClientId) && has(AuthorityId) && (has(ClientSecret) || has(FederatedTokenFile)))
     }
 
     pub(super) fn credential_type(&self) -> Option<String> {
@@ -93,10 +94,11 @@ impl Config {
             ));
         }
         let environment = &network.environment;
-        if self
-            .credential_type()
-            .map_or(!self.has_credentials(), |kind| kind == "managed_identity")
-        {
+        let uses_managed_identity = match self.credential_type() {
+            Some(kind) => kind == "managed_identity",
+            None => !self.has_credentials(),
+        };
+        if uses_managed_identity {
             // `object_store` takes the secret of a managed identity from the process.
             process::check_variables(environment, &["IDENTITY_HEADER"])?;
         }

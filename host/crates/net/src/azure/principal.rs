@@ -80,13 +80,12 @@ impl Principal {
 /// A variable such as `ARM_CLIENT_ID`, or the contents of the file in `ARM_CLIENT_ID_FILE_PATH`.
 fn value_or_file(name: &str, environment: &Environment) -> Result<Option<String>, String> {
     let file = format!("{name}_FILE_PATH");
-    match (
-        environment.value(&[name]),
-        environment
-            .value(&[&file])
-            .map(|path| environment.read_named(&file, &path))
-            .transpose()?,
-    ) {
+    let in_variable = environment.value(&[name]);
+    let in_file = environment
+        .value(&[&file])
+        .map(|path| environment.read_named(&file, &path))
+        .transpose()?;
+    match (in_variable, in_file) {
         (Some(one), Some(other)) if one != other => {
             Err(format!("{name} differs from the file that {file} names"))
         }

@@ -78,9 +78,13 @@ fn permitted(
         found.retain(|address| address.ip().is_loopback());
     }
     found.retain(|address| {
-        host.check_address(address.ip(), reach != AllowedAddresses::Public)
-            .map_err(|denial| refusal = denial.into())
-            .is_ok()
+        match host.check_address(address.ip(), reach != AllowedAddresses::Public) {
+            Ok(()) => true,
+            Err(denial) => {
+                refusal = denial.into();
+                false
+            }
+        }
     });
     if found.is_empty() {
         Err(refusal)

@@ -109,12 +109,13 @@ impl Client {
         &self,
         mut request: Request<RequestBody>,
     ) -> Result<Response<Incoming>, legacy::Error> {
-        let turn = match self.dialer.may_multiplex(request.uri()) {
-            true => tokio::time::timeout(FIRST_CONNECTION, self.first_connection.acquire())
+        let turn = if self.dialer.may_multiplex(request.uri()) {
+            tokio::time::timeout(FIRST_CONNECTION, self.first_connection.acquire())
                 .await
                 .ok()
-                .and_then(Result::ok),
-            false => None,
+                .and_then(Result::ok)
+        } else {
+            None
         };
         if turn.is_none() {
             return self.pool.request(request).await;

@@ -93,12 +93,8 @@ impl Dialer {
                 connect_to_proxy(proxy, trust, &self.roots, advice).await?
             }
             Some((proxy, trust)) => {
-                tunnel(
-                    connect_to_proxy(proxy, trust, &self.roots, advice).await?,
-                    proxy,
-                    target.clone(),
-                )
-                .await?
+                let to_proxy = connect_to_proxy(proxy, trust, &self.roots, advice).await?;
+                tunnel(to_proxy, proxy, target.clone()).await?
             }
         };
         if !is_https(&target) {
@@ -108,12 +104,10 @@ impl Dialer {
                 is_http2: false,
             });
         }
-        let name = self
-            .settings
-            .tls
-            .server_name
-            .clone()
-            .map_or_else(|| server_name(&self.settings.host), Ok)?;
+        let name = match &self.settings.tls.server_name {
+            Some(name) => name.clone(),
+            None => server_name(&self.settings.host)?,
+        };
         let stream = handshake(&self.tls, name, stream, || {
             self.settings.tls.advice(&self.roots)
         })
@@ -248,11 +242,9 @@ fn tunnel(stream: Stream, proxy: &Proxy, target: Uri) -> BoxFuture<'static, Resu
             .boxed()
     } else {
         let mut headers = HeaderMap::from_iter([(USER_AGENT, DEFAULT_USER_AGENT)]);
-        headers.extend(
-            proxy
-                .authorization()
-                .map(|login| (PROXY_AUTHORIZATION, login)),
-        );
+        if let Some(login) = proxy.authorization() {
+            headers.insert(PROXY_AUTHORIZATION, login);
+        }
         Tunnel::new(proxy.uri.clone(), connected)
             .with_headers(headers)
             .oneshot(target)

@@ -32,18 +32,17 @@ impl Proxy {
         let url = proxy_url(text)
             .filter(|url| matches!(url.scheme(), "http" | "https" | "socks5" | "socks5h"))
             .ok_or(malformed)?;
-        let (name, port) = (
-            url.host_str().unwrap_or_default().trim_end_matches('.'),
-            url.port_or_known_default().unwrap_or(SOCKS_PORT),
-        );
-        let host = format!("{name}:{port}")
+        let name = url.host_str().unwrap_or_default().trim_end_matches('.');
+        let port = url.port_or_known_default().unwrap_or(SOCKS_PORT);
+        let host: Host = format!("{name}:{port}")
             .parse()
             .ok()
             .filter(|host: &Host| !host.is_wildcard())
             .ok_or(malformed)?;
-        host.address()
-            .map_or(Ok(()), |address| host.check_address(address, true))
-            .map_err(|denial| denial.to_string())?;
+        if let Some(address) = host.address() {
+            host.check_address(address, true)
+                .map_err(|denial| denial.to_string())?;
+        }
         let uri = format!("{}://{host}", url.scheme())
             .parse()
             .map_err(|_| malformed)?;
@@ -65,10 +64,8 @@ impl Proxy {
             ErrorCode::Invalid.because(format!("cannot use the proxy: {reason}"))
         })?;
         if !proxy.is_approved(grants) {
-            let (host, allow) = (
-                &proxy.host,
-                Capability::Proxy(proxy.host.clone()).allow_text(),
-            );
+            let host = &proxy.host;
+            let allow = Capability::Proxy(proxy.host.clone()).allow_text();
             return Err(ErrorCode::Denied.because(format!(
                 "the proxy {host} is not approved; add {allow} and run pravo init"
             )));
@@ -90,7 +87,8 @@ impl Proxy {
     /// The user name and password.
     pub(crate) fn login(&self) -> Option<(String, String)> {
         let decoded = |text| percent_decode_str(text).decode_utf8_lossy().into_owned();
-        let (user, password) = (self.url.username(), self.url.password());
+        let user = self.url.username();
+        let password = self.url.password();
         (!user.is_empty() || password.is_some())
             .then(|| (decoded(user), decoded(password.unwrap_or_default())))
     }
@@ -147,8 +145,10 @@ impl Proxies {
         };
         let proxy = |name| {
             // In a CGI program, whoever sends the request can set `HTTP_PROXY`.
-            let is_forged = name == "HTTP_PROXY" && environment.get("REQUEST_METHOD").is_some();
-            let value = value(name).filter(|_| !is_forged)?.trim().to_owned();
+            if name == "HTTP_PROXY" && environment.get("REQUEST_METHOD").is_some() {
+                return None;
+            }
+            let value = value(name)?.trim().to_owned();
             Some(ProxyVariable { name, value })
         };
         let [http, https] =
@@ -193,9 +193,11 @@ impl Proxies {
         let address = name.trim_matches(['[', ']']).parse::<IpAddr>();
         let is_local = name == "localhost"
             || address.is_ok_and(|address| address.is_loopback() || address.is_unspecified());
-        proxy
-            .as_ref()
-            .filter(|_| !is_local && !self.is_exception(name, port.unwrap_or(default_port)))
+        let proxy = proxy.as_ref()?;
+        if is_local || self.is_exception(name, port.unwrap_or(default_port)) {
+            return None;
+        }
+        Some(proxy)
     }
 
     /// The matcher handles domains, addresses and networks. Ports and `*.domain` are interpreted as

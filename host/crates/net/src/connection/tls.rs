@@ -248,18 +248,6 @@ impl Authorities {
                 CRYPTO.signature_verification_algorithms.all,
             )
         };
-        // webpki checks dates first. `Other` usually means that the server's certificate is marked
-        // as a CA, which is what `openssl req -x509` does.
-        let lacks_issuer = |error: &rustls::Error| {
-            matches!(
-                error,
-                rustls::Error::InvalidCertificate(
-                    CertificateError::UnknownIssuer
-                        | CertificateError::BadSignature
-                        | CertificateError::Other(_)
-                )
-            )
-        };
         let outcome = match signed_by(&self.roots) {
             Err(error)
                 if lacks_issuer(&error)
@@ -282,6 +270,21 @@ impl Authorities {
         verify_server_name(&parsed, name)?;
         Ok(ServerCertVerified::assertion())
     }
+}
+
+/// Whether verification has failed only because the certificate leads to no trusted authority.
+///
+/// webpki checks dates first. `Other` usually means that the server's certificate is marked as a
+/// CA, which is what `openssl req -x509` does.
+fn lacks_issuer(error: &rustls::Error) -> bool {
+    matches!(
+        error,
+        rustls::Error::InvalidCertificate(
+            CertificateError::UnknownIssuer
+                | CertificateError::BadSignature
+                | CertificateError::Other(_)
+        )
+    )
 }
 
 #[derive(Debug)]

@@ -67,7 +67,9 @@ impl Authenticator {
         if let Some(outcome) = state.reusable(refused) {
             return outcome;
         }
-        state.is_rejected |= refused.is_some() && refused == state.credential.as_deref();
+        if refused.is_some() && refused == state.credential.as_deref() {
+            state.is_rejected = true;
+        }
         let mut lap = None;
         loop {
             let error = match self.attempt(context).await {
@@ -76,10 +78,12 @@ impl Authenticator {
             };
             let is_first = state.waiting_since.is_none();
             let wait = state.wait_limit(&error, context.limits);
-            let Some(limit) = wait.filter(|_| context.interrupted().now_or_never().is_none())
-            else {
+            let Some(limit) = wait else {
                 return state.fail(error);
             };
+            if context.interrupted().now_or_never().is_some() {
+                return state.fail(error);
+            }
             if is_first {
                 let text = format!("Waiting up to {}s: {error}", limit.as_secs());
                 context.sources.waits.announce(&text);
@@ -125,11 +129,14 @@ impl CredentialOrigin {
     fn describe(&self) -> String {
         match self {
             Self::Granted(grants) => {
-                let logins = grants.iter().flat_map(|grant| {
-                    let names = grant.terms().credential_names();
-                    names.map(move |name| format!("{grant} with {name}"))
-                });
-                Vec::from_iter(logins).join(" and ")
+                let logins: Vec<_> = grants
+                    .iter()
+                    .flat_map(|grant| {
+                        let names = grant.terms().credential_names();
+                        names.map(move |name| format!("{grant} with {name}"))
+                    })
+                    .collect();
+                logins.join(" and ")
             }
             Self::Cluster(cluster) => format!("{} with your kubeconfig", cluster.host),
         }
@@ -169,7 +176,10 @@ impl LoginState {
 
     /// How long requests wait for this outage in all. `None` if they wait no longer.
     fn wait_limit(&mut self, error: &Error, limits: &Limits) -> Option<Duration> {
-        let outage = error.outage().filter(|_| self.still_valid().is_none())?;
+        let outage = error.outage()?;
+        if self.still_valid().is_some() {
+            return None;
+        }
         let factor = match outage {
             _ if self.credential.is_some() => RENEWAL_TIME_FACTOR,
             Outage::Busy => 1,

@@ -164,11 +164,13 @@ impl GatewayAccess<'_> {
             .iter()
             .map(|(name, value)| (name.to_string(), value.as_bytes().to_vec()))
             .collect();
-        (request.body, request.retry) = (Body::Bytes(body.into()), true);
+        request.body = Body::Bytes(body.into());
+        request.retry = true;
         // The operator's variables or an approved setting have chosen the server, and a VPC
         // endpoint has a private address.
         let mut terms = self.grant.terms().clone();
-        (terms.private, terms.plain_http) = (true, is_plain);
+        terms.private = true;
+        terms.plain_http = is_plain;
         if terms.authority.is_none() {
             request.tls = self.tls.clone();
         }

@@ -44,10 +44,9 @@ impl CredentialFiles {
                 .authorities
                 .extend(terms.authority.iter().filter_map(file));
             if let Some(login) = terms.provider_login() {
-                login
-                    .settings
-                    .iter()
-                    .for_each(|(name, value)| files.add_setting(name, value, root, environment));
+                for (name, value) in &login.settings {
+                    files.add_setting(name, value, root, environment);
+                }
             }
             for source in terms.sources() {
                 if let SecretSource::Command(words) = source {
@@ -76,16 +75,13 @@ impl CredentialFiles {
         }
         if let Secret::Aws(login) = &login.secret {
             files.secrets.extend(login.token_file());
-            login
-                .source
-                .command()
-                .into_iter()
-                .for_each(|words| files.add_command(&words, root, root, environment));
+            if let Some(words) = login.source.command() {
+                files.add_command(&words, root, root, environment);
+            }
         }
-        login
-            .cluster()
-            .into_iter()
-            .for_each(|context| files.add_cluster(context, root, environment));
+        if let Some(context) = login.cluster() {
+            files.add_cluster(context, root, environment);
+        }
         files
     }
 
@@ -173,7 +169,7 @@ pub fn paths_in(text: &str, directory: &Path, environment: &Environment) -> Vec<
         .collect();
     let existing = |name: &str| {
         Some(locate(name, directory, environment))
-            .filter(|path| path.is_file() || path.is_dir() && name.contains('/'))
+            .filter(|path| path.is_file() || (path.is_dir() && name.contains('/')))
     };
     names.into_iter().filter_map(existing).collect()
 }

@@ -51,12 +51,10 @@ impl GithubApp {
             ("authorization", format!("Bearer {jwt}")),
             ("accept", "application/vnd.github+json".to_owned()),
         ];
-        (request.headers, request.retry) = (
-            headers
-                .map(|(name, value)| (name.to_owned(), value.into()))
-                .into(),
-            true,
-        );
+        request.headers = headers
+            .map(|(name, value)| (name.to_owned(), value.into()))
+            .into();
+        request.retry = true;
         // The grant may be that of the host for uploads.
         let server = self.server.with_terms(grant.terms().clone());
         let response = context
@@ -66,7 +64,12 @@ impl GithubApp {
             .map_err(|error| failed(&error.message).with_outage(Outage::of_error(&error)))?;
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let text = |name| answer.get(name).and_then(Value::as_str);
-        let Some(token) = text("token").filter(|_| response.is_success()) else {
+        let token = if response.is_success() {
+            text("token")
+        } else {
+            None
+        };
+        let Some(token) = token else {
             let reason = without_login(text("message").unwrap_or("it gave no reason"), [&jwt]);
             return Err(failed(&format!(
                 "it answered {} without a token: {}",

@@ -72,10 +72,10 @@ impl Login {
             Secret::Vault(vault) => vault.add_to(resolved, grant, &self.tls, context).await,
             // As with kubectl, a server without TLS gets no credentials.
             Secret::Cluster(cluster) if cluster.server.scheme() != "https" => Ok(()),
-            Secret::Cluster(cluster) => cluster
-                .login(context.sources, context.limits)
-                .await
-                .map(|login| *resolved = login),
+            Secret::Cluster(cluster) => {
+                *resolved = cluster.login(context.sources, context.limits).await?;
+                Ok(())
+            }
         }
     }
 

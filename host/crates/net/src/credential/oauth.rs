@@ -86,10 +86,8 @@ impl<'a> TokenRequest<'a> {
         if let Some(id) = &grant.key_id {
             key.id = Some(self.value("key ID", id).await?);
         }
-        let (mut claims, scope) = (
-            Map::from_iter([("aud".to_owned(), url.into())]),
-            grant.scopes.join(" "),
-        );
+        let mut claims = Map::from_iter([("aud".to_owned(), url.into())]);
+        let scope = grant.scopes.join(" ");
         for (name, value) in &grant.claims {
             claims.insert(name.clone(), self.value("claim", value).await?.into());
         }
@@ -129,9 +127,9 @@ impl<'a> TokenRequest<'a> {
         let (token, lifetime) = self
             .token(&response)
             .map_err(|reason| failed(&reason).with_outage(Outage::of_status(response.status)))?;
-        self.secrets
-            .iter()
-            .for_each(|secret| credential.hide(secret));
+        for secret in &self.secrets {
+            credential.hide(secret);
+        }
         credential.expire(lifetime.and_then(|lifetime| asked_at.checked_add(lifetime)));
         credential.bearer(&token)
     }

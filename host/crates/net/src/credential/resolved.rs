@@ -111,8 +111,9 @@ impl ResolvedCredential {
         self.hide(&keys.secret_access_key);
         self.hide(keys.session_token.as_deref().unwrap_or_default());
         self.hide(&format!("{}/", keys.access_key_id));
-        self.hidden_in_errors
-            .extend(Some(keys.access_key_id.clone()).filter(|id| id.len() >= MIN_HIDDEN));
+        if keys.access_key_id.len() >= MIN_HIDDEN {
+            self.hidden_in_errors.push(keys.access_key_id.clone());
+        }
         self.signer = Some(Signer::new(keys));
     }
 
@@ -136,8 +137,9 @@ impl ResolvedCredential {
 /// Two credentials are equal if a server cannot tell them apart.
 impl PartialEq for ResolvedCredential {
     fn eq(&self, other: &Self) -> bool {
-        (&self.headers, &self.identity, &self.signer)
-            == (&other.headers, &other.identity, &other.signer)
+        self.headers == other.headers
+            && self.identity == other.identity
+            && self.signer == other.signer
     }
 }
 

@@ -57,7 +57,8 @@ impl Stopwatch {
         limit: Duration,
         future: impl Future<Output = T>,
     ) -> Option<T> {
-        let (start, before) = (Instant::now(), self.elapsed());
+        let start = Instant::now();
+        let before = self.elapsed();
         let deadline = start.checked_add(limit).map(|end| (end, before));
         let mut future = std::pin::pin!(DEADLINE.scope(deadline, future));
         let mut left = limit;

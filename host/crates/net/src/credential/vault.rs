@@ -56,9 +56,9 @@ impl VaultLogin {
         context: CredentialContext<'_>,
     ) -> Result<(), Error> {
         // These are not masked, because Vault does not echo them and they may be ordinary words.
-        self.headers
-            .iter()
-            .try_for_each(|(name, value)| resolved.header(name, value))?;
+        for (name, value) in &self.headers {
+            resolved.header(name, value)?;
+        }
         let Some(token) = &self.token else {
             return Ok(());
         };

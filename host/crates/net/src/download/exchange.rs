@@ -122,11 +122,9 @@ impl Client {
             if is_transient(response.status()) {
                 return Err(transient(&response).at(response.url(), &request.url));
             }
-            let (status, url, headers) = (
-                response.status(),
-                response.url().clone(),
-                response.headers().clone(),
-            );
+            let status = response.status();
+            let url = response.url().clone();
+            let headers = response.headers().clone();
             let body = if status.is_success() {
                 let mut body = new_body()
                     .map_err(|error| failed(format!("cannot store the answer: {error}")))?;
@@ -158,7 +156,8 @@ impl Client {
         client: &blocking::Client,
         request: &Request,
     ) -> Result<(Response, bool), FailedAttempt> {
-        let (mut url, mut is_at_origin) = (request.url.clone(), true);
+        let mut url = request.url.clone();
+        let mut is_at_origin = true;
         for _ in 0..=MAX_REDIRECTS {
             let response = self
                 .send_once(client, request, url.clone(), is_at_origin)
@@ -192,7 +191,7 @@ impl Client {
         for (name, value) in &request.headers {
             builder = builder.header(*name, value);
         }
-        if let Some(authorization) = request.authorization.as_ref().filter(|_| is_at_origin) {
+        if is_at_origin && let Some(authorization) = &request.authorization {
             let mut value = HeaderValue::from_str(authorization)
                 .map_err(|_| failed("the token has characters that a header cannot have"))?;
             value.set_sensitive(true);
@@ -220,10 +219,11 @@ impl Client {
         request: &Request,
         into: &mut impl Write,
     ) -> Result<(), FailedAttempt> {
-        let announced = response
-            .content_length()
-            .filter(|_| request.method != Method::HEAD)
-            .unwrap_or(0);
+        let announced = if request.method == Method::HEAD {
+            0
+        } else {
+            response.content_length().unwrap_or(0)
+        };
         let mut body = self
             .paced(response)
             .take(request.max_bytes.saturating_add(1));

@@ -302,7 +302,8 @@ impl Client {
         request: impl Fn(Url) -> RequestBuilder,
     ) -> Result<Response, FailedAttempt> {
         let failed = |reason: &str| FailedAttempt::Final(Error::Other(reason.to_owned()));
-        let (mut next, mut is_at_origin) = (url.clone(), true);
+        let mut next = url.clone();
+        let mut is_at_origin = true;
         for _ in 0..=MAX_REDIRECTS {
             is_at_origin &= next.origin() == url.origin();
             let request = if is_at_origin {
@@ -314,11 +315,8 @@ impl Client {
                 .send()
                 .map_err(|error| self.interrupted(&error.without_url()).at(&next, url))?;
             let Some(target) = redirect_target(&response) else {
-                return successful(
-                    response,
-                    has_login(url) || !matches!(authorization, Authorization::None),
-                )
-                .map_err(|failed| failed.at(&next, url));
+                let had_login = has_login(url) || !matches!(authorization, Authorization::None);
+                return successful(response, had_login).map_err(|failed| failed.at(&next, url));
             };
             if is_https(response.url()) && !is_https(&target) {
                 return Err(failed("it redirects from https to another scheme"));
@@ -385,10 +383,11 @@ fn next_link(headers: &HeaderMap) -> Option<String> {
 }
 
 fn redirect_target(response: &Response) -> Option<Url> {
-    let location = response
-        .headers()
-        .get(LOCATION)
-        .filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
+    if !matches!(response.status().as_u16(), 301..=303 | 307 | 308) {
+        return None;
+    }
+
+    let location = response.headers().get(LOCATION)?;
     response
         .url()
         .join(str::from_utf8(location.as_bytes()).ok()?)

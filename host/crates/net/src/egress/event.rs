@@ -17,8 +17,10 @@ pub(super) struct PendingEvent<'a> {
     shown: &'a str,
     action: Option<String>,
     kind: Kind,
-    /// The host, once it is known to be granted, and whether its grant names it.
-    host: Option<(Host, bool)>,
+    /// The host, once it is known to be granted.
+    host: Option<Host>,
+    /// Whether the host is granted by its name, rather than by a wildcard.
+    is_host_named: bool,
     outcome: String,
 }
 
@@ -31,26 +33,26 @@ impl<'a> PendingEvent<'a> {
             action: None,
             kind: Kind::Read,
             host: None,
+            is_host_named: false,
             outcome: "no response".to_owned(),
         }
     }
 
     /// Notes that the policy has let the request pass.
     pub(super) fn admit(&mut self, request: &CheckedRequest) {
-        self.admit_as(
-            if request.is_read {
-                Kind::Read
-            } else {
-                Kind::Write
-            },
-            &request.route,
-            &request.host,
-        );
+        let kind = if request.is_read {
+            Kind::Read
+        } else {
+            Kind::Write
+        };
+        self.admit_as(kind, &request.route, &request.host);
         self.action.clone_from(&request.aws_action);
     }
 
     pub(super) fn admit_as(&mut self, kind: Kind, route: &Route, host: &Host) {
-        (self.kind, self.host) = (kind, Some((host.clone(), !route.host.is_wildcard())));
+        self.kind = kind;
+        self.host = Some(host.clone());
+        self.is_host_named = !route.host.is_wildcard();
     }
 
     /// Records the outcome, and completes the advice of an error.
@@ -63,8 +65,9 @@ impl<'a> PendingEvent<'a> {
         match &outcome {
             Ok(value) => self.outcome = describe(value),
             Err(error) if error.is_refusal() => {
-                (self.kind, self.action, self.outcome) =
-                    (Kind::Refused, None, error.message.clone())
+                self.kind = Kind::Refused;
+                self.action = None;
+                self.outcome = error.message.clone();
             }
             Err(error) => {
                 self.outcome = format!(
@@ -87,7 +90,7 @@ impl<'a> PendingEvent<'a> {
                     .extend(advice.map(|advice| format!(", as in {advice}")));
             }
             // The grant has to repeat the credential, which the operator may never have written.
-            (Some(Cause::UnknownAuthority), Some((host, _)))
+            (Some(Cause::UnknownAuthority), Some(host))
                 if grants.grant_for(host).is_ok_and(|grant| {
                     let terms = grant.terms();
                     terms.authority.is_none() && terms.provider_login().is_none()
@@ -112,13 +115,15 @@ impl Drop for PendingEvent<'_> {
             return;
         };
         let (method, target) = self.shown.split_once(' ').unwrap_or(("", self.shown));
+        let is_approved = (self.is_host_named && self.kind != Kind::Refused)
+            || self.egress.is_granted_by_name(target);
         let occurrence = Occurrence {
             kind: self.kind,
             operation: self.action.as_deref().unwrap_or(method),
-            target: match self.host {
-                Some((_, true)) if self.kind != Kind::Refused => Target::Approved(target),
-                _ if self.egress.is_granted_by_name(target) => Target::Approved(target),
-                _ => Target::Address(target),
+            target: if is_approved {
+                Target::Approved(target)
+            } else {
+                Target::Address(target)
             },
             outcome: &self.outcome,
         };
@@ -126,19 +131,21 @@ impl Drop for PendingEvent<'_> {
     }
 }
 
+/// The host and port of a URL, if the URL starts with exactly its origin and a slash.
+fn origin_host(shown: &str) -> Option<Host> {
+    let url = url::Url::parse(shown).ok()?;
+    shown
+        .strip_prefix(&url.origin().ascii_serialization())?
+        .strip_prefix('/')?;
+    format!("{}:{}", url.host_str()?, url.port_or_known_default()?)
+        .parse()
+        .ok()
+}
+
 impl Egress {
     /// Whether a URL starts with nothing but a host and port that are in the lock file.
     fn is_granted_by_name(&self, shown: &str) -> bool {
-        let host = || {
-            let url = url::Url::parse(shown).ok()?;
-            shown
-                .strip_prefix(&url.origin().ascii_serialization())?
-                .strip_prefix('/')?;
-            format!("{}:{}", url.host_str()?, url.port_or_known_default()?)
-                .parse::<Host>()
-                .ok()
-        };
-        host().is_some_and(|host| {
+        origin_host(shown).is_some_and(|host| {
             self.configured()
                 .grant_for(&host)
                 .is_ok_and(|grant| !grant.is_wildcard())
@@ -148,6 +155,7 @@ impl Egress {
     /// Records a refusal that is not the outcome of a request.
     pub(crate) fn record_refusal(&self, caller: &Caller, shown: &str, reason: &str) {
         let mut event = PendingEvent::new(self, caller, shown);
-        (event.kind, event.outcome) = (Kind::Refused, reason.to_owned());
+        event.kind = Kind::Refused;
+        event.outcome = reason.to_owned();
     }
 }

@@ -194,10 +194,8 @@ impl fmt::Debug for Egress {
 impl Egress {
     /// Access to the hosts in `grants`. `name` identifies the provider in logs.
     pub fn new(network: Arc<Network>, name: &str, grants: Grants, limits: Limits) -> Self {
-        let (configured, connections) = (
-            Mutex::new(Arc::new(grants.clone())),
-            Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS)),
-        );
+        let configured = Mutex::new(Arc::new(grants.clone()));
+        let connections = Arc::new(Semaphore::new(tcp::MAX_CONNECTIONS));
         Self {
             network,
             name: name.to_owned(),
@@ -247,11 +245,12 @@ impl Egress {
     /// The message for a denial, with the grants that would allow the request.
     pub(crate) fn explain(&self, denial: &Denial) -> String {
         let environment = &self.network.sources.environment;
-        let variables = self
+        let variables: Vec<_> = self
             .visible_variables
             .iter()
-            .filter_map(|name| Some((name.as_str(), environment.text(name)?)));
-        denial.explain(&self.configured(), &Vec::from_iter(variables))
+            .filter_map(|name| Some((name.as_str(), environment.text(name)?)))
+            .collect();
+        denial.explain(&self.configured(), &variables)
     }
 
     /// The environment of a component: its granted variables, and placeholders in those of its credentials.
@@ -274,7 +273,9 @@ impl Egress {
             let value = environment
                 .get(name.as_str())
                 .and_then(|value| value.to_str());
-            variables.extend(value.map(|value| (name.to_string(), value.to_owned())));
+            if let Some(value) = value {
+                variables.insert(name.to_string(), value.to_owned());
+            }
         }
         variables.extend(self.placeholders.variables(environment));
         variables
@@ -389,10 +390,8 @@ impl Egress {
 
     /// The ports of the granted hosts and of the selected cluster.
     pub(crate) fn ports(&self) -> BTreeSet<u16> {
-        let (grants, cluster) = (
-            self.configured(),
-            self.cluster().map(|cluster| cluster.host),
-        );
+        let grants = self.configured();
+        let cluster = self.cluster().map(|cluster| cluster.host);
         grants
             .net
             .iter()
@@ -427,18 +426,21 @@ impl Egress {
             .as_ref()
             .filter(|route| !host.terms().tcp && route.host.includes(host))
         {
-            host.address()
-                .map_or(Ok(()), |address| host.check_address(address, true))?;
+            if let Some(address) = host.address() {
+                host.check_address(address, true)?;
+            }
             return Ok(route.clone());
         }
-        let (grant, all): (_, Vec<_>) = (
-            grants.grant_for(host)?,
-            grants.grants_for(host)?.into_iter().cloned().collect(),
-        );
-        let login = self.login.as_ref().filter(|_| {
-            all.iter()
-                .any(|grant| grant.terms().provider_login().is_some())
-        });
+        let grant = grants.grant_for(host)?;
+        let all: Vec<_> = grants.grants_for(host)?.into_iter().cloned().collect();
+        let needs_login = all
+            .iter()
+            .any(|grant| grant.terms().provider_login().is_some());
+        let login = if needs_login {
+            self.login.as_ref()
+        } else {
+            None
+        };
         let routes = if login.is_some() {
             &self.login_routes
         } else {

@@ -25,6 +25,7 @@ use crate::error::{Cause, Error, ErrorCode};
 use pravo_model::text::one_line;
 
 const IDENTITY: &str = "identity";
+const MAX_METHOD: usize = 32;
 const MAX_URL: usize = 32 << 10;
 
 /// The first line of a provider's authorities if they add to the system's. PEM allows such text.
@@ -58,7 +59,10 @@ pub(super) struct CheckedRequest {
 impl CheckedRequest {
     /// The time until the provider's deadline, if it has set one at `start`.
     pub(super) fn time_left(&self, start: Instant) -> Option<Duration> {
-        let total = self.timeout.filter(|_| self.timeout_is_total)?;
+        if !self.timeout_is_total {
+            return None;
+        }
+        let total = self.timeout?;
         // Whole milliseconds read better in a message.
         let spent = u64::try_from(start.elapsed().as_millis()).unwrap_or(u64::MAX);
         Some(total.saturating_sub(Duration::from_millis(spent)))
@@ -70,16 +74,17 @@ impl CheckedRequest {
         egress: &Egress,
         identity: Option<Identity>,
     ) -> Result<ConnectionSettings, Error> {
-        let (network, cluster) = (&egress.network, self.route.cluster.as_ref());
+        let network = &egress.network;
+        let cluster = self.route.cluster.as_ref();
         let trust = self.route.trust(&network.sources, &egress.limits).await?;
         let proxy = self.proxy(egress, &trust)?;
+        // HTTP/2 takes the host from the URL alone.
+        let is_host_from_url = self
+            .headers
+            .get(header::HOST)
+            .is_none_or(|host| host == self.url.authority());
         let mut tls = TlsSettings {
-            // HTTP/2 takes the host from the URL alone.
-            protocols: if self
-                .headers
-                .get(header::HOST)
-                .is_none_or(|host| host == self.url.authority())
-            {
+            protocols: if is_host_from_url {
                 &[HTTP2, HTTP1]
             } else {
                 &[HTTP1]
@@ -90,13 +95,14 @@ impl CheckedRequest {
             identity,
         };
         if let Some(own) = &self.tls {
-            (tls.trust, tls.identity) = (own_trust(own), own.identity.clone());
+            tls.trust = own_trust(own);
+            tls.identity = own.identity.clone();
         }
-        if let Some(name) = self
-            .tls
-            .as_ref()
-            .map_or(&self.route.login_server_name, |own| &own.server_name)
-        {
+        let server_name = match &self.tls {
+            Some(own) => &own.server_name,
+            None => &self.route.login_server_name,
+        };
+        if let Some(name) = server_name {
             tls.server_name = Some(name.clone().try_into().map_err(|_| {
                 ErrorCode::Invalid.because("the TLS server name is not a host name")
             })?);
@@ -131,16 +137,15 @@ impl CheckedRequest {
                     .approved(self.url.scheme(), &self.host, &egress.grants)?
             }
         };
-        Ok(proxy.map(|proxy| {
-            (
-                proxy,
-                if *trust == Trust::Unverified {
-                    Trust::System
-                } else {
-                    trust.clone().with_system()
-                },
-            )
-        }))
+        let Some(proxy) = proxy else {
+            return Ok(None);
+        };
+        let proxy_trust = if *trust == Trust::Unverified {
+            Trust::System
+        } else {
+            trust.clone().with_system()
+        };
+        Ok(Some((proxy, proxy_trust)))
     }
 }
 
@@ -181,14 +186,14 @@ impl CheckedTcp {
 
 pub(super) fn own_trust(own: &TlsOptions) -> Trust {
     if own.insecure {
-        Trust::Unverified
-    } else {
-        own.roots
-            .as_deref()
-            .map_or(Trust::System, |pem| match pem.strip_prefix(WITH_SYSTEM) {
-                Some(added) => Trust::SystemAnd(added.into()),
-                None => Trust::Only(pem.into()),
-            })
+        return Trust::Unverified;
+    }
+    let Some(pem) = own.roots.as_deref() else {
+        return Trust::System;
+    };
+    match pem.strip_prefix(WITH_SYSTEM) {
+        Some(added) => Trust::SystemAnd(added.into()),
+        None => Trust::Only(pem.into()),
     }
 }
 
@@ -291,22 +296,23 @@ fn check_within(
         body: bytes,
     };
     wire.check_sendable()?;
-    let of_host = grants
-        .grants_for(&host)
-        .ok()
-        .filter(|_| route.cluster.is_none());
+    let host_grants = if route.cluster.is_none() {
+        grants.grants_for(&host).unwrap_or_default()
+    } else {
+        Vec::new()
+    };
     let substitution = egress.placeholders.substitute(
         grants,
-        &of_host.unwrap_or_default(),
+        &host_grants,
         &wire,
         &headers,
         url.scheme() == "http",
         egress.is_played(),
     )?;
     // An approved login counts as a read.
-    let with_login = substitution.login.as_ref().map(|(rule, _)| {
+    let with_login = substitution.login.as_ref().map(|login| {
         let mut grants = grants.clone();
-        grants.reads.insert(rule.clone());
+        grants.reads.insert(login.rule.clone());
         grants
     });
     if with_login.is_some() && request.save_to.is_some() {
@@ -328,17 +334,7 @@ fn check_within(
         }
         verdict => verdict.is_ok(),
     };
-    if let Err(mut denial) = wire.check_listed(grants) {
-        if let Some(recorder) = egress.recorder() {
-            recorder.note_unlisted(&wire, &denial, is_read);
-            if let Denial::Unlisted(_, rule) = &mut denial
-                && let Some(public) = recorder.public_rule(rule)
-            {
-                *rule = public;
-            }
-        }
-        return Err(denial.into());
-    }
+    check_listed(egress, grants, &wire, is_read)?;
     let aws_action = aws_scope.as_ref().and_then(|_| wire.aws_action(grants));
     if let Some(recorder) = egress.recorder() {
         // No list applies to pravo's own requests for tokens, which have grants of their own.
@@ -384,11 +380,34 @@ fn check_within(
     })
 }
 
+/// Checks a request against the lists of requests in its host's grants. A refusal is recorded, and
+/// the rule that the error suggests gets wildcards for the secrets in its path.
+fn check_listed(
+    egress: &Egress,
+    grants: &Grants,
+    request: &HttpRequest<'_>,
+    is_read: bool,
+) -> Result<(), Error> {
+    let Err(mut denial) = request.check_listed(grants) else {
+        return Ok(());
+    };
+
+    if let Some(recorder) = egress.recorder() {
+        recorder.note_unlisted(request, &denial, is_read);
+        if let Denial::Unlisted(_, rule) = &mut denial
+            && let Some(public) = recorder.public_rule(rule)
+        {
+            *rule = public;
+        }
+    }
+    Err(denial.into())
+}
+
 fn parse_method(text: &str) -> Result<Method, Error> {
-    text.parse()
-        .ok()
-        .filter(|_| text.len() <= 32)
-        .ok_or_else(|| ErrorCode::Invalid.because("the method is malformed"))
+    match text.parse() {
+        Ok(method) if text.len() <= MAX_METHOD => Ok(method),
+        _ => Err(ErrorCode::Invalid.because("the method is malformed")),
+    }
 }
 
 fn parse_target(text: &str) -> Result<(Url, Host), Error> {
@@ -421,12 +440,12 @@ fn parse_headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
         };
         // The client sets these headers itself, because it frames the body and must be able to
         // decode the response.
-        let is_clients = match name {
+        let is_set_by_client = match name {
             header::CONTENT_LENGTH | header::CONNECTION => true,
             header::ACCEPT_ENCODING => decodes && value != IDENTITY,
             _ => false,
         };
-        if !is_clients {
+        if !is_set_by_client {
             headers.append(name, value);
         }
     }

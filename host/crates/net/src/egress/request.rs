@@ -62,10 +62,11 @@ pub(super) fn assemble(
         .headers
         .as_ref()
         .unwrap_or(&request.headers);
-    let (mut url, mut headers) = (request.url.clone(), headers.clone());
+    let mut url = request.url.clone();
+    let mut headers = headers.clone();
     headers.extend(credential.headers.clone());
     if let Some(length) = length
-        .filter(|length| *length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH"))
+        && (length > 0 || matches!(request.method.as_str(), "POST" | "PUT" | "PATCH"))
     {
         headers.insert(CONTENT_LENGTH, length.into());
     }

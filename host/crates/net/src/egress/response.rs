@@ -61,7 +61,9 @@ impl<'b> BudgetShare<'b> {
     }
 
     fn take(&mut self, bytes: u64) -> Result<(), Error> {
-        self.budget.take(bytes).map(|()| self.taken += bytes)
+        self.budget.take(bytes)?;
+        self.taken += bytes;
+        Ok(())
     }
 
     pub(super) fn keep(mut self) {

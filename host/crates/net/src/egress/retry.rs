@@ -38,7 +38,8 @@ impl Retries {
         let wait = asked.unwrap_or_else(|| {
             (FIRST_BACKOFF * (1 << self.attempts)).mul_f32(0.5 + fastrand::f32())
         });
-        (self.attempts, self.waited) = (self.attempts + 1, self.waited.saturating_add(wait));
+        self.attempts += 1;
+        self.waited = self.waited.saturating_add(wait);
         (self.attempts < MAX_ATTEMPTS && self.waited <= MAX_TOTAL_WAIT).then_some(wait)
     }
 
@@ -80,11 +81,7 @@ pub enum Effect {
 /// What a write may have changed. A gateway answers 408, 499, 502 or 504 if it did not get an answer
 /// itself.
 pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
-    match outcome
-        .as_ref()
-        .map(|response| response.status)
-        .map_err(|error| error.code)
-    {
+    match status_or_code(outcome) {
         Ok(408 | 499 | 502 | 504)
         | Err(ErrorCode::Lost | ErrorCode::Timeout | ErrorCode::Incomplete) => Effect::Unanswered,
         // 302 and 303 can lead to what a POST has created.
@@ -98,17 +95,20 @@ pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
 pub(super) fn may_repeat(request: &CheckedRequest, outcome: &Result<Response, Error>) -> bool {
     let is_idempotent = request.is_read || request.method.is_idempotent();
     request.retry
-        && match outcome
-            .as_ref()
-            .map(|response| response.status)
-            .map_err(|error| error.code)
-        {
+        && match status_or_code(outcome) {
             Err(ErrorCode::Connect) => true,
             Ok(500 | 502 | 503 | 504) | Err(ErrorCode::Lost | ErrorCode::Incomplete) => {
                 is_idempotent
             }
             _ => false,
         }
+}
+
+fn status_or_code(outcome: &Result<Response, Error>) -> Result<u16, ErrorCode> {
+    match outcome {
+        Ok(response) => Ok(response.status),
+        Err(error) => Err(error.code),
+    }
 }
 
 /// Whether a server has turned a request away because it gets too many. Some use 403 for that.
@@ -118,30 +118,19 @@ pub(super) fn is_rate_limit(response: &Response) -> bool {
 
 /// The delay that an error response asks for.
 pub(super) fn asked_wait(response: &Response) -> Option<Duration> {
-    retry_after(
-        response
-            .header("retry-after")
-            .filter(|_| response.status >= 400)?,
-        SystemTime::now(),
-    )
+    if response.status < 400 {
+        return None;
+    }
+    retry_after(response.header("retry-after")?, SystemTime::now())
 }
 
 /// Parses a `Retry-After` header, which is a number of seconds or a date.
 fn retry_after(value: &str, now: SystemTime) -> Option<Duration> {
-    let date = || {
-        Some(
-            httpdate::parse_http_date(value)
-                .ok()?
-                .duration_since(now)
-                .unwrap_or_default(),
-        )
-    };
-    value
-        .trim()
-        .parse()
-        .ok()
-        .map(Duration::from_secs)
-        .or_else(date)
+    if let Ok(seconds) = value.trim().parse() {
+        return Some(Duration::from_secs(seconds));
+    }
+    let date = httpdate::parse_http_date(value).ok()?;
+    Some(date.duration_since(now).unwrap_or_default())
 }
 
 #[cfg(test)]

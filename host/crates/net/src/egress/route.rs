@@ -88,10 +88,12 @@ impl Route {
     /// The addresses that a connection may go to. `is_plain_http` is whether it carries HTTP
     /// without TLS.
     pub(super) fn reach(&self, is_plain_http: bool) -> AllowedAddresses {
-        match self.allows_private() {
-            true if is_plain_http && self.host.terms().plain_http => AllowedAddresses::Loopback,
-            true => AllowedAddresses::Private,
-            false => AllowedAddresses::Public,
+        if !self.allows_private() {
+            AllowedAddresses::Public
+        } else if is_plain_http && self.host.terms().plain_http {
+            AllowedAddresses::Loopback
+        } else {
+            AllowedAddresses::Private
         }
     }
 
@@ -116,13 +118,11 @@ impl Route {
     /// What to do if the server is not trusted. A Terraform provider may have a setting for that.
     pub(super) fn authority_advice(&self, egress: &Egress) -> &'static str {
         let terms = self.host.terms();
+        if !egress.is_behind_gateway || self.cluster.is_some() || terms.authority.is_some() {
+            return "check the authority in $allow or in the kubeconfig";
+        }
+
         match self.login_service {
-            _ if !egress.is_behind_gateway
-                || self.cluster.is_some()
-                || terms.authority.is_some() =>
-            {
-                "check the authority in $allow or in the kubeconfig"
-            }
             Some(Service::Aws) => "check AWS_CA_BUNDLE or the setting custom_ca_bundle",
             Some(Service::Vault) => "check VAULT_CACERT or the setting ca_cert_file",
             _ => {

@@ -55,10 +55,8 @@ impl<'a> Sender<'a> {
     /// Starts a batch that continues from an earlier usage.
     pub fn new(egress: &'a Egress, caller: impl Into<Caller>, usage: Usage) -> Self {
         let budget = |limit, used| Budget::new(&egress.limits, limit, used);
-        let (written, created) = (
-            budget(Limit::Written, usage.written),
-            budget(Limit::Files, usage.created),
-        );
+        let written = budget(Limit::Written, usage.written);
+        let created = budget(Limit::Files, usage.created);
         Self {
             egress,
             caller: caller.into(),
@@ -120,11 +118,13 @@ impl<'a> Sender<'a> {
                 self.note_effect(&request, retry::effect(&outcome));
             }
             let mut response = outcome?;
-            if let Some(file) = file.filter(|_| response.is_success()) {
+            if let Some(file) = file
+                && response.is_success()
+            {
                 let body = std::mem::take(&mut response.body);
                 self.written.take(body.len() as u64)?;
-                self.created
-                    .take(blocking(move || file.commit(&body).map_err(file_error)).await?)?;
+                let created = blocking(move || file.commit(&body).map_err(file_error)).await?;
+                self.created.take(created)?;
             }
             Ok(response)
         }
@@ -206,7 +206,11 @@ impl<'a> Sender<'a> {
                 dialer.dial(uri(&request.url)?),
             )
             .await;
-        let outcome = probe.chain().map_or_else(|| ended.map(|_| Vec::new()), Ok);
+        // The probe aborts the handshake once it has the chain, so an error matters only without one.
+        let outcome = match probe.chain() {
+            Some(chain) => Ok(chain),
+            None => ended.map(|_| Vec::new()),
+        };
         self.log(shown, None, outcome.as_ref().err(), time);
         outcome
     }
@@ -225,10 +229,8 @@ impl<'a> Sender<'a> {
         error: Option<&Error>,
         time: Duration,
     ) {
-        let (status, error) = (
-            response.map(|response| response.status),
-            error.map(|error| &error.message),
-        );
+        let status = response.map(|response| response.status);
+        let error = error.map(|error| &error.message);
         tracing::info!(target: "http", provider = %self.egress.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
     }
 
@@ -237,7 +239,8 @@ impl<'a> Sender<'a> {
         request: &CheckedRequest,
         shown: &str,
     ) -> Result<Response, Error> {
-        let (mut retries, start) = (Retries::default(), Instant::now());
+        let mut retries = Retries::default();
+        let start = Instant::now();
         let pause = self.throttle(&request.host).pause_left();
         if !pause.is_zero() {
             let pause = pause + retries.stagger();
@@ -266,11 +269,14 @@ impl<'a> Sender<'a> {
                 .await;
             self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
             self.note_effect(request, retry::effect(&outcome));
-            if !self
+            let will_retry = self
                 .await_retry(request, &credential, &outcome, &mut retries, start)
-                .await?
-            {
-                return outcome.inspect(|_| memory.keep());
+                .await?;
+            if !will_retry {
+                if outcome.is_ok() {
+                    memory.keep();
+                }
+                return outcome;
             }
         }
     }
@@ -296,39 +302,45 @@ impl<'a> Sender<'a> {
         if let Some(asked) = asked.filter(|asked| *asked <= retry::MAX_TOTAL_WAIT) {
             throttle.pause(asked);
         }
-        let wait = if outcome.as_ref().is_ok_and(retry::is_rate_limit) {
+        let (wait, may_retry) = if outcome.as_ref().is_ok_and(retry::is_rate_limit) {
             let stalled = throttle.note_limit(asked.unwrap_or_default());
             let may_recover = stalled <= self.egress.limits.time(Limit::RequestTime);
-            retries
+            let wait = retries
                 .next_limited(asked, self.time_left(start))
-                .filter(|_| request.retry && may_recover)
-                .map(|wait| wait + retries.stagger())
+                .map(|wait| wait + retries.stagger());
+            (wait, request.retry && may_recover)
         } else {
             if outcome.is_ok() {
                 throttle.note_progress();
             }
-            retries
-                .next(asked)
-                .filter(|_| retry::may_repeat(request, outcome))
+            (retries.next(asked), retry::may_repeat(request, outcome))
         };
+        if !may_retry {
+            return Ok(false);
+        }
         let is_in_time = |wait: &Duration| request.time_left(start).is_none_or(|left| *wait < left);
         let Some(wait) = wait.filter(is_in_time) else {
             return Ok(false);
         };
         if start.elapsed().saturating_add(wait) >= NOTICEABLE {
-            // The provider has chosen the URL, which may hold a secret, so only the grant is named.
-            let host = &request.route.host;
-            let reason = match outcome {
-                Ok(response) if retry::is_rate_limit(response) => {
-                    "is limiting the rate of requests".to_owned()
-                }
-                Ok(response) => format!("has answered {}", response.status),
-                Err(_) => "has not answered".to_owned(),
-            };
-            let waits = &self.egress.network.sources.waits;
-            waits.announce_once(&format!("Waiting to try again: {host} {reason}."));
+            self.announce_retry(request, outcome);
         }
         Ok(self.sleep(wait).await)
+    }
+
+    /// Tells the user why a request is waiting for its next attempt.
+    fn announce_retry(&self, request: &CheckedRequest, outcome: &Result<Response, Error>) {
+        // The provider has chosen the URL, which may hold a secret, so only the grant is named.
+        let host = &request.route.host;
+        let reason = match outcome {
+            Ok(response) if retry::is_rate_limit(response) => {
+                "is limiting the rate of requests".to_owned()
+            }
+            Ok(response) => format!("has answered {}", response.status),
+            Err(_) => "has not answered".to_owned(),
+        };
+        let waits = &self.egress.network.sources.waits;
+        waits.announce_once(&format!("Waiting to try again: {host} {reason}."));
     }
 
     /// What remains of the time limit of the provider's call. A request outside of a call gets the
@@ -387,10 +399,15 @@ impl<'a> Sender<'a> {
         throttle: &'t Throttle,
         route: &Route,
     ) -> Result<Option<SemaphorePermit<'t>>, Error> {
-        let rate = u32::try_from(self.egress.limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
+        let limit = u32::try_from(self.egress.limits.get(Limit::RequestRate)).unwrap_or(u32::MAX);
+        let rate = route
+            .host
+            .terms()
+            .rate
+            .map_or(limit, |own| own.get().min(limit));
         tokio::select! {
             biased;
-            permit = tokio::task::coop::unconstrained(throttle.enter(route.host.terms().rate.map_or(rate, |own| own.get().min(rate)))) => Ok(permit),
+            permit = tokio::task::coop::unconstrained(throttle.enter(rate)) => Ok(permit),
             () = self.egress.interrupt.cancelled() => Err(ErrorCode::Cancelled.because("interrupted before it was sent")),
         }
     }
@@ -443,15 +460,16 @@ impl<'a> Sender<'a> {
         let incoming = client
             .send(|| outgoing(request, credential, &self.files))
             .await?;
-        let (placeholders, substitution) = (&self.egress.placeholders, &request.substitution);
+        let placeholders = &self.egress.placeholders;
+        let substitution = &request.substitution;
         substitution.check_status(incoming.status().as_u16())?;
         let mut hidden = secrets_to_mask(credential, &connector, incoming.status());
         hidden.extend(placeholders.hidden(substitution));
         let outcome: Result<_, Error> = async {
             let incoming = response::open(incoming, request.decodes).await?;
             let mut response = self.receive(incoming, &hidden, file, memory).await?;
-            if let Some((_, input)) = &substitution.login {
-                placeholders.conceal_tokens(input, &mut response)?;
+            if let Some(login) = &substitution.login {
+                placeholders.conceal_tokens(&login.secret, &mut response)?;
             }
             Ok(response)
         }
@@ -468,24 +486,23 @@ impl<'a> Sender<'a> {
         memory: &mut BudgetShare<'_>,
     ) -> Result<Response, Error> {
         let mut response = response::head(&incoming, hidden, memory)?;
-        match file.filter(|_| response.is_success()) {
-            Some(file) => {
-                let mut written = BudgetShare::of(&self.written);
-                response::body(
-                    incoming.into_body(),
-                    hidden,
-                    &mut written,
-                    tokio::fs::File::from_std(file.writer()?),
-                )
-                .await?;
-                self.created.take(1)?;
-                blocking(move || file.commit(&[]).map_err(file_error)).await?;
-                written.keep();
-            }
-            None => {
-                response::body(incoming.into_body(), hidden, memory, &mut response.body).await?;
-                response::correct_length(&mut response);
-            }
+        if let Some(file) = file
+            && response.is_success()
+        {
+            let mut written = BudgetShare::of(&self.written);
+            response::body(
+                incoming.into_body(),
+                hidden,
+                &mut written,
+                tokio::fs::File::from_std(file.writer()?),
+            )
+            .await?;
+            self.created.take(1)?;
+            blocking(move || file.commit(&[]).map_err(file_error)).await?;
+            written.keep();
+        } else {
+            response::body(incoming.into_body(), hidden, memory, &mut response.body).await?;
+            response::correct_length(&mut response);
         }
         Ok(response)
     }
@@ -494,9 +511,10 @@ impl<'a> Sender<'a> {
         &self,
         path: Option<String>,
     ) -> Result<Option<Box<dyn PendingFile>>, Error> {
-        let (Some(path), files) = (path, self.files.clone()) else {
+        let Some(path) = path else {
             return Ok(None);
         };
+        let files = self.files.clone();
         blocking(move || files.replace(&path).map_err(file_error))
             .await
             .map(Some)
@@ -509,23 +527,19 @@ pub(super) fn secrets_to_mask(
     connector: &ConnectionSettings,
     status: http::StatusCode,
 ) -> Vec<String> {
+    let mut secrets = credential.hidden.clone();
+    if !status.is_success() {
+        secrets.extend_from_slice(&credential.hidden_in_errors);
+    }
+
     // A proxy's error page may echo the request.
-    let of_proxy = connector
-        .proxy
-        .iter()
-        .filter_map(|(proxy, _)| proxy.token())
-        .filter(|token| token.len() >= MIN_HIDDEN);
-    let in_errors = credential
-        .hidden_in_errors
-        .iter()
-        .filter(|_| !status.is_success());
-    credential
-        .hidden
-        .iter()
-        .chain(in_errors)
-        .cloned()
-        .chain(of_proxy)
-        .collect()
+    if let Some((proxy, _)) = &connector.proxy
+        && let Some(token) = proxy.token()
+        && token.len() >= MIN_HIDDEN
+    {
+        secrets.push(token);
+    }
+    secrets
 }
 
 /// A token request bypasses the cassette, which would store its secrets.

@@ -38,7 +38,8 @@ impl Sender<'_> {
     /// # Errors
     /// If the host is not granted, or no connection can be opened.
     pub async fn connect(&self, name: &str, port: u16) -> Result<TcpConnection, Error> {
-        let (egress, shown) = (self.egress, policy::describe_tcp(name, port));
+        let egress = self.egress;
+        let shown = policy::describe_tcp(name, port);
         let mut event = self.event(&shown);
         let outcome = async {
             let target = policy::check_tcp(egress, name, port)?;
@@ -60,10 +61,10 @@ impl Sender<'_> {
                 .try_acquire_owned()
                 .map_err(too_many)?;
             let connecting = dial::direct(&target.host, target.route.reach(false));
-            let stream = self
+            let (connected, _) = self
                 .in_turn(&target.route, &target.host, None, connecting)
-                .await
-                .0?;
+                .await;
+            let stream = connected?;
             Ok(TcpConnection {
                 target,
                 stream: Some(stream),
@@ -80,11 +81,10 @@ impl Sender<'_> {
 
     /// Connects `client` to a host that is granted for TCP, until both have closed their side.
     pub(crate) async fn tunnel(&self, host: &Host, client: &mut impl Duplex) -> Result<(), Error> {
-        let (egress, port) = (self.egress, host.port().unwrap_or_default());
-        let (route, shown) = (
-            egress.route(&egress.configured(), host)?,
-            policy::describe_tcp(host.name(), port),
-        );
+        let egress = self.egress;
+        let port = host.port().unwrap_or_default();
+        let route = egress.route(&egress.configured(), host)?;
+        let shown = policy::describe_tcp(host.name(), port);
         if route.authenticator.is_some() || route.host.terms().authority.is_some() {
             let reason = "the provider sets up TLS on this connection itself, so pravo cannot use \
                           the host's credential or authority in $allow; remove it";
@@ -117,16 +117,15 @@ impl Sender<'_> {
             if connection.certificates.is_some() {
                 return Err(ErrorCode::Invalid.because("TLS has already been started"));
             }
-            let (target, stream) = (
-                &connection.target,
-                connection.stream.take().ok_or_else(closed)?,
-            );
+            let target = &connection.target;
+            let stream = connection.stream.take().ok_or_else(closed)?;
             let identity = self.credential(&target.route, None).await?.identity.clone();
             let settings = target.tls_settings(self.egress, identity, options).await?;
             let handshake =
                 dial::upgrade(stream, &target.host, &settings, &self.egress.network.roots);
             let (stream, certificates) = within_request_time(self.egress, handshake).await?;
-            (connection.stream, connection.certificates) = (Some(stream), Some(certificates));
+            connection.stream = Some(stream);
+            connection.certificates = Some(certificates);
             Ok(())
         };
         let outcome = outcome.await;

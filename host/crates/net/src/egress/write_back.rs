@@ -15,14 +15,18 @@ use crate::error::{Cause, Error};
 /// Checks the URL of any request, and the headers of a write. To a read with a mark in its URL, the
 /// server would answer that there is no such object.
 pub(super) fn check_head(request: &CheckedRequest) -> Result<(), Error> {
-    let url = Vec::from_iter(percent_decode_str(request.url.as_str()));
+    let url: Vec<u8> = percent_decode_str(request.url.as_str()).collect();
     refuse(Mark::find(&url), "the URL")?;
-    let mut written = request.headers.iter().filter(|_| !request.is_read);
-    written.try_for_each(|(name, value)| {
+    if request.is_read {
+        return Ok(());
+    }
+
+    for (name, value) in &request.headers {
         // A placeholder in a header stands for the credential that pravo adds.
         let mask = Mark::find(value.as_bytes()).filter(|mark| *mark == Mark::Mask);
-        refuse(mask, &format!("the header {name}"))
-    })
+        refuse(mask, &format!("the header {name}"))?;
+    }
+    Ok(())
 }
 
 /// Checks all of a request whose body is in memory or in a file.
@@ -31,11 +35,15 @@ pub(super) async fn check(
     files: &Arc<dyn BodyFiles>,
 ) -> Result<(), Error> {
     check_head(request)?;
+    if request.is_read {
+        return Ok(());
+    }
+
     let mark = match &request.body {
-        _ if request.is_read => None,
         Body::Bytes(bytes) => Mark::find(bytes),
         Body::File(path) => {
-            let (path, files) = (path.clone(), Arc::clone(files));
+            let path = path.clone();
+            let files = Arc::clone(files);
             blocking(move || mark_in_file(&*files, &path)).await?
         }
     };
@@ -44,9 +52,10 @@ pub(super) async fn check(
 
 /// Fails if a mark was found in this part of a request.
 pub(super) fn refuse(mark: Option<Mark>, part: &str) -> Result<(), Error> {
-    mark.map_or(Ok(()), |mark| {
-        Err(mark.refusal(part).caused_by(Cause::WriteBack))
-    })
+    match mark {
+        Some(mark) => Err(mark.refusal(part).caused_by(Cause::WriteBack)),
+        None => Ok(()),
+    }
 }
 
 fn mark_in_file(files: &dyn BodyFiles, path: &str) -> Result<Option<Mark>, Error> {
@@ -54,7 +63,8 @@ fn mark_in_file(files: &dyn BodyFiles, path: &str) -> Result<Option<Mark>, Error
     let mut scanner = Scanner::default();
     loop {
         let chunk = file.fill_buf()?;
-        let (length, mark) = (chunk.len(), scanner.push(chunk));
+        let length = chunk.len();
+        let mark = scanner.push(chunk);
         if length == 0 || mark.is_some() {
             return Ok(mark);
         }

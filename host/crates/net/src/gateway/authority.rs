@@ -89,8 +89,8 @@ impl CertificateAuthority {
             .with_single_cert(vec![certificate.into()], key.into())
             .map_err(failed)?;
         config.alpn_protocols = vec![HTTP1.to_vec()];
-        (config.session_storage, config.send_tls13_tickets) =
-            (Arc::new(NoServerSessionStorage {}), 0);
+        config.session_storage = Arc::new(NoServerSessionStorage {});
+        config.send_tls13_tickets = 0;
         Ok(config)
     }
 }

@@ -133,14 +133,12 @@ impl Gateway {
         let destination = named.as_ref().unwrap_or(destination);
         let offered: Vec<_> = hello.alpn().into_iter().flatten().collect();
         if !offered.is_empty() && !offered.contains(&HTTP1) {
-            return self.refuse_protocol(
-                destination,
-                if offered.contains(&HTTP2) {
-                    ONLY_HTTP2
-                } else {
-                    NOT_HTTP
-                },
-            );
+            let reason = if offered.contains(&HTTP2) {
+                ONLY_HTTP2
+            } else {
+                NOT_HTTP
+            };
+            return self.refuse_protocol(destination, reason);
         }
         let config = match self
             .authority
@@ -156,17 +154,15 @@ impl Gateway {
             }
             Err(_) => return,
         };
-        match self
-            .peek_first_bytes(&mut client, destination)
-            .await
-            .map(why_not_http1)
-        {
-            Some(Some(reason)) => self.refuse_protocol(destination, reason),
-            Some(None) => {
+        let Some(opening) = self.peek_first_bytes(&mut client, destination).await else {
+            return;
+        };
+        match why_not_http1(opening) {
+            Some(reason) => self.refuse_protocol(destination, reason),
+            None => {
                 self.serve_http(client, Origin::Tls(destination, server_name.as_deref()))
                     .await
             }
-            None => {}
         }
     }
 
@@ -260,21 +256,20 @@ impl Gateway {
 /// A grant has to name a server as the provider does, and a connection without a request does not
 /// tell how that is.
 fn other_names(destination: &Destination) -> String {
-    let is_name = |host: &Host| host.address().is_none();
-    let other = destination.http_hosts().find(is_name).filter(|_| {
-        destination
-            .http_hosts()
-            .next()
-            .is_some_and(|host| host.address().is_some())
-    });
-    other
-        .map(|host| {
-            format!(
-                "; if the provider's settings call it {}, write \"{host}\" as the host instead",
-                host.name()
-            )
-        })
-        .unwrap_or_default()
+    let starts_with_address = destination
+        .http_hosts()
+        .next()
+        .is_some_and(|host| host.address().is_some());
+    let named = destination
+        .http_hosts()
+        .find(|host| host.address().is_none());
+    match named {
+        Some(host) if starts_with_address => format!(
+            "; if the provider's settings call it {}, write \"{host}\" as the host instead",
+            host.name()
+        ),
+        _ => String::new(),
+    }
 }
 
 /// Why a connection that begins with these bytes cannot be served as HTTP/1.
@@ -286,9 +281,9 @@ fn why_not_http1(opening: &[u8]) -> Option<&'static str> {
         .split(|byte| *byte == b' ')
         .next()
         .unwrap_or_default();
-    (method.is_empty()
-        || !method
+    let is_method = !method.is_empty()
+        && method
             .iter()
-            .all(|byte| byte.is_ascii_alphabetic() || *byte == b'-'))
-    .then_some(NOT_HTTP)
+            .all(|byte| byte.is_ascii_alphabetic() || *byte == b'-');
+    if is_method { None } else { Some(NOT_HTTP) }
 }

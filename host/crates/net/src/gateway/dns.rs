@@ -51,12 +51,11 @@ pub(super) fn answer(
         .as_bytes()
         .map(String::from_utf8_lossy)
         .collect();
-    match labels
-        .join(".")
-        .parse::<Host>()
-        .ok()
-        .filter(|host| !host.is_wildcard() && host.port().is_none() && !is_unknown(host.name()))
-    {
+    let known_host =
+        labels.join(".").parse::<Host>().ok().filter(|host| {
+            !host.is_wildcard() && host.port().is_none() && !is_unknown(host.name())
+        });
+    match known_host {
         None => *reply.rcode_mut() = RCODE::NameError,
         Some(host) if question.qtype == QTYPE::TYPE(TYPE::A) => match address_of(host.name()) {
             Some(address) => {

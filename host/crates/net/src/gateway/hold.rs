@@ -45,12 +45,18 @@ impl Traffic {
     /// How long to wait for something else to happen.
     fn patience(&self, is_changing: bool) -> Duration {
         let may_all_be_held = self.held.len() >= self.calls;
-        match (may_all_be_held, is_changing) {
-            (true, false) => Duration::ZERO,
-            _ if self.requests > 0 => MAX_HOLD,
-            _ if self.calls == 1 || self.senders == Some(Senders::ProbablyAll) => Duration::ZERO,
-            (false, true) => LONG_SILENCE,
-            _ => SHORT_SILENCE,
+        if may_all_be_held && !is_changing {
+            return Duration::ZERO;
+        }
+
+        if self.requests > 0 {
+            MAX_HOLD
+        } else if self.calls == 1 || self.senders == Some(Senders::ProbablyAll) {
+            Duration::ZERO
+        } else if !may_all_be_held && is_changing {
+            LONG_SILENCE
+        } else {
+            SHORT_SILENCE
         }
     }
 }

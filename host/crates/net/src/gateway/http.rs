@@ -181,12 +181,12 @@ impl Gateway {
     fn check(&self, head: &Parts, base: &str, origin: Origin<'_>) -> Result<(), String> {
         let host = host_at(base).ok_or("the request does not name a valid host")?;
         let scheme = base.split(':').next().unwrap_or_default();
-        let names_it = |value: &HeaderValue| {
+        let names_host = |value: &HeaderValue| {
             value
                 .to_str()
                 .is_ok_and(|value| host_at(&format!("{scheme}://{value}")).as_ref() == Some(&host))
         };
-        if !head.uri.path().starts_with('/') || !head.headers.get_all(HOST).iter().all(names_it) {
+        if !head.uri.path().starts_with('/') || !head.headers.get_all(HOST).iter().all(names_host) {
             return Err("the request must have a path and name a single host".to_owned());
         }
         if let Origin::Plain(destination) | Origin::Tls(destination, _) = origin
@@ -217,7 +217,8 @@ impl Gateway {
     }
 
     fn pass_on(&self, download: Download, shown: String) -> Response<Body> {
-        let (gate, egress) = (Arc::clone(&self.gate), Arc::clone(&self.egress));
+        let gate = Arc::clone(&self.gate);
+        let egress = Arc::clone(&self.egress);
         let caller = self.caller();
         let chunks = download.body.inspect_err(move |error| {
             egress.log_failure(&shown, error);
@@ -256,24 +257,20 @@ fn base_url(head: &Parts, origin: Origin<'_>) -> String {
         Origin::Proxy => head.uri.scheme_str().unwrap_or_default(),
     };
     let in_header = || head.headers.get(HOST)?.to_str().ok();
+    let in_uri = head.uri.authority().map(|authority| authority.as_str());
     format!(
         "{scheme}://{}",
-        head.uri
-            .authority()
-            .map(|authority| authority.as_str())
-            .or_else(in_header)
-            .unwrap_or_default()
+        in_uri.or_else(in_header).unwrap_or_default()
     )
 }
 
 /// The host of a URL that has nothing but a scheme and an authority.
 fn host_at(base: &str) -> Option<Host> {
     let (_, authority) = base.split_once("://")?;
-    host_of(
-        &Url::parse(base)
-            .ok()
-            .filter(|_| !authority.contains(['/', '\\', '?', '#', '@']))?,
-    )
+    if authority.contains(['/', '\\', '?', '#', '@']) {
+        return None;
+    }
+    host_of(&Url::parse(base).ok()?)
 }
 
 fn without_hop_by_hop(mut headers: Headers) -> Headers {

@@ -113,10 +113,8 @@ impl Names {
             .filter(|index| *index < MAX_NAMES)
             .and_then(|index| u32::try_from(index).ok())
             .ok_or_else(too_many)?;
-        let (name, address) = (
-            Arc::<str>::from(name),
-            Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + index),
-        );
+        let name = Arc::<str>::from(name);
+        let address = Ipv4Addr::from_bits(FIRST_ADDRESS.to_bits() + index);
         table.names.push(name.clone());
         table.addresses.insert(name, address);
         Ok(address)
@@ -198,13 +196,11 @@ struct SearchDomains {
 
 impl SearchDomains {
     fn parse(resolv_conf: &str, hostname: &str) -> Self {
-        let (mut domain, mut ndots) = (
-            hostname
-                .trim()
-                .split_once('.')
-                .map_or("", |(_, domain)| domain),
-            1,
-        );
+        let mut domain = hostname
+            .trim()
+            .split_once('.')
+            .map_or("", |(_, domain)| domain);
+        let mut ndots = 1;
         let mut all = vec![domain];
         for mut words in resolv_conf.lines().map(str::split_whitespace) {
             match words.next() {

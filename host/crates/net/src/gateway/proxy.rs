@@ -82,13 +82,13 @@ impl ProxyLogin {
 }
 
 async fn read_head(client: &mut Client) -> Option<Vec<u8>> {
-    let (mut limited, mut head) = (client.take(MAX_HEADER_BYTES.into()), Vec::new());
+    let mut limited = client.take(MAX_HEADER_BYTES.into());
+    let mut head = Vec::new();
     while !head.ends_with(b"\n\r\n") && !head.ends_with(b"\n\n") {
-        limited
-            .read_until(b'\n', &mut head)
-            .await
-            .ok()
-            .filter(|length| *length > 0)?;
+        let length = limited.read_until(b'\n', &mut head).await.ok()?;
+        if length == 0 {
+            return None;
+        }
     }
     Some(head)
 }

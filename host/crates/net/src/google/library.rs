@@ -75,9 +75,9 @@ impl LibraryLogin {
             ("", "service_account_impersonation_url"),
             ("/credential_source/executable", "timeout_millis"),
         ] {
-            json.pointer_mut(parent)
-                .and_then(Value::as_object_mut)
-                .and_then(|fields| fields.remove(field));
+            if let Some(fields) = json.pointer_mut(parent).and_then(Value::as_object_mut) {
+                fields.remove(field);
+            }
         }
         Ok(Self {
             origin: origin.to_owned(),

@@ -84,7 +84,8 @@ impl KubeContext {
         for user in entries(&mut document, "users", "user") {
             match user.get_mut("exec") {
                 Some(found) if Exec::deserialize(&*found).is_ok_and(|found| found == *exec) => {
-                    (*found, is_replaced) = (replacement.clone(), true);
+                    *found = replacement.clone();
+                    is_replaced = true;
                     make_absolute(user, directory);
                 }
                 _ => *user = json!({}),

@@ -181,10 +181,8 @@ impl Kubeconfig {
                 Err(error) if error.kind() == ErrorKind::NotFound => continue,
                 Err(error) => return Err(invalid(pravo_diag::reason(&error))),
             };
-            let (merged, directory) = (
-                merged.get_or_insert_default(),
-                path.parent().unwrap_or(path),
-            );
+            let merged = merged.get_or_insert_default();
+            let directory = path.parent().unwrap_or(path);
             merged.current_context = non_empty(&merged.current_context)
                 .map(str::to_owned)
                 .or(document.current_context);

@@ -54,20 +54,18 @@ impl KubeContext {
         };
         let user = &self.user.entry;
         let mut secrets = self.written_secrets().map_err(failed)?;
-        if let Some(exec) = user
-            .exec
-            .as_ref()
-            .filter(|_| secrets.is_empty() && non_empty(&user.username).is_none())
+        if let Some(exec) = &user.exec
+            && secrets.is_empty()
+            && non_empty(&user.username).is_none()
         {
             secrets = self.run(exec, sources, limits).await.map_err(|reason| {
                 failed(format!("the exec plugin {:?}: {reason}", exec.command))
             })?;
         }
-        if let Some(provider) = user.auth_provider.as_ref().filter(|_| {
-            non_empty(&secrets.token)
-                .or(non_empty(&user.username))
-                .is_none()
-        }) {
+        if let Some(provider) = &user.auth_provider
+            && non_empty(&secrets.token).is_none()
+            && non_empty(&user.username).is_none()
+        {
             secrets.token = Some(id_token(provider).map_err(failed)?);
         }
         let mut credential = ResolvedCredential::default();
@@ -210,12 +208,9 @@ impl KubeContext {
                 limits,
             )
             .await;
-        printed.map_err(|reason| {
-            non_empty(&exec.install_hint)
-                .into_iter()
-                .fold(reason, |reason, hint| {
-                    format!("{reason}; if it is not installed: {hint}")
-                })
+        printed.map_err(|reason| match non_empty(&exec.install_hint) {
+            Some(hint) => format!("{reason}; if it is not installed: {hint}"),
+            None => reason,
         })
     }
 }
@@ -251,24 +246,23 @@ fn id_token(provider: &AuthProvider) -> Result<String, String> {
 }
 
 fn impersonate(user: &User, credential: &mut ResolvedCredential) -> Result<(), Error> {
-    non_empty(&user.as_user)
-        .into_iter()
-        .try_for_each(|name| credential.header("impersonate-user", name))?;
-    non_empty(&user.as_uid)
-        .into_iter()
-        .try_for_each(|uid| credential.header("impersonate-uid", uid))?;
-    user.as_groups
-        .iter()
-        .flatten()
-        .try_for_each(|group| credential.header("impersonate-group", group))?;
+    if let Some(name) = non_empty(&user.as_user) {
+        credential.header("impersonate-user", name)?;
+    }
+    if let Some(uid) = non_empty(&user.as_uid) {
+        credential.header("impersonate-uid", uid)?;
+    }
+    for group in user.as_groups.iter().flatten() {
+        credential.header("impersonate-group", group)?;
+    }
     for (key, values) in user.as_user_extra.iter().flatten() {
         let name = format!(
             "impersonate-extra-{}",
             url::form_urlencoded::byte_serialize(key.as_bytes()).collect::<String>()
         );
-        values
-            .iter()
-            .try_for_each(|value| credential.header(&name, value))?;
+        for value in values {
+            credential.header(&name, value)?;
+        }
     }
     Ok(())
 }

@@ -124,7 +124,7 @@ impl KubeContext {
             .clusters
             .iter()
             .any(|cluster| cluster.selector.kubeconfig == selector.kubeconfig);
-        if let Some(path) = non_empty(&selector.kubeconfig).filter(|_| !is_approved) {
+        if !is_approved && let Some(path) = non_empty(&selector.kubeconfig) {
             scope
                 .check(&locate(path, root, environment))
                 .map_err(|error| KubeconfigError::Invalid {
@@ -211,12 +211,16 @@ impl KubeContext {
             .map(Proxy::parse)
             .transpose()
             .map_err(|reason| format!("proxy-url: {reason}"))?;
-        let exec_config = located.entry.exec_config().filter(|_| {
-            user.entry
-                .exec
-                .as_ref()
-                .is_some_and(|exec| exec.provide_cluster_info == Some(true))
-        });
+        let wants_cluster_info = user
+            .entry
+            .exec
+            .as_ref()
+            .is_some_and(|exec| exec.provide_cluster_info == Some(true));
+        let exec_config = if wants_cluster_info {
+            located.entry.exec_config()
+        } else {
+            None
+        };
         let (trust, authority) = trust(located)?;
         let server_name = non_empty(&located.entry.tls_server_name);
         let cluster = Cluster {
@@ -226,9 +230,10 @@ impl KubeContext {
                 server.origin().ascii_serialization(),
                 server.path().trim_end_matches('/')
             ),
-            authority: server_name.into_iter().fold(authority, |authority, name| {
-                format!("{authority} for {name}")
-            }),
+            authority: match server_name {
+                Some(name) => format!("{authority} for {name}"),
+                None => authority,
+            },
             proxy: proxy.as_ref().map(Proxy::origin),
             exec: user
                 .entry
@@ -313,10 +318,8 @@ impl KubeContext {
             .map(|variable| format!("{}={}", variable.name, variable.value));
         let mut after_flag = false;
         let shown = |word: String| {
-            let is_value = std::mem::replace(
-                &mut after_flag,
-                word.starts_with("--") && !word.contains('=') && is_secret(&word),
-            );
+            let is_value = after_flag;
+            after_flag = word.starts_with("--") && !word.contains('=') && is_secret(&word);
             match word.split_once('=') {
                 _ if is_value && is_plain(&word) => "(hidden)".to_owned(),
                 Some((name, _)) if is_secret(name) && is_plain(&word) => format!("{name}=(hidden)"),

@@ -138,8 +138,8 @@ impl Overrides {
             entry.tls_server_name.clone_from(&self.tls_server_name);
         }
         if self.insecure || self.authority.is_some() {
-            (entry.insecure_skip_tls_verify, entry.certificate_authority) =
-                (Some(self.insecure), None);
+            entry.insecure_skip_tls_verify = Some(self.insecure);
+            entry.certificate_authority = None;
             entry.certificate_authority_data = encoded(&self.authority);
         }
         override_if_set(&mut entry.server, self.server.clone());
@@ -176,8 +176,9 @@ impl Overrides {
 impl ExecPlugin {
     fn over(&self, earlier: Option<Exec>) -> Exec {
         let mut exec = earlier.unwrap_or_default();
-        (exec.api_version, exec.command, exec.interactive_mode) =
-            (self.api_version.clone(), self.command.clone(), None);
+        exec.api_version = self.api_version.clone();
+        exec.command = self.command.clone();
+        exec.interactive_mode = None;
         let env: Vec<_> = self
             .env
             .iter()

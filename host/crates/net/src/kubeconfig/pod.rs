@@ -29,10 +29,8 @@ impl Pod {
                 .map(str::to_owned)
                 .and_then(non_empty)
         };
-        let (host, port) = (
-            variable("KUBERNETES_SERVICE_HOST")?,
-            variable("KUBERNETES_SERVICE_PORT")?,
-        );
+        let host = variable("KUBERNETES_SERVICE_HOST")?;
+        let port = variable("KUBERNETES_SERVICE_PORT")?;
         let server = if host.contains(':') {
             format!("https://[{host}]:{port}")
         } else {

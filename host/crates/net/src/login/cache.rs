@@ -125,8 +125,8 @@ impl<L: Login> Cache<L> {
                 && slot.pending.is_none()
                 && slot.next_renewal <= SystemTime::now()
             {
-                (slot.pending, slot.next_renewal) =
-                    (Some(self.start()), SystemTime::now() + RENEWAL_PAUSE);
+                slot.pending = Some(self.start());
+                slot.next_renewal = SystemTime::now() + RENEWAL_PAUSE;
             }
             return Ok(current.credential.clone());
         }

@@ -147,15 +147,12 @@ impl Network {
     }
 
     fn is_on(&self, key: Key) -> Result<bool, String> {
-        self.option(key)
-            .filter(|value| !is_false(value))
-            .map_or(Ok(false), |value| {
-                if is_true(&value) {
-                    Ok(true)
-                } else {
-                    Err(invalid(key, &value))
-                }
-            })
+        match self.option(key) {
+            None => Ok(false),
+            Some(value) if is_false(&value) => Ok(false),
+            Some(value) if is_true(&value) => Ok(true),
+            Some(value) => Err(invalid(key, &value)),
+        }
     }
 }
 

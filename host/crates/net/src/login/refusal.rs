@@ -25,15 +25,8 @@ impl Refusal {
         let body = String::from_utf8_lossy(body);
         let json: Value = serde_json::from_str(&body).unwrap_or_default();
         let header = |name: &str| {
-            Some(
-                headers
-                    .get(name)?
-                    .to_str()
-                    .ok()?
-                    .split(':')
-                    .next()?
-                    .to_owned(),
-            )
+            let value = headers.get(name)?.to_str().ok()?;
+            Some(value.split(':').next()?.to_owned())
         };
         let field = |pointers: &[&str]| {
             pointers

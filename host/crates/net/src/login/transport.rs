@@ -118,10 +118,11 @@ fn within_origin(attempt: Attempt<'_>) -> Action {
 }
 
 fn redirect_target(requested: &http::Uri, response: &HttpResponse) -> Option<Url> {
-    let location = response
-        .headers()
-        .get(LOCATION)
-        .filter(|_| matches!(response.status().as_u16(), 301..=303 | 307 | 308))?;
+    if !matches!(response.status().as_u16(), 301..=303 | 307 | 308) {
+        return None;
+    }
+
+    let location = response.headers().get(LOCATION)?;
     let target = Url::parse(&requested.to_string())
         .ok()?
         .join(location.to_str().ok()?)

@@ -72,11 +72,11 @@ impl Certificate {
             }
             // A version 1 certificate cannot declare itself an authority, so it counts as one only
             // if the user configured it.
-            let presented = chain
+            let mut presented = chain
                 .iter()
                 .take(MAX_INTERMEDIATES.into())
                 .filter(|issuer| !issuer.is_version_1());
-            current = { presented }
+            current = presented
                 .find(is_issuer)
                 .ok_or(CertificateError::UnknownIssuer)?;
         }
@@ -101,7 +101,7 @@ impl Certificate {
         let mut extensions = self.0.tbs_certificate.extensions.iter().flatten();
         if extensions.any(|extension| {
             extension.extn_id == NameConstraints::OID
-                || extension.critical && !checked.contains(&extension.extn_id)
+                || (extension.critical && !checked.contains(&extension.extn_id))
         }) {
             return Err(CertificateError::UnhandledCriticalExtension);
         }
@@ -165,14 +165,11 @@ impl Certificate {
     /// Follows libpq: the alternative names are checked, and the common name only if there is no
     /// alternative name of the host's kind (DNS or IP).
     pub(super) fn is_valid_for_name(&self, host: &ServerName<'_>) -> bool {
-        let (text, address) = match host {
-            ServerName::IpAddress(IpAddr::V4(address)) => {
-                (host.to_str(), Some(address.as_ref().as_slice()))
-            }
-            ServerName::IpAddress(IpAddr::V6(address)) => {
-                (host.to_str(), Some(address.as_ref().as_slice()))
-            }
-            _ => (host.to_str(), None),
+        let text = host.to_str();
+        let address = match host {
+            ServerName::IpAddress(IpAddr::V4(address)) => Some(address.as_ref().as_slice()),
+            ServerName::IpAddress(IpAddr::V6(address)) => Some(address.as_ref().as_slice()),
+            _ => None,
         };
         let mut has_own_kind = false;
         for name in self.alternative_names() {

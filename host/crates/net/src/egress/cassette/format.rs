@@ -49,8 +49,10 @@ impl RecordedRequest {
             }
             (recorded, sent) => recorded == sent,
         };
-        (&self.method, &self.url, &self.file, &self.login)
-            == (&sent.method, &sent.url, &sent.file, &sent.login)
+        self.method == sent.method
+            && self.url == sent.url
+            && self.file == sent.file
+            && self.login == sent.login
             && (self.target.is_none() || self.target == sent.target)
             && has_same_body()
     }
@@ -76,11 +78,14 @@ impl Outcome {
     pub(super) fn map_text(mut self, rewrite: impl Fn(&str) -> String) -> Self {
         match &mut self {
             Self::Response { headers, body, .. } => {
-                let length = body.rewrite(&rewrite);
+                let new_length = body.rewrite(&rewrite);
                 for (name, value) in headers {
-                    match length.filter(|_| name == "content-length") {
-                        Some(length) => *value = Content::Text(length.to_string()),
-                        None => _ = value.rewrite(&rewrite),
+                    if name == "content-length"
+                        && let Some(length) = new_length
+                    {
+                        *value = Content::Text(length.to_string());
+                    } else {
+                        value.rewrite(&rewrite);
                     }
                 }
             }

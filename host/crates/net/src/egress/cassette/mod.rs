@@ -67,15 +67,14 @@ impl Cassette {
     /// # Errors
     /// If the file cannot be created.
     pub fn recording_to(self, path: &Path) -> io::Result<Self> {
+        let file = File::options()
+            .write(true)
+            .create(true)
+            .truncate(true)
+            .mode(0o600)
+            .open(path)?;
         Ok(Self {
-            recording: Some(Mutex::new(
-                File::options()
-                    .write(true)
-                    .create(true)
-                    .truncate(true)
-                    .mode(0o600)
-                    .open(path)?,
-            )),
+            recording: Some(Mutex::new(file)),
             ..self
         })
     }
@@ -174,14 +173,15 @@ impl Cassette {
 
     /// The form in which the recording that is being played back has a request, if that differs.
     fn as_recorded(&self, sent: RecordedRequest, is_for_aws: bool) -> RecordedRequest {
-        let exchanges = self
-            .playing
-            .as_ref()
-            .filter(|_| is_for_aws || sent.target.is_some())
-            .map(lock);
-        let Some(exchanges) = exchanges.filter(|exchanges| !exchanges.contains_key(&sent)) else {
+        if !is_for_aws && sent.target.is_none() {
+            return sent;
+        }
+        let Some(exchanges) = self.playing.as_ref().map(lock) else {
             return sent;
         };
+        if exchanges.contains_key(&sent) {
+            return sent;
+        }
         let mut similar = exchanges
             .keys()
             .filter(|recorded| recorded.resembles(&sent));
@@ -206,7 +206,7 @@ impl Cassette {
         }
         let has_url = exchanges
             .keys()
-            .any(|known| (&known.method, &known.url) == (&request.method, &request.url));
+            .any(|known| known.method == request.method && known.url == request.url);
         let difference = if has_url {
             "to this URL with this body"
         } else {
@@ -268,12 +268,11 @@ impl Cassette {
 }
 
 fn read_exchanges(path: &Path) -> io::Result<Exchanges> {
+    let text = pravo_files::read_text(path, MAX_CASSETTE)?;
+    let lines = serde_json::Deserializer::from_str(&text).into_iter();
+
     let mut exchanges = Exchanges::new();
-    for (position, exchange) in
-        serde_json::Deserializer::from_str(&pravo_files::read_text(path, MAX_CASSETTE)?)
-            .into_iter()
-            .enumerate()
-    {
+    for (position, exchange) in lines.enumerate() {
         let exchange: Exchange = exchange.map_err(|error| {
             io::Error::other(format!(
                 "each line must be one recorded exchange in JSON: {error}"

@@ -31,28 +31,30 @@ impl StandIns {
 
     /// Catches up with the secrets of the run. Returns whether there were new ones.
     pub(super) fn update(&mut self) -> bool {
-        let (known, forms) = (self.secrets.len(), self.subscription.take().forms());
+        let known = self.secrets.len();
+        let forms = self.subscription.take().forms();
         self.secrets
             .extend(forms.into_iter().map(|form| (stand_in(&form), form)));
         self.secrets.len() > known
     }
 
     pub(super) fn mask(&self, text: &str) -> String {
-        let mut found = Vec::from_iter(
-            self.secrets
-                .values()
-                .filter(|secret| text.contains(*secret)),
-        );
+        let mut found: Vec<_> = self
+            .secrets
+            .values()
+            .filter(|secret| text.contains(*secret))
+            .collect();
         found.sort_by_key(|secret| (Reverse(secret.len()), *secret));
         replace_text(text, found, stand_in)
     }
 
     /// A stand-in stays if the run lacks its secret, since a replay needs no real credentials.
     pub(super) fn restore(&self, text: &str) -> String {
-        let found = text
+        let found: BTreeSet<_> = text
             .match_indices(OPEN)
-            .filter_map(|(start, _)| text.get(start..=start + OPEN.len() + HASH_DIGITS));
-        replace_text(text, BTreeSet::from_iter(found), |found| {
+            .filter_map(|(start, _)| text.get(start..=start + OPEN.len() + HASH_DIGITS))
+            .collect();
+        replace_text(text, found, |found| {
             self.secrets
                 .get(found)
                 .map_or(found, String::as_str)

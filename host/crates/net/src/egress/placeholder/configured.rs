@@ -28,12 +28,13 @@ pub(in crate::egress) fn check_only_placeholders_replaced(
         .keys()
         .cloned()
         .chain(credential.signer.as_ref().map(|_| AUTHORIZATION));
-    match replaced.find(|name| {
+    let own_header = replaced.find(|name| {
         !headers
             .get_all(name)
             .iter()
             .all(|value| is_placeholder(&String::from_utf8_lossy(value.as_bytes())))
-    }) {
+    });
+    match own_header {
         None => Ok(()),
         Some(name) => Err(ErrorCode::Denied.because(format!(
             "the provider sends its own {name} header, but the permission for this host has a \

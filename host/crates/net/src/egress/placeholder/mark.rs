@@ -45,20 +45,20 @@ impl Mark {
         // A form escapes asterisks.
         static MASKS: LazyLock<Vec<Finder<'static>>> =
             LazyLock::new(|| finders(MASK.split_at(2).1, Some(format!("{PLACEHOLDER_MARK}%2A"))));
-        let has =
-            |finders: &[Finder<'_>]| finders.iter().any(|finder| finder.find(bytes).is_some());
         static LOWER_CASE: LazyLock<Finder<'static>> =
             LazyLock::new(|| Finder::new(&MASK.to_lowercase()).into_owned());
+
+        let has =
+            |finders: &[Finder<'_>]| finders.iter().any(|finder| finder.find(bytes).is_some());
         if LOWER_CASE.find(bytes).is_some() {
-            return Some(Self::Mask);
+            Some(Self::Mask)
+        } else if !has(&PLACEHOLDERS) {
+            None
+        } else if has(&MASKS) {
+            Some(Self::Mask)
+        } else {
+            Some(Self::Placeholder)
         }
-        has(&PLACEHOLDERS).then(|| {
-            if has(&MASKS) {
-                Self::Mask
-            } else {
-                Self::Placeholder
-            }
-        })
     }
 
     /// Refuses a request that has this mark in one of its parts.

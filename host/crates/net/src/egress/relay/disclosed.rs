@@ -25,10 +25,9 @@ impl DisclosedSecrets {
     pub(crate) fn add(&self, text: &str) {
         let mut known = lock(&self.0);
         if text.len() >= MIN_HIDDEN && !known.texts.contains(text) {
-            known
-                .secrets
-                .iter_mut()
-                .for_each(|(secret, is_disclosed)| *is_disclosed |= text.contains(secret));
+            for (secret, is_disclosed) in &mut known.secrets {
+                *is_disclosed |= text.contains(secret);
+            }
             known.texts.insert(text.to_owned());
         }
     }

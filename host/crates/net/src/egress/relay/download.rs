@@ -37,7 +37,8 @@ impl Download {
         method: &Method,
         hidden: Vec<String>,
     ) -> Result<Self, Error> {
-        let ((parts, body), masker) = (incoming.into_parts(), Masker::new(hidden));
+        let (parts, body) = incoming.into_parts();
+        let masker = Masker::new(hidden);
         let masked = |value: &[u8]| masker.mask(value).unwrap_or_else(|| value.to_vec());
         let headers: Headers = parts
             .headers
@@ -61,11 +62,13 @@ impl Download {
         if parts.headers.contains_key(TRANSFER_ENCODING) {
             download.remove_header(&CONTENT_LENGTH);
         }
-        Ok(match masker.has_secrets() && method != Method::HEAD {
-            true if response::is_gzip(&parts.headers) => download.scan_gzip(masker).await,
-            true => download.masked(masker),
-            false => download,
-        })
+        if !masker.has_secrets() || method == Method::HEAD {
+            Ok(download)
+        } else if response::is_gzip(&parts.headers) {
+            Ok(download.scan_gzip(masker).await)
+        } else {
+            Ok(download.masked(masker))
+        }
     }
 
     /// A response from a recording, which may hold only the start of its body.
@@ -114,11 +117,11 @@ impl Download {
     }
 
     async fn scan_gzip(mut self, masker: Masker) -> Self {
-        let (mut scanner, deadline) = (
-            GzipScanner::new(masker.clone()),
-            Instant::now() + PREVIEW_TIME,
-        );
-        let (mut read, mut passed, mut size) = (Vec::new(), Vec::new(), 0);
+        let mut scanner = GzipScanner::new(masker.clone());
+        let deadline = Instant::now() + PREVIEW_TIME;
+        let mut read = Vec::new();
+        let mut passed = Vec::new();
+        let mut size = 0;
         while size < PREVIEW
             && let Ok(Some(chunk)) = timeout_at(deadline, self.body.next()).await
         {

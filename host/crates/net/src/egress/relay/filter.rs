@@ -34,17 +34,17 @@ pub(crate) trait Filter: Sized + Send + 'static {
             let Some((mut body, mut filter, patience)) = left else {
                 return Ok(None);
             };
-            let next = tokio::time::timeout(patience, body.try_next())
-                .await
-                .ok()
-                .transpose();
-            Ok(Some(
-                match next.inspect_err(|error| filter.fail(error))? {
-                    Some(Some(chunk)) => (filter.push(chunk)?, Some((body, filter, PAUSE))),
-                    Some(None) => (filter.finish()?, None),
-                    None => (filter.pause(), Some((body, filter, Duration::MAX))),
-                },
-            ))
+            let step = match tokio::time::timeout(patience, body.try_next()).await {
+                Ok(Ok(Some(chunk))) => (filter.push(chunk)?, Some((body, filter, PAUSE))),
+                Ok(Ok(None)) => (filter.finish()?, None),
+                Ok(Err(error)) => {
+                    filter.fail(&error);
+                    return Err(error);
+                }
+                // A pause is reported once. After that, the next chunk may take any time.
+                Err(_) => (filter.pause(), Some((body, filter, Duration::MAX))),
+            };
+            Ok(Some(step))
         };
         stream::try_unfold(Some((body, self, PAUSE)), next).boxed()
     }

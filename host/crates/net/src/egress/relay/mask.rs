@@ -59,9 +59,10 @@ impl Masker {
         } else {
             [&*self.held, &*chunk].concat().into()
         };
-        let (window, has_masked) = self
-            .mask(&window)
-            .map_or((window, false), |masked| (masked.into(), true));
+        let (window, has_masked) = match self.mask(&window) {
+            Some(masked) => (Bytes::from(masked), true),
+            None => (window, false),
+        };
         let longest = self.secrets.iter().map(String::len).max().unwrap_or(0);
         let last_line = window
             .iter()
@@ -81,7 +82,7 @@ impl Masker {
 
     /// The length of the longest end of `bytes` that a secret starts with.
     fn overlap(&self, bytes: &[u8]) -> usize {
-        let of = |secret: &[u8]| {
+        let overlap_with = |secret: &[u8]| {
             let tail = bytes.get(bytes.len().saturating_sub(secret.len())..)?;
             memchr::memchr_iter(*secret.first()?, tail)
                 .filter_map(|at| tail.get(at..))
@@ -90,7 +91,7 @@ impl Masker {
         };
         self.secrets
             .iter()
-            .filter_map(|secret| of(secret.as_bytes()))
+            .filter_map(|secret| overlap_with(secret.as_bytes()))
             .max()
             .unwrap_or(0)
     }
@@ -121,7 +122,8 @@ struct SecretSearch {
 
 impl Write for SecretSearch {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        self.has_found |= self.masker.advance(Bytes::copy_from_slice(bytes)).1;
+        let (_, has_masked) = self.masker.advance(Bytes::copy_from_slice(bytes));
+        self.has_found |= has_masked;
         self.searched += bytes.len() as u64;
         Ok(bytes.len())
     }
@@ -165,9 +167,8 @@ impl GzipScanner {
             .searched
             .saturating_sub(undecided as u64);
         let count = self.chunks.partition_point(|(_, end)| *end <= decided);
-        let rest = self
-            .held
-            .split_off(self.chunks.drain(..count).map(|(length, _)| length).sum());
+        let released_length = self.chunks.drain(..count).map(|(length, _)| length).sum();
+        let rest = self.held.split_off(released_length);
         std::mem::replace(&mut self.held, rest).into()
     }
 }

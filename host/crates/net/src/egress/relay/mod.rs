@@ -35,6 +35,7 @@ use super::request::{self, Payload};
 use super::substitute::MAX_LOGIN_BYTES;
 use super::{Body, Egress, Headers, Phase, Request, Sender, Usage, write_back};
 use crate::connection::address::host_of;
+use crate::connection::dial::ConnectionSettings;
 use crate::credential::resolved::ResolvedCredential;
 use crate::error::{Error, ErrorCode};
 use crate::lock;
@@ -107,11 +108,12 @@ impl Egress {
                 .map_or(Body::File(String::new()), Body::Bytes),
             ..head
         };
-        let plain = shown.clone();
-        let shown = self
-            .aws_action(&request)
-            .map(|action| format!("{shown} ({})", one_line(&action, 200)))
-            .unwrap_or(shown);
+
+        let without_action = shown.clone();
+        let shown = match self.aws_action(&request) {
+            Some(action) => format!("{shown} ({})", one_line(&action, 200)),
+            None => shown,
+        };
         let issues_nothing = self.reads_stored_secret(&request).await;
         let relay = Relay {
             sender: Sender::new(
@@ -124,7 +126,7 @@ impl Egress {
             disclosed,
             buffers,
         };
-        let mut event = relay.sender.event(&plain);
+        let mut event = relay.sender.event(&without_action);
         let outcome = relay
             .run(
                 Request {
@@ -144,11 +146,9 @@ impl Egress {
     /// Most requests to a service of AWS have the same method and URL, and differ only in this.
     fn aws_action(&self, request: &Request) -> Option<String> {
         let url = Url::parse(&request.url).ok()?;
-        let (method, headers, query) = (
-            &request.method,
-            &request.headers,
-            url.query().unwrap_or_default(),
-        );
+        let method = &request.method;
+        let headers = &request.headers;
+        let query = url.query().unwrap_or_default();
         let body = if let Body::Bytes(bytes) = &request.body {
             Some(&**bytes)
         } else {
@@ -207,8 +207,9 @@ fn accepted_encodings(headers: &Headers) -> Option<HeaderValue> {
 /// Undoes what the policy arranges for components, which have no HTTP client and no signer of their
 /// own.
 fn adapt_for_relay(request: &mut CheckedRequest, accepted: Option<HeaderValue>) {
-    if let Some(accepted) =
-        accepted.filter(|_| request.decodes && !request.headers.contains_key(RANGE))
+    if let Some(accepted) = accepted
+        && request.decodes
+        && !request.headers.contains_key(RANGE)
     {
         request.headers.insert(ACCEPT_ENCODING, accepted);
     }
@@ -228,7 +229,9 @@ fn adapt_for_relay(request: &mut CheckedRequest, accepted: Option<HeaderValue>) 
 /// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the
 /// body against it.
 fn declared_hash(request: &CheckedRequest) -> Option<&str> {
-    request.aws_scope.as_ref().filter(|scope| scope.is_s3())?;
+    if !request.aws_scope.as_ref()?.is_s3() {
+        return None;
+    }
     request.headers.get("x-amz-content-sha256")?.to_str().ok()
 }
 
@@ -249,7 +252,8 @@ impl Relay<'_> {
         mut upload: Upload,
         event: &mut PendingEvent<'_>,
     ) -> Result<Download, Error> {
-        let (egress, accepted) = (self.sender.egress, accepted_encodings(&request.headers));
+        let egress = self.sender.egress;
+        let accepted = accepted_encodings(&request.headers);
         let mut request = self.sender.check(request, None, self.shown)?;
         event.admit(&request);
         let log = |error: &Error| egress.log_refusal(self.shown, &error.message);
@@ -302,7 +306,8 @@ impl Relay<'_> {
         request: &CheckedRequest,
         upload: Upload,
     ) -> Result<Download, Error> {
-        let (is_repeatable, upload) = (upload.whole().is_some(), Mutex::new(upload));
+        let is_repeatable = upload.whole().is_some();
+        let upload = Mutex::new(upload);
         let credential = self.credential(request, None).await?;
         let download = self.attempt(request, &credential, &upload).await?;
         if download.head.status != 401 {
@@ -379,7 +384,7 @@ impl Relay<'_> {
         let is_late = || {
             apply_calls.is_some_and(|apply_calls| !apply_calls.phase().allows(Mutation::Request))
         };
-        let late = || {
+        let late_write_error = || {
             ErrorCode::Denied.because(
                 "the apply call ended before this write was complete, and only reads are sent \
                  outside of one",
@@ -387,7 +392,7 @@ impl Relay<'_> {
         };
         let build = || async {
             if is_late() {
-                return Err(late());
+                return Err(late_write_error());
             }
             let (body, length) = lock(upload).body(apply_calls)?;
             let digest = match (declared_hash(request), &request.body) {
@@ -411,30 +416,47 @@ impl Relay<'_> {
         write_back::refuse(lock(upload).streamed_mark(), "the body")?;
         let incoming = incoming.map_err(|error| {
             if lock(upload).was_cut_off() {
-                late()
+                late_write_error()
             } else {
                 error
             }
         })?;
-        let mut hidden = super::send::secrets_to_mask(credential, &connector, incoming.status());
-        let (placeholders, substitution) = (&egress.placeholders, &request.substitution);
-        substitution.check_status(incoming.status().as_u16())?;
-        let secrets = placeholders.hidden(substitution);
-        hidden.extend_from_slice(&secrets);
-        // A recording must not contain a credential, whoever knows it.
-        if egress.network.cassette().is_none() {
-            let disclosed = [&credential.hidden, &secrets]
-                .map(|all| self.disclosed.among(all))
-                .concat();
-            hidden.retain(|secret| !disclosed.contains(secret));
-        }
-        hidden.extend(credential.echoed_at(request.url.path()));
+        request
+            .substitution
+            .check_status(incoming.status().as_u16())?;
+        let hidden = self.secrets_to_mask(request, credential, &connector, incoming.status());
         let download = Download::open(incoming, &request.method, hidden).await?;
-        let Some((_, input)) = &substitution.login else {
+        let Some(login) = &request.substitution.login else {
             return Ok(download);
         };
         let mut response = download.read(MAX_LOGIN_BYTES).await?;
-        placeholders.conceal_tokens(input, &mut response)?;
+        egress
+            .placeholders
+            .conceal_tokens(&login.secret, &mut response)?;
         Ok(Download::played(response, &request.method))
+    }
+
+    /// The strings to mask in a response, without those that the program has already been given.
+    fn secrets_to_mask(
+        &self,
+        request: &CheckedRequest,
+        credential: &ResolvedCredential,
+        connector: &ConnectionSettings,
+        status: http::StatusCode,
+    ) -> Vec<String> {
+        let egress = self.sender.egress;
+        let mut hidden = super::send::secrets_to_mask(credential, connector, status);
+        let secrets = egress.placeholders.hidden(&request.substitution);
+        hidden.extend_from_slice(&secrets);
+
+        // A recording must not contain a credential, whoever knows it.
+        if egress.network.cassette().is_none() {
+            let mut disclosed = self.disclosed.among(&credential.hidden);
+            disclosed.extend(self.disclosed.among(&secrets));
+            hidden.retain(|secret| !disclosed.contains(secret));
+        }
+
+        hidden.extend(credential.echoed_at(request.url.path()));
+        hidden
     }
 }

@@ -103,9 +103,10 @@ impl Upload {
 
     /// Reads until the body ends or turns out to be larger than `most`.
     async fn read(&mut self, most: u32, pool: &Arc<Semaphore>) -> Result<(), Error> {
-        let expected = self.length.map_or(Some(most), |length| {
-            u32::try_from(length).ok().filter(|length| *length <= most)
-        });
+        let expected = match self.length {
+            Some(length) => u32::try_from(length).ok().filter(|length| *length <= most),
+            None => Some(most),
+        };
         let (RestOfBody::Unread(body), Some(expected)) = (&mut self.rest, expected) else {
             return Ok(());
         };
@@ -115,7 +116,9 @@ impl Upload {
             .await
             .map_err(|error| ErrorCode::Other.because(error.to_string()))?;
         let mut bytes = Vec::from(std::mem::take(&mut self.start));
-        bytes.reserve_exact(self.length.map_or(0, |_| expected as usize));
+        if self.length.is_some() {
+            bytes.reserve_exact(expected as usize);
+        }
         while bytes.len() <= most as usize {
             let Some(frame) = body.frame().await else {
                 self.rest = RestOfBody::None;
@@ -152,10 +155,8 @@ impl Upload {
                 "the server did not accept the request; it may be overloaded or shutting down",
             ));
         };
-        let (mut scanner, streamed_mark) = (
-            apply_calls.map(|_| Scanner::default()),
-            self.streamed_mark.clone(),
-        );
+        let mut scanner = apply_calls.map(|_| Scanner::default());
+        let streamed_mark = self.streamed_mark.clone();
         let unless_marked = move |chunk: Bytes| {
             let mark = scanner
                 .as_mut()
@@ -167,7 +168,8 @@ impl Upload {
                 Ok(chunk)
             })
         };
-        let (apply_calls, is_cut_off) = (apply_calls.cloned(), self.is_cut_off.clone());
+        let apply_calls = apply_calls.cloned();
+        let is_cut_off = self.is_cut_off.clone();
         let ended = async move {
             match apply_calls {
                 Some(apply_calls) => apply_calls.ended().await,
@@ -186,16 +188,12 @@ impl Upload {
                     .then(|| Err(io::Error::from(io::ErrorKind::PermissionDenied))),
             )
         });
-        Ok((
-            BodyExt::boxed(StreamBody::new(
-                chunks
-                    .and_then(unless_marked)
-                    .take_until(ended)
-                    .chain(failure)
-                    .map_ok(Frame::data),
-            )),
-            self.length,
-        ))
+        let frames = chunks
+            .and_then(unless_marked)
+            .take_until(ended)
+            .chain(failure)
+            .map_ok(Frame::data);
+        Ok((BodyExt::boxed(StreamBody::new(frames)), self.length))
     }
 
     /// The mark in what has been read so far.

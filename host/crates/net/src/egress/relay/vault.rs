@@ -34,15 +34,16 @@ impl Egress {
     /// The request by which Vault's own command line finds the engine of a path. A token that may
     /// use the path may also send this.
     fn mount_lookup(&self, request: &Request) -> Option<Request> {
-        let url = Url::parse(&request.url)
-            .ok()
-            .filter(|_| request.method == "GET")?;
-        let ((base, path), host, grants) = (
-            url.path().split_once("/v1/")?,
-            host_of(&url)?,
-            self.configured(),
-        );
-        let (query, headers) = (url.query().unwrap_or_default(), &request.headers);
+        if request.method != "GET" {
+            return None;
+        }
+
+        let url = Url::parse(&request.url).ok()?;
+        let (base, path) = url.path().split_once("/v1/")?;
+        let host = host_of(&url)?;
+        let grants = self.configured();
+        let query = url.query().unwrap_or_default();
+        let headers = &request.headers;
         let wire = HttpRequest {
             method: "GET",
             host: &host,

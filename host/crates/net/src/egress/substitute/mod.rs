@@ -180,7 +180,7 @@ impl Placeholders {
     ) -> String {
         let SecretTable { known, count } = &mut *lock(&self.table);
         let is_same = |old: &&Arc<KnownSecret>| {
-            (&old.input, &old.role, &*old.secret) == (input, &role, secret)
+            old.input == *input && old.role == role && old.secret == secret
         };
         if let Some(old) = known.iter().find(is_same) {
             return old.placeholder.clone();
@@ -203,7 +203,7 @@ impl Placeholders {
 
     /// The longest come first, since one placeholder may start with another.
     fn known(&self) -> Vec<Arc<KnownSecret>> {
-        let mut known = Vec::from_iter(lock(&self.table).known.iter().cloned());
+        let mut known: Vec<_> = lock(&self.table).known.iter().cloned().collect();
         known.sort_by_key(|one| std::cmp::Reverse(one.placeholder.len()));
         known
     }
@@ -212,7 +212,7 @@ impl Placeholders {
     pub(super) fn hidden(&self, substitution: &Substitution) -> Vec<String> {
         let known = self.known();
         let masked = known.iter().filter(|one| {
-            one.role == SecretRole::Secret || one.is_token() && substitution.login.is_none()
+            one.role == SecretRole::Secret || (one.is_token() && substitution.login.is_none())
         });
         let secrets = masked.map(|one| &one.secret).chain(&substitution.encoded);
         secrets

@@ -88,7 +88,8 @@ pub(super) fn way_out(input: &SecretInput) -> String {
 
 /// The places with which the request would pass, if there are any.
 fn places_needed(search: &PlaceholderSearch<'_>) -> Option<SecretPlaces> {
-    let (mut places, request) = (search.places.clone(), search.request);
+    let mut places = search.places.clone();
+    let request = search.request;
     let is_login = search.is_oauth
         || search
             .misplaced
@@ -169,7 +170,8 @@ fn without_guess(grant: Host, corrected: &SecretPlaces) -> Host {
 /// The grant with these places, and its other terms as they are.
 fn with_places(grant: &Host, places: SecretPlaces, is_plain: bool) -> Option<Host> {
     let mut terms = grant.terms().clone();
-    (terms.credential, terms.extended) = (None, Some(ExtendedCredential::Placeholder(places)));
+    terms.credential = None;
+    terms.extended = Some(ExtendedCredential::Placeholder(places));
     terms.plain_http |= is_plain;
     Some(grant.with_terms(terms)).filter(|grant| grant.check_terms().is_ok())
 }

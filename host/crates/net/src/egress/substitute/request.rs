@@ -27,12 +27,19 @@ const MAX_KEY: usize = 200;
 pub(in crate::egress) struct Substitution {
     pub(in crate::egress) headers: Option<HeaderMap>,
     pub(in crate::egress) body: Option<Bytes>,
-    /// The rule and the secret of the login, if the request is an approved one.
-    pub(in crate::egress) login: Option<(ReadRule, SecretInput)>,
+    /// Set if the request is an approved login.
+    pub(in crate::egress) login: Option<ApprovedLogin>,
     /// The secrets as Basic authentication has encoded them.
     pub(super) encoded: Vec<String>,
     /// The secret from whose placeholder the provider seems to have computed its credential.
     derived_from: Option<SecretInput>,
+}
+
+/// A request that a grant approves as the login with one of the provider's secrets.
+pub(in crate::egress) struct ApprovedLogin {
+    /// The rule that the request matches.
+    pub(in crate::egress) rule: ReadRule,
+    pub(in crate::egress) secret: SecretInput,
 }
 
 /// Where a placeholder has been found.
@@ -95,8 +102,12 @@ impl Placeholders {
             .0
             .iter()
             .find(|(_, place)| search.is_login(place));
-        substitution.login =
-            login.and_then(|(input, place)| Some((place.login.clone()?, input.clone())));
+        substitution.login = login.and_then(|(input, place)| {
+            Some(ApprovedLogin {
+                rule: place.login.clone()?,
+                secret: input.clone(),
+            })
+        });
         if is_played {
             return Ok(substitution);
         }
@@ -106,25 +117,7 @@ impl Placeholders {
                 &RequestPart::Elsewhere("the URL"),
             );
         }
-        let mut sent = headers.clone();
-        for (name, value) in &mut sent {
-            let text = String::from_utf8_lossy(value.as_bytes());
-            let basic = (name == AUTHORIZATION)
-                .then(|| search.replace_basic(&text))
-                .flatten();
-            substitution.encoded.extend(basic.clone());
-            let basic = basic.map(|token| format!("Basic {token}"));
-            if let Some(text) =
-                basic.or_else(|| search.replace(&text, &RequestPart::Header(name.to_string())))
-            {
-                *value = HeaderValue::from_bytes(text.as_bytes()).map_err(|_| {
-                    ErrorCode::Credential.because(format!(
-                        "the secret cannot be sent in the header {name}; is it more than one line?"
-                    ))
-                })?;
-                value.set_sensitive(true);
-            }
-        }
+        let mut sent = search.replace_in_headers(headers, &mut substitution.encoded)?;
         if MARKS
             .iter()
             .any(|mark| memchr::memmem::find(body, mark.as_bytes()).is_some())
@@ -137,12 +130,7 @@ impl Placeholders {
             sent.remove(RANGE);
             sent.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
         }
-        let is_signature = |name: &str| name.to_ascii_lowercase().contains("signature");
-        if search.replaced.is_empty()
-            && (headers.contains_key(AUTHORIZATION)
-                || is_signature(request.query)
-                || headers.keys().any(|name| is_signature(name.as_str())))
-        {
+        if search.replaced.is_empty() && seems_authenticated(request.query, headers) {
             let mut bound = search.known.iter().map(|known| &known.input);
             substitution.derived_from = bound
                 .find(|input| search.places.0.contains_key(input))
@@ -163,13 +151,23 @@ impl Substitution {
     }
 }
 
+/// Whether a request has an `Authorization` header, or mentions a signature in its query or in the
+/// name of a header.
+fn seems_authenticated(query: &str, headers: &HeaderMap) -> bool {
+    let is_signature = |name: &str| name.to_ascii_lowercase().contains("signature");
+    headers.contains_key(AUTHORIZATION)
+        || is_signature(query)
+        || headers.keys().any(|name| is_signature(name.as_str()))
+}
+
 fn is_form(headers: &HeaderMap) -> bool {
     media_type(headers).is_some_and(|name| name == "application/x-www-form-urlencoded")
 }
 
 /// It is empty without the header, and `None` if there are several.
 fn media_type(headers: &HeaderMap) -> Option<String> {
-    match Vec::from_iter(headers.get_all(CONTENT_TYPE)).as_slice() {
+    let values: Vec<_> = headers.get_all(CONTENT_TYPE).iter().collect();
+    match values.as_slice() {
         [] => Some(String::new()),
         [only] => Some(
             only.to_str()
@@ -202,7 +200,7 @@ impl PlaceholderSearch<'_> {
         let Some(place) = self.places.0.get(&known.input) else {
             return false;
         };
-        let is_right_request = self.is_login(place) || place.login.is_none() && !self.is_oauth;
+        let is_right_request = self.is_login(place) || (place.login.is_none() && !self.is_oauth);
         let is_named = |approved: Option<&str>, name: &str| {
             approved.is_some_and(|approved| approved.eq_ignore_ascii_case(name))
         };
@@ -215,8 +213,8 @@ impl PlaceholderSearch<'_> {
                 self.is_login(place) && place.field.as_ref() == Some(name)
             }
             (SecretRole::Token(issued), RequestPart::Header(name)) => {
-                let is_cookie = (issued.as_str(), name.as_str()) == ("set-cookie", "cookie");
-                is_named(place.header_for_tokens(), name) || is_cookie && place.login.is_some()
+                let is_cookie = issued == "set-cookie" && name == "cookie";
+                is_named(place.header_for_tokens(), name) || (is_cookie && place.login.is_some())
             }
             // A refresh token goes back in the field that it came in.
             (SecretRole::Token(issued), RequestPart::Field(name)) => {
@@ -234,7 +232,8 @@ impl PlaceholderSearch<'_> {
 
     /// The text with its secrets, if it has placeholders. Each is replaced only once in a request.
     fn replace(&mut self, text: &str, spot: &RequestPart) -> Option<String> {
-        let (mut result, mut rest) = (String::new(), text);
+        let mut result = String::new();
+        let mut rest = text;
         while let Some(start) = MARKS.iter().filter_map(|mark| rest.find(mark)).min() {
             let (before, marked) = rest.split_at(start);
             let found = self
@@ -263,6 +262,37 @@ impl PlaceholderSearch<'_> {
             rest = after;
         }
         (rest.len() < text.len()).then(|| result + rest)
+    }
+
+    /// Returns the headers with secrets in place of their placeholders. Adds each Basic credential
+    /// that now contains a secret to `encoded`.
+    fn replace_in_headers(
+        &mut self,
+        headers: &HeaderMap,
+        encoded: &mut Vec<String>,
+    ) -> Result<HeaderMap, Error> {
+        let mut sent = headers.clone();
+        for (name, value) in &mut sent {
+            let text = String::from_utf8_lossy(value.as_bytes());
+            let replaced = if name == AUTHORIZATION
+                && let Some(token) = self.replace_basic(&text)
+            {
+                encoded.push(token.clone());
+                Some(format!("Basic {token}"))
+            } else {
+                self.replace(&text, &RequestPart::Header(name.to_string()))
+            };
+
+            if let Some(text) = replaced {
+                *value = HeaderValue::from_bytes(text.as_bytes()).map_err(|_| {
+                    ErrorCode::Credential.because(format!(
+                        "the secret cannot be sent in the header {name}; is it more than one line?"
+                    ))
+                })?;
+                value.set_sensitive(true);
+            }
+        }
+        Ok(sent)
     }
 
     /// The encoded user name and password, if they have placeholders.

@@ -36,12 +36,11 @@ impl Placeholders {
         if response.body.len() > MAX_LOGIN_BYTES {
             return Err(withheld("it is too large"));
         }
-        let mut tokens = Vec::from_iter(
-            response
-                .headers
-                .iter()
-                .filter_map(|(name, value)| token_in_header(name, value)),
-        );
+        let mut tokens: Vec<_> = response
+            .headers
+            .iter()
+            .filter_map(|(name, value)| token_in_header(name, value))
+            .collect();
         let mut body = String::from_utf8_lossy(&response.body).into_owned();
         if let Ok(mut fields) = json::parse(&response.body) {
             each_string(&mut fields, &mut Vec::new(), &mut |path, value| {
@@ -56,21 +55,25 @@ impl Placeholders {
         } else if response.is_success() {
             return Err(withheld("it is neither JSON nor a single token"));
         }
-        if tokens.len() > MAX_TOKENS || tokens.is_empty() && response.is_success() {
+        if tokens.len() > MAX_TOKENS || (tokens.is_empty() && response.is_success()) {
             return Err(withheld("pravo cannot tell which part of it is the token"));
         }
-        let pairs = Vec::from_iter(tokens.iter().map(|(name, token)| {
-            (
-                token,
-                self.add(input, SecretRole::Token(name.to_owned()), token),
-            )
-        }));
+        let pairs: Vec<_> = tokens
+            .iter()
+            .map(|(name, token)| {
+                (
+                    token,
+                    self.add(input, SecretRole::Token(name.to_owned()), token),
+                )
+            })
+            .collect();
         // A token may be repeated under another name.
         let conceal = |text: &str| {
-            let replace = |text: String, (token, placeholder): &(&String, String)| {
-                text.replace(*token, placeholder)
-            };
-            pairs.iter().fold(text.to_owned(), replace).into_bytes()
+            let mut text = text.to_owned();
+            for (token, placeholder) in &pairs {
+                text = text.replace(token.as_str(), placeholder);
+            }
+            text.into_bytes()
         };
         for (_, value) in &mut response.headers {
             *value = conceal(&String::from_utf8_lossy(value));
