@@ -126,6 +126,8 @@ enum AzureSource {
 }
 
 impl AzureSource {
+    /// Chooses the login: from the `AZURE_*` variables, then from the `ARM_*` variables, and
+    /// otherwise the machine's identity or the CLI.
     fn choose(config: Config, cloud: Cloud, network: &Network) -> Result<Self, String> {
         let environment = &network.environment;
         if config.names_login() {
@@ -155,6 +157,7 @@ impl AzureSource {
                 "{name} is set, but AZURE_CLIENT_ID or AZURE_TENANT_ID is not"
             ));
         }
+
         Ok(match environment.flag("ARM_USE_CLI") {
             Some(true) => Self::Cli(terraform_tenant(environment)),
             choice => Self::Default {
@@ -214,6 +217,7 @@ impl Login for AzureLogin {
             )
         };
         let environment = &self.environment;
+
         match &self.source {
             AzureSource::Library(provider) => from_library(provider).await.map_err(|failure| {
                 failure.explain(
@@ -241,6 +245,8 @@ impl Login for AzureLogin {
                     uses_cli.get_or_init(|| false);
                     Ok(issued)
                 }
+
+                // The managed identity has worked before, so the CLI would log in as somebody else.
                 Err(failure) if uses_cli.get().is_some() => {
                     Err(failure.explain("cannot renew the managed identity's credentials", LOG_IN))
                 }
@@ -280,8 +286,8 @@ struct CliToken {
     expires_on: Option<u32>,
 }
 
-/// Runs `az` here, because `object_store` would block the thread that renews the lease while it
-/// waits for the program.
+/// Gets a token from the Azure CLI. pravo runs `az` itself, because `object_store` would block the
+/// thread that renews the lease while it waits for the program.
 async fn cli_token(
     scope: &str,
     tenant: Option<String>,

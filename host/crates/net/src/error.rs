@@ -137,7 +137,7 @@ impl Error {
             || matches!(self.cause.as_deref(), Some(Cause::WriteBack))
     }
 
-    /// Whether a list of requests has kept it back.
+    /// Whether a list of requests has kept the request back.
     #[doc(hidden)]
     pub fn is_unlisted(&self) -> bool {
         matches!(
@@ -250,6 +250,7 @@ fn causes<'e>(
     })
 }
 
+/// The first error of type `E` among an error and its causes.
 fn cause<'e, E: StdError + 'static>(error: &'e (dyn StdError + 'static)) -> Option<&'e E> {
     causes(error).find_map(|cause| cause.downcast_ref())
 }
@@ -275,8 +276,9 @@ pub(crate) fn is_unprocessed(error: &(dyn StdError + 'static)) -> bool {
         })
 }
 
-/// In TLS 1.3, a server rejects a client certificate only after the client considers itself
-/// connected. Other late alerts may mean that the request has already been received.
+/// Whether the server has rejected the client's certificate. In TLS 1.3, it does so only after the
+/// client considers itself connected. Other late alerts may mean that the request has already been
+/// received.
 fn refuses_client(error: &rustls::Error) -> bool {
     use rustls::AlertDescription::*;
     let rustls::Error::AlertReceived(alert) = error else {

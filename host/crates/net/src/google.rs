@@ -91,6 +91,7 @@ impl GoogleSource {
         if let Some(token) = environment.credential(&["GOOGLE_BEARER_TOKEN"])? {
             return Ok(Self::Token(token));
         }
+
         let in_working_directory = |path: &str| environment.working_directory().join(path);
         // Some pipelines use this variable for the email address of a service account.
         let is_address = |value: &str| {
@@ -204,6 +205,7 @@ fn provider(
             None => login::provider(LibraryLogin::new(origin, json, environment)?),
         },
     };
+
     let Some(url) = impersonated else {
         return Ok(source);
     };
@@ -220,7 +222,8 @@ fn provider(
     }))
 }
 
-/// `object_store` signs a service account's tokens locally, without sending a request.
+/// The login with a service account's key. `object_store` signs its tokens locally, without sending
+/// a request.
 fn service_account(
     origin: &str,
     json: &Value,

@@ -73,6 +73,7 @@ pub(crate) fn check_bundle(environment: &Environment) -> Result<(), String> {
         .map_err(|_| format!("SSL_CERT_FILE {} is not valid PEM", path.display()))
 }
 
+/// The bundle and the directories from which certificates are read.
 fn sources(environment: &Environment) -> (Option<&Path>, Vec<PathBuf>) {
     let of_system = || BUNDLES.iter().map(Path::new).find(|file| file.is_file());
     let directories = match environment.path("SSL_CERT_DIR") {

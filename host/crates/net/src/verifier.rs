@@ -89,6 +89,7 @@ impl ServerCertVerifier for Verifier {
         if self.check == Check::Nothing {
             return Ok(ServerCertVerified::assertion());
         }
+
         let strictly = ParsedCertificate::try_from(own).and_then(|own| {
             verify_server_cert_signed_by_trust_anchor(
                 &own,
@@ -103,6 +104,9 @@ impl ServerCertVerifier for Verifier {
                 Ok(())
             }
         });
+
+        // A certificate that webpki rejects gets a second chance if it is of a kind that OpenSSL
+        // accepts, but only against the authorities that the user configured.
         let informal = Certificate::parse(own)
             .filter(|own| own.is_informal() && !self.own_authorities.is_empty());
         match (strictly, informal) {

@@ -95,6 +95,7 @@ pub(super) struct EventList {
 }
 
 impl EventList {
+    /// Counts an occurrence under an existing or a new event.
     pub(super) fn add(
         &mut self,
         phase: Stage,
@@ -127,6 +128,9 @@ impl EventList {
             count: 0,
             abridged: false,
         };
+
+        // If there is no room, count the event by its host or directory, or else with all others of
+        // its kind.
         if !self.fits(&key, room(kind)) {
             key.resource = None;
             key.target = one_line(group, MAX_TARGET) + "…";
@@ -137,6 +141,7 @@ impl EventList {
                 key.outcome = String::new();
             }
         }
+
         let position = self.tallies.len();
         let tally = self.tallies.entry(key).or_insert_with_key(|key| {
             *self.sizes.entry((kind, key.abridged)).or_default() += 1;
@@ -150,6 +155,7 @@ impl EventList {
         tally.count += 1;
     }
 
+    /// Whether an event is already listed, or fewer than `room` like it are.
     fn fits(&self, key: &Event, room: usize) -> bool {
         self.sizes
             .get(&(key.kind, key.abridged))
@@ -165,6 +171,7 @@ impl EventList {
         self.sizes.contains_key(&(kind, false))
     }
 
+    /// The events in the order in which they first occurred, with secrets masked.
     pub(super) fn masked(&self, masker: &Masker) -> Vec<Event> {
         let mut all: Vec<_> = self.tallies.iter().collect();
         all.sort_unstable_by_key(|(_, tally)| tally.position);

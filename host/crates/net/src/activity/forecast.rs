@@ -76,7 +76,8 @@ impl Instance {
         self.grants.net.iter().any(Host::lists_requests)
     }
 
-    /// Puts the values of a change into the recorded ones of its kind, and checks the requests.
+    /// Predicts whether the lists of requests allow a change, by putting its values into the
+    /// requests that earlier changes of the same kind have sent.
     pub fn forecast(
         &self,
         used: &Used,
@@ -96,6 +97,7 @@ impl Instance {
                 Forecast::NoRecord => {}
             }
         }
+
         match (may_pass, refused.is_empty()) {
             (true, true) => Forecast::Allowed,
             (true, false) => Forecast::Doubtful(refused),
@@ -105,6 +107,7 @@ impl Instance {
         }
     }
 
+    /// Checks the requests of one recorded change against the lists, with the values in `fields`.
     fn replay(&self, change: &RecordedChange, fields: &ObjectFields) -> Forecast {
         let mut missing = BTreeSet::new();
         let mut is_refused = false;
@@ -128,7 +131,8 @@ impl Instance {
             }
             missing.extend(rules);
         }
-        // Whichever of the writes was its own, it would be refused.
+
+        // If all writes would be refused, it does not matter which of them belonged to this change.
         if is_refused || (has_writes && all_writes_fail) {
             Forecast::Refused(missing)
         } else if missing.is_empty() {
@@ -138,7 +142,7 @@ impl Instance {
         }
     }
 
-    /// Whether each list for a host has such a rule.
+    /// Whether every list that applies to a host has a rule for which `allows` is true.
     fn is_listed(&self, host: &Host, allows: impl Fn(&str) -> bool) -> bool {
         self.grants.listing(host).all(|grant| {
             let rules = grant.terms().requests.iter().flatten();

@@ -24,7 +24,8 @@ pub struct Used {
     pub requests: u64,
     /// The actions of AWS, such as `ec2:DescribeVpcs`.
     pub actions: BTreeSet<String>,
-    /// Their only term is `tcp`. The others come from the grants at the time of asking.
+    /// The hosts, without any term but `tcp`. The other terms are taken from the grants when a
+    /// proposal is made.
     hosts: BTreeSet<Host>,
     /// The rules without which a request would not have counted as a read.
     reads: BTreeSet<ReadRule>,
@@ -148,6 +149,7 @@ fn widened(file: &FileGrant, granted: &FileGrant) -> FileGrant {
     }
 }
 
+/// The most specific granted path that covers a file, with the access that the file has needed.
 fn granted_for(file: &FileGrant, grants: &Grants) -> Option<FileGrant> {
     let covering = grants.fs.iter().filter(|grant| grant.covers(file));
     covering
@@ -156,15 +158,16 @@ fn granted_for(file: &FileGrant, grants: &Grants) -> Option<FileGrant> {
 }
 
 impl Instance {
-    /// Its `$allow`, narrowed to what was used. What is no longer granted is left out, and so the
-    /// result never grants more. `None` if pravo cannot see what the provider does.
+    /// The instance's `$allow`, narrowed to what was used. What is no longer granted is left out,
+    /// and so the result never grants more. `None` if pravo cannot see what the provider does.
     pub fn narrowest(&self, used: &Used) -> Option<Allow> {
         let fs = match self.provider.sandbox {
             Sandbox::Process => return None,
             Sandbox::Component if !self.grants.fs.is_empty() => Some(self.files(used)),
             Sandbox::Component | Sandbox::Gateway => self.allow.fs.clone(),
         };
-        // A cluster's rules admit dry runs, which a plan needs for any kind of object that is added later.
+        // A cluster's rules admit dry runs, which a plan needs for any kind of object that is added
+        // later.
         let is_needed = |rule: &&ReadRule| self.grants.kubeconfig || used.reads.contains(rule);
         let reads = self
             .grants
@@ -181,11 +184,12 @@ impl Instance {
         })
     }
 
-    /// Whether it has any grant that could be narrowed.
+    /// Whether the instance has any grant that could be narrowed.
     pub fn has_access(&self) -> bool {
         !(self.grants.fs.is_empty() && self.grants.net.is_empty())
     }
 
+    /// The narrowest grants for the hosts that were used.
     fn hosts(&self, used: &Used) -> BTreeSet<Host> {
         let mut by_grant = BTreeMap::<Host, Vec<&Host>>::new();
         let mut listed = BTreeSet::new();
@@ -204,6 +208,7 @@ impl Instance {
                 by_grant.entry(written).or_default().push(host);
             }
         }
+
         for (grant, hosts) in by_grant {
             if grant.is_template()
                 || hosts.len() > MAX_LISTED
@@ -221,6 +226,7 @@ impl Instance {
         listed
     }
 
+    /// The narrowest grants for the files that were used.
     fn files(&self, used: &Used) -> BTreeSet<FileGrant> {
         let is_listed = used.files.len() <= 2 * MAX_LISTED;
         let needed: BTreeSet<FileGrant> = used
@@ -231,6 +237,7 @@ impl Instance {
                     .map(|grant| if is_listed { file.clone() } else { grant })
             })
             .collect();
+
         // A grant inside another may be there to name a variable file or another root.
         let has_own_grant = |file: &FileGrant, other: &FileGrant| {
             granted_for(file, &self.grants).is_some_and(|grant| !grant.path.contains(&other.path))

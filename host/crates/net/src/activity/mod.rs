@@ -74,7 +74,7 @@ impl Source {
 }
 
 impl Journal {
-    /// It has to be created before the run sees its first secret.
+    /// Creates an empty journal. This has to happen before the run sees its first secret.
     pub fn new(environment: &Environment) -> Self {
         Self {
             recorders: Mutex::default(),

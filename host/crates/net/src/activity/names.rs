@@ -69,13 +69,14 @@ pub(super) struct ObjectNames {
     scopes: HashSet<String>,
 }
 
-/// The paths of objects that are followed by the name of a collection, as `/realms/shop` is by `users`.
+/// The paths of objects that are followed by the name of a collection, as `/realms/shop` is by
+/// `users`.
 pub(super) type Parents = HashSet<String>;
 
 /// A rule with wildcards for names.
 pub(super) struct Generalised {
     pub(super) rule: String,
-    /// The name or the folders for which its first wildcard stands. Empty for an ID.
+    /// The name or the folders for which the rule's first wildcard stands. Empty for an ID.
     pub(super) start: String,
 }
 
@@ -93,6 +94,7 @@ pub(super) fn is_naming(attribute: &str) -> bool {
 }
 
 impl ObjectNames {
+    /// Notes the values of the attributes that name an object or a scope.
     pub(super) fn learn(&mut self, object: &Value) {
         self.learn_at(object, "", 0);
     }
@@ -166,7 +168,8 @@ impl ObjectNames {
         self.objects.contains_key(&decoded(encoded))
     }
 
-    /// If the rest of a path is a key, the folders that its object names. There is at least one.
+    /// If the rest of a path is a known key or is below a known folder, returns the segments of
+    /// those folders. There is at least one.
     fn folders<'a>(&self, rest: &'a [&'a str]) -> Option<&'a [&'a str]> {
         let folders = (1..=rest.len().min(MAX_SEGMENTS)).find_map(|length| {
             let (name, after) = rest.split_at(length);
@@ -179,7 +182,8 @@ impl ObjectNames {
         rest.iter().copied().all(is_one_segment).then_some(folders)
     }
 
-    /// Puts wildcards into the path of a rule, and adds to `parents`. An action of AWS is unchanged.
+    /// Replaces the names and IDs in the path of a rule with wildcards, and adds the parents that
+    /// the path reveals to `parents`. An action of AWS is unchanged.
     pub(super) fn generalise(&self, rule: &str, parents: &mut Parents) -> Generalised {
         let Some(text) = RuleText::parse(rule) else {
             return Generalised {
@@ -187,6 +191,7 @@ impl ObjectNames {
                 start: String::new(),
             };
         };
+
         let mut patterns = Vec::new();
         let mut start = None;
         let mut is_in_collection = false;
@@ -194,12 +199,15 @@ impl ObjectNames {
         let mut follows_id = false;
         let mut rest = text.segments.as_slice();
         while let Some((&segment, after)) = rest.split_first() {
+            // A key in a tree keeps its first folder, and a wildcard stands for everything below
+            // that.
             if let Some([_, folders @ ..]) = self.folders(rest) {
                 patterns.push(segment);
                 patterns.push(if matches!(after, [""]) { "" } else { "*/**" });
                 start.get_or_insert_with(|| folders.join("/"));
                 break;
             }
+
             let is_id = is_generated(segment) || (is_in_collection && is_number(segment));
             // The project's own objects get other IDs when they are replaced.
             let is_scope = self.scopes.contains(&decoded(segment))
@@ -214,6 +222,7 @@ impl ObjectNames {
                 || after.first() == Some(&segment)
                 || (follows_name && (has_members || parents.contains(&patterns.join("/"))));
             let is_name = self.contains(segment) && !is_collection;
+
             if (is_id || is_name) && !is_scope && is_one_segment(segment) {
                 start.get_or_insert_with(|| if is_id { "" } else { segment }.to_owned());
                 patterns.push("*");
@@ -223,11 +232,13 @@ impl ObjectNames {
                 }
                 patterns.push(segment);
             }
+
             follows_name = is_name || is_scope;
             follows_id = is_id;
             is_in_collection |= !is_prefix(segment);
             rest = after;
         }
+
         Generalised {
             rule: text.with_path(&patterns.join("/")),
             start: start.unwrap_or_default(),
@@ -239,13 +250,13 @@ fn is_number(segment: &str) -> bool {
     !segment.is_empty() && segment.bytes().all(|byte| byte.is_ascii_digit())
 }
 
-/// Whether it looks like a UUID or a hash, or stands for a secret.
+/// Whether a segment looks like a UUID or a hash, or stands for a secret.
 pub(super) fn is_generated(segment: &str) -> bool {
     let is_hex = |byte: u8| byte.is_ascii_hexdigit() || byte == b'-';
     segment == "*" || (segment.len() >= 16 && segment.bytes().all(is_hex))
 }
 
-/// Whether it names an API or its version.
+/// Whether a segment names an API or its version.
 pub(super) fn is_prefix(segment: &str) -> bool {
     matches!(segment, "admin" | "api" | "apis" | "rest")
         || segment

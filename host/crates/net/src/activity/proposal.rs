@@ -44,6 +44,7 @@ impl Instance {
             wanted.add_host(&self.grants, &sent.host);
         }
         let narrowest = self.narrowest(&wanted)?;
+
         let mut omitted_deletions = BTreeSet::new();
         let mut added = BTreeSet::new();
         let net = narrowest
@@ -79,6 +80,8 @@ impl Instance {
         if grant.terms().tcp {
             return grant.clone();
         }
+
+        // Leave out the requests that delete a type whose creation has not been seen.
         let mut shared = SharedNames::default();
         let (kept, omitted): (Vec<&Sent>, Vec<&Sent>) = seen
             .requests
@@ -93,6 +96,7 @@ impl Instance {
         for sent in kept.iter().chain(&omitted) {
             shared.add(sent);
         }
+
         let mut rules = grant.terms().requests.clone().unwrap_or_default();
         let listed: Vec<_> = rules.iter().map(ToString::to_string).collect();
         let missing_rules = |sent: &Sent| {
@@ -115,6 +119,7 @@ impl Instance {
                 added.insert(rule);
             }
         }
+
         let is_left_out =
             |sent: &&Sent| missing_rules(sent).iter().any(|rule| !rules.contains(rule));
         for sent in omitted.into_iter().filter(is_left_out) {
@@ -135,6 +140,7 @@ impl Seen {
         self.operations.contains(&(type_name.to_owned(), operation))
     }
 
+    /// The operations that have not been seen, for each type of which some have.
     fn unseen(&self) -> BTreeMap<String, Vec<Operation>> {
         let missing = |name: &str| -> Vec<_> {
             Operation::ALL
@@ -150,7 +156,8 @@ impl Seen {
     }
 }
 
-/// A rule, and that for the later pages if it fetches the first page of a list.
+/// Returns the rule, and if it fetches the first page of a list, also the rules for the later
+/// pages.
 fn with_paging(rule: &ReadRule) -> Vec<ReadRule> {
     let text = rule.to_string();
     let has = |name: &str| {

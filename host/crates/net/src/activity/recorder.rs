@@ -107,8 +107,8 @@ impl Recorder {
         }
     }
 
-    /// A binary's request does not say which call has sent it, so its resource is known only if no
-    /// other call is running.
+    /// The resource of the only running call. A binary's request does not say which call has sent
+    /// it, so its resource is known only if no other call is running.
     pub(crate) fn only_resource(&self) -> Option<Address> {
         match lock(&self.state).calls.as_slice() {
             [only] => only.clone(),

@@ -10,7 +10,7 @@ use super::Used;
 /// The most bytes of a refusal's reason that are stored. The rest is advice.
 const MAX_STORED_OUTCOME: usize = 400;
 
-/// It contains no bodies and no known secrets.
+/// What all providers did in one run. It contains no bodies and no known secrets.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Report {
     pub providers: Vec<ProviderActivity>,
@@ -85,7 +85,8 @@ pub enum Kind {
 }
 
 impl Report {
-    /// Joins the parts that belong to the same instances. A plan and its apply each start a provider.
+    /// Builds a report, and joins the parts that belong to the same instances, since a plan and its
+    /// apply each start a provider.
     pub fn new(parts: impl Iterator<Item = ProviderActivity>) -> Self {
         let mut providers = BTreeMap::<_, ProviderActivity>::new();
         for mut part in parts {

@@ -71,12 +71,13 @@ pub(super) struct Sent {
     pub(super) refused: bool,
 }
 
-/// What is stored. A purge can only remove the elements of lists, so it has no maps.
+/// The requests and operations of a provider, as they are stored. A purge can only remove the
+/// elements of lists, so there are no maps.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default)]
 pub(super) struct Seen {
     pub(super) requests: BTreeSet<Sent>,
-    /// Each with the name of its type.
+    /// The operations that have been seen, each with the name of its resource type.
     pub(super) operations: BTreeSet<(String, Operation)>,
     /// Whether some requests are left out.
     pub(super) incomplete: bool,
@@ -97,6 +98,7 @@ impl Seen {
     }
 }
 
+/// A change that the provider is applying.
 struct RunningChange {
     kind: ChangeKind,
     names: ObjectNames,
@@ -116,7 +118,8 @@ pub(super) struct RequestLog {
     names: ObjectNames,
     /// Each kind with its first rule as it was sent, in which a secret can still be recognised.
     pending: BTreeMap<Sent, String>,
-    /// Each with the rules of its first object, for the same reason.
+    /// Each recorded change with the rules that its first object sent, in which a secret can still
+    /// be recognised.
     changes: BTreeMap<RecordedChange, Vec<String>>,
     seen: Seen,
     running: BTreeMap<u64, RunningChange>,
@@ -154,6 +157,8 @@ impl RequestLog {
             .collect()
     }
 
+    /// Notes a kind of request. `sent` is the rule for exactly this request, and `refused` is
+    /// whether a list has refused it.
     fn add(&mut self, request: &HttpRequest<'_>, sent: String, is_read: bool, refused: bool) {
         if sent.len() > MAX_RULE || self.pending.len() >= MAX_PENDING {
             self.seen.incomplete = true;
@@ -173,6 +178,7 @@ impl RequestLog {
             self.seen.incomplete = true;
             return;
         };
+
         let deletes = if is_read {
             BTreeSet::new()
         } else {
@@ -216,12 +222,14 @@ impl RequestLog {
         }
     }
 
+    /// What is stored of this run, with wildcards for names, IDs and secrets.
     pub(super) fn seen(&self, grants: &Grants, masker: &Masker) -> Seen {
         let is_public = |text: &str| masker.mask(text) == text;
         let public_host = |host: &Host| match is_public(host.name()) {
             true => Some(host.clone()),
             false => grants.grant_for(host).ok().map(without_terms),
         };
+
         // One request can show that a segment of another is a collection.
         let mut parents = Parents::new();
         for sent in self.pending.values() {
@@ -242,6 +250,7 @@ impl RequestLog {
                 general.start,
             ))
         };
+
         let mut seen = self.seen.clone();
         let mut starts = BTreeMap::<Sent, String>::new();
         for sent in self.pending.iter().map(public) {
@@ -260,6 +269,9 @@ impl RequestLog {
                 .into_iter()
                 .map(|(kind, start)| Sent { start, ..kind }),
         );
+
+        // A change is left out if a secret in any of its requests cannot be replaced with a
+        // wildcard.
         for (change, sent) in &self.changes {
             let requests = change.requests.iter().map(|request| {
                 Some(RecordedRequest {
@@ -284,6 +296,7 @@ impl RequestLog {
 }
 
 impl RunningChange {
+    /// The change with templates for its requests. `result` is the object that it has left.
     fn recorded(&self, result: &Value) -> RecordedChange {
         let result = ObjectFields::of(result);
         let varying = self.former_fields.as_ref().unwrap_or(&result);
@@ -398,7 +411,8 @@ impl Recorder {
         }
     }
 
-    /// A rule with wildcards for the secrets in its path, since a masked one could not be pasted into a grant.
+    /// A rule with wildcards for the secrets in its path, since a masked one could not be pasted
+    /// into a grant.
     pub(crate) fn public_rule(&self, rule: &str) -> Option<String> {
         without_secrets(rule, &self.journal.upgrade()?.masker(&[]))
     }
@@ -432,7 +446,8 @@ pub struct ChangeGuard {
 }
 
 impl ChangeGuard {
-    /// Whether a request that was refused during this change has the object's ID or name in its path.
+    /// Whether a request that was refused during this change has the object's ID or name in its
+    /// path.
     pub fn was_refused_for(&self, object: &Value) -> bool {
         let mut names = ["id", "name"]
             .into_iter()
@@ -455,7 +470,8 @@ impl ChangeGuard {
                 .is_some_and(|change| change.may_have_written)
     }
 
-    /// Only a change that has succeeded has shown all its requests.
+    /// Notes the outcome of the change. Its requests are kept for forecasts only if it has
+    /// succeeded, because a failed change may not have sent them all.
     pub fn finish(&self, observed: &ObservedApply) {
         let requests = &mut *lock(&self.recorder.requests);
         let result = observed
@@ -472,6 +488,7 @@ impl ChangeGuard {
             operation,
             ..
         } = &change.kind;
+
         let has_failed =
             observed.reply.has_errors() || observed.doubt.is_some() || observed.crash.is_some();
         // A proposal has to allow the deletion of what a failed create has left.
@@ -481,6 +498,7 @@ impl ChangeGuard {
                 .operations
                 .insert((type_name.clone(), *operation));
         }
+
         let known = requests
             .changes
             .keys()

@@ -64,7 +64,7 @@ pub(super) fn covers(wide: &str, narrow: &str) -> bool {
     }
 }
 
-/// The segments that two paths start with.
+/// The leading segments that two paths have in common.
 pub(super) fn common_start(one: &str, other: &str) -> String {
     let pairs = one.split('/').zip(other.split('/'));
     let common: Vec<_> = pairs

@@ -22,7 +22,7 @@ pub(super) struct SharedNames(HashMap<WildcardPlace, SharedStart>);
 
 struct SharedStart {
     start: String,
-    /// Whether other names come below it. Otherwise it is merely the only object so far.
+    /// Whether other names come below `start`. Otherwise it is merely the only object so far.
     has_members: bool,
 }
 
@@ -61,6 +61,8 @@ impl SharedNames {
         self.narrow(sent).unwrap_or_else(|| vec![sent.rule.clone()])
     }
 
+    /// The rules with the shared names in place of the first wildcard, or `None` if there are no
+    /// such names.
     fn narrow(&self, sent: &Sent) -> Option<Vec<ReadRule>> {
         let rule = sent.rule.to_string();
         let text = RuleText::parse(&rule)?;

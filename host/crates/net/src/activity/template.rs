@@ -1,4 +1,5 @@
-//! Turns a request for one object into that for another, through a template such as `PUT /v1/{path}`.
+//! Turns a request for one object into the same request for another object, through a template such
+//! as `PUT /v1/{path}`.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
@@ -12,8 +13,8 @@ const MAX_DEPTH: usize = 4;
 /// The most values of one field, and the most requests from one template.
 const MAX_VALUES: usize = 256;
 
-// How likely a value is to be the source of a segment in a path. The lowest rank wins, and a part
-// of a value ranks one above the whole value.
+// How likely a value is to be the source of a segment in a path. The lowest rank wins. For a part
+// of a string, one is added to the rank of the whole string.
 const RANK_NAME: u8 = 0;
 const RANK_OTHER_STRING: u8 = 2;
 const RANK_MAP_KEY: u8 = 4;
@@ -107,6 +108,7 @@ impl ObjectFields {
         let Some(text) = RuleText::parse(rule) else {
             return (rule.to_owned(), 0);
         };
+
         let mut parts = Vec::new();
         let mut explained = 0;
         let mut is_in_prefix = true;
@@ -152,6 +154,8 @@ impl ObjectFields {
         rules.into_iter().map(|rule| rule + text.query).collect()
     }
 
+    /// The percent-encoded values for one segment of a template. A field that ends in `%` has its
+    /// slashes encoded too.
     fn values_for(&self, segment: &str) -> Vec<String> {
         let Some(field) = segment
             .strip_prefix('{')

@@ -1,7 +1,7 @@
 //! Requests an object in S3 whose key has `.` as a segment.
 //!
-//! `object_store` refuses such a key, so it gets a placeholder. A URL would drop the segment, so the
-//! slash after it is sent as `%2F`. S3 decodes that before it checks the signature.
+//! `object_store` refuses such a key, so it gets a placeholder. A URL would drop the segment, so
+//! the slash after it is sent as `%2F`. S3 decodes that before it checks the signature.
 
 use std::error::Error;
 use std::time::SystemTime;

@@ -26,8 +26,8 @@ use super::source::{AwsSource, Role, SingleSignOn, WebToken};
 use crate::login::variables::{Variables as _, check_credential};
 use crate::login::{LoginError, parse, parse_time};
 
-/// With a hop limit of 1, a container can connect to the metadata service, but gets no session token.
-/// This is longer than it takes to find that there is no such service.
+/// With a hop limit of 1, a container can connect to the metadata service, but gets no session
+/// token. This is longer than it takes to find that there is no such service.
 const TOKEN_TIME_LIMIT: std::time::Duration = std::time::Duration::from_secs(2);
 
 /// A way to get keys.
@@ -126,6 +126,7 @@ struct KeyFetcher<'a> {
 }
 
 impl KeyFetcher<'_> {
+    /// Gets the keys of a source, and checks that they can be sent in headers.
     async fn credentials(&self, source: &AwsSource) -> Result<Credentials, Failure> {
         let keys = match source {
             AwsSource::Keys(keys) => from_keys(keys.clone()),
@@ -191,6 +192,7 @@ impl KeyFetcher<'_> {
                 });
             }
         };
+
         let unusable = |reason| Failure::Unusable {
             reason,
             help: "Check the program or service that issues the credentials.",
@@ -213,7 +215,7 @@ impl KeyFetcher<'_> {
         .map(from_keys)
     }
 
-    /// Retries are left to the caller.
+    /// The SDK's configuration for one service. Retries are left to the caller.
     fn sdk_config(&self, service: &str, region: &str) -> Result<SdkConfig, LoginError> {
         let endpoint = self.config.endpoint(service)?;
         let mut builder = SdkConfig::builder()
@@ -229,6 +231,7 @@ impl KeyFetcher<'_> {
         Ok(builder.build())
     }
 
+    /// Assumes a role with these keys.
     async fn assume(&self, role: &Role, keys: Credentials) -> Result<Credentials, LoginError> {
         let config = self
             .sdk_config("sts", self.config.region_of("sts"))?
@@ -341,6 +344,7 @@ impl KeyFetcher<'_> {
                 Ok(token) => Some(token?),
             }
         };
+
         let get = |role: &str| {
             let mut request = Request::get(format!(
                 "{endpoint}/latest/meta-data/iam/security-credentials/{role}"

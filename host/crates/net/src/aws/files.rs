@@ -189,7 +189,7 @@ impl Files {
 struct IniFile(HashMap<String, Section>);
 
 impl IniFile {
-    /// `path` is how errors name the file.
+    /// Reads the file at `location`, which errors call `path`. A missing file is empty.
     fn read(location: &Path, path: &Path) -> Result<Self, String> {
         match pravo_files::read_text(location, MAX_FILE_SIZE) {
             Ok(text) => Self::parse(&text, &path.display().to_string()),
@@ -205,6 +205,8 @@ impl IniFile {
         }
     }
 
+    /// Adds the sections of a later file, as the SDK for Go does: without `[DEFAULT]`, and without
+    /// the quotes around values.
     fn overlaid_as_in_go(mut self, later: Self) -> Self {
         for (title, Section { settings, conflict }) in
             later.0.into_iter().filter(|(title, _)| title != "DEFAULT")
@@ -220,7 +222,8 @@ impl IniFile {
         self
     }
 
-    /// Errors give the line number but never quote the line, which may contain a secret.
+    /// Parses an INI file. Errors give the line number but never quote the line, which may contain
+    /// a secret.
     fn parse(text: &str, path: &str) -> Result<Self, String> {
         let mut sections: HashMap<String, Section> = HashMap::new();
         let mut title = None;
@@ -245,10 +248,14 @@ impl IniFile {
                 title = Some(header);
                 continue;
             }
+
             let section = title.as_ref().and_then(|title| sections.get_mut(title));
             let section = section.ok_or_else(|| {
                 format!("{path}:{number}: a section such as [default] must come first")
             })?;
+
+            // An indented line continues the value above it. Below an empty value, it is a nested
+            // key.
             if let Some(continued) = parent
                 .as_ref()
                 .and_then(|(key, _)| section.settings.get_mut(key))
@@ -257,6 +264,7 @@ impl IniFile {
                 continued.extend(["\n", line.text]);
                 continue;
             }
+
             let (key, value) = line
                 .setting()
                 .ok_or_else(|| format!("{path}:{number}: expected [section] or key = value"))?;
@@ -283,7 +291,8 @@ impl IniFile {
         Ok(Self(sections))
     }
 
-    /// All sections inherit from `[DEFAULT]`, in upper case.
+    /// A section with what it inherits from `[DEFAULT]`, in upper case. Fails if the section is
+    /// ambiguous.
     fn section(&self, title: &str) -> Result<Option<Section>, String> {
         let Some(section) = self.0.get(title) else {
             return Ok(None);
@@ -304,7 +313,8 @@ fn unquoted(value: &str) -> &str {
         .unwrap_or(value)
 }
 
-/// The CLI would treat a trailing comment as part of the value and fail. AWS's SDKs drop it.
+/// Drops a trailing comment, as AWS's SDKs do. The CLI would treat it as part of the value and
+/// fail.
 fn without_comment(value: &str) -> &str {
     let start = [" #", " ;", "\t#", "\t;"]
         .iter()

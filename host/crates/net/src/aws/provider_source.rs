@@ -26,7 +26,8 @@ const SINGLE_SIGN_ON: [&str; 5] = [
 ];
 
 impl AwsSource {
-    /// If the provider's configuration names the profile, credentials in variables are ignored.
+    /// Chooses the source of a Terraform provider's keys. If the provider's configuration names the
+    /// profile, credentials in variables are ignored.
     pub fn choose_for_provider(
         config: &Config,
         is_profile_configured: bool,
@@ -70,13 +71,15 @@ fn keys_in_variables(config: &Config) -> Result<Option<AwsSource>, String> {
         .map(|(id, secret)| AwsSource::Keys(Keys::new(id, secret, token))))
 }
 
-/// `chain` names the profiles that lead to this one through `source_profile`.
+/// The source of a profile's keys. `chain` names the profiles that lead to this profile through
+/// `source_profile`.
 fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsSource, String> {
     let all = &profile.all;
     let name = profile.name.as_str();
     let keys = [&profile.credentials, &profile.config]
         .into_iter()
         .find(|section| section.get("aws_access_key_id").is_some());
+
     // A profile can be its own source.
     if chain.contains(&name) || chain.len() == MAX_CHAIN {
         return match keys {
@@ -86,6 +89,7 @@ fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsS
             )),
         };
     }
+
     let kinds: Vec<_> = EXCLUSIVE
         .into_iter()
         .filter(|key| all.get(key).is_some())
@@ -97,6 +101,7 @@ fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsS
             "the profile {name:?} has {kind}, so it needs a role_arn"
         ));
     }
+
     let source = match (keys, kinds.as_slice()) {
         (Some(keys), _) if !chain.is_empty() => source::keys_in(profile, keys)?,
         (_, [one, other, ..]) => {
@@ -110,6 +115,7 @@ fn of_profile(config: &Config, profile: &Profile, chain: &[&str]) -> Result<AwsS
         (None, ["web_identity_token_file"]) => return source::web_identity(profile),
         _ => of_own_login(config, profile, chain.is_empty())?,
     };
+
     match all.get("role_arn") {
         Some(_) if all.get("mfa_serial").is_some() => Err(format!(
             "the profile {name:?} has mfa_serial, and Terraform's provider cannot ask for a code; \
@@ -158,7 +164,8 @@ fn of_credential_source(config: &Config, profile: &Profile) -> Result<AwsSource,
     })
 }
 
-/// Only the selected profile falls back to the machine's role.
+/// The source of a profile that has no keys and refers to no other source. Only the selected
+/// profile falls back to the machine's role.
 fn of_own_login(
     config: &Config,
     profile: &Profile,

@@ -100,8 +100,8 @@ pub struct SingleSignOn {
 }
 
 impl AwsSource {
-    /// A profile in `$settings.state` works like the CLI's `--profile`: credentials in variables
-    /// are ignored.
+    /// Chooses the source of the keys. A profile in `$settings.state` works like the CLI's
+    /// `--profile`: credentials in variables are ignored.
     pub fn choose(config: &Config, is_profile_in_settings: bool) -> Result<Self, String> {
         let profile = &config.profile;
         let environment = &config.environment;
@@ -200,6 +200,7 @@ fn keys_in_variables(environment: &Environment) -> Result<Option<AwsSource>, Str
     Ok(Some(AwsSource::Keys(Keys::new(id, secret, token))))
 }
 
+/// The keys in one section of a profile, which must be complete and printable.
 pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource, String> {
     for key in [
         "aws_access_key_id",
@@ -220,6 +221,7 @@ pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource,
             check_credential(&what, &value)?;
         }
     }
+
     let id = required(profile, section, "aws_access_key_id")?;
     let secret = required(profile, section, "aws_secret_access_key")?;
     let token = section
@@ -228,7 +230,8 @@ pub(super) fn keys_in(profile: &Profile, section: &Section) -> Result<AwsSource,
     Ok(AwsSource::Keys(Keys::new(id, secret, token)))
 }
 
-/// Settings that are missing from the variables come from the profile.
+/// The login with a web identity token, if there is one. Settings that are missing from the
+/// variables come from the profile.
 fn web_identity_in_variables(
     profile: &Profile,
     environment: &Environment,
@@ -265,6 +268,8 @@ fn assumes_role(profile: &Profile) -> bool {
     profile.all.has("role_arn") && !profile.all.has("web_identity_token_file")
 }
 
+/// The role that a profile assumes, with the source of the keys that assume it. `depth` counts the
+/// profiles that have led here through `source_profile`.
 fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource, String> {
     let name = &profile.name;
     if depth == MAX_CHAIN {
@@ -277,6 +282,7 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
             profile: name.clone(),
         });
     }
+
     let source = match (
         profile.all.get("source_profile"),
         profile.all.get("credential_source"),
@@ -321,6 +327,7 @@ fn role_of(config: &Config, profile: &Profile, depth: usize) -> Result<AwsSource
             ));
         }
     };
+
     Ok(AwsSource::Role {
         role: Role::new(required(profile, &profile.all, "role_arn")?, &profile.all),
         source: Box::new(source),
@@ -390,7 +397,8 @@ pub(super) fn single_sign_on(config: &Config, profile: &Profile) -> Result<Singl
     })
 }
 
-/// The SDK reads these variables from the process, and panics if the address is malformed.
+/// The container's agent, if the variables name one. They are checked here because the SDK reads
+/// them from the process, and panics if the address is malformed.
 pub(super) fn container(environment: &Environment) -> Result<Option<AwsSource>, String> {
     let [relative, full] = [
         "AWS_CONTAINER_CREDENTIALS_RELATIVE_URI",
@@ -415,6 +423,7 @@ pub(super) fn container(environment: &Environment) -> Result<Option<AwsSource>, 
     {
         process::check_working_directory(environment)?;
     }
+
     let is_valid = if name == relative {
         address.starts_with('/')
     } else {
@@ -427,6 +436,7 @@ pub(super) fn container(environment: &Environment) -> Result<Option<AwsSource>, 
     }
 }
 
+/// The machine's metadata service, unless that is disabled.
 pub(super) fn instance(config: &Config) -> Result<AwsSource, String> {
     let environment = &config.environment;
     if environment.flag("AWS_EC2_METADATA_DISABLED") == Some(true) {

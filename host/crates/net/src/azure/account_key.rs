@@ -98,7 +98,8 @@ impl AccountKeyLookup {
         token.map_err(|failure| failure.explain("cannot log in to Azure Resource Manager", LOG_IN))
     }
 
-    /// `object_store` can ask a managed identity only for access to storage.
+    /// Gets a token for Resource Manager from the managed identity. `object_store` can ask only for
+    /// access to storage.
     async fn managed_token(&self, client_id: Option<&str>) -> Result<String, LoginError> {
         #[derive(Deserialize)]
         struct Answer {

@@ -67,6 +67,7 @@ impl Config {
             .filter(|kind| kind != "auto")
     }
 
+    /// Whether the configuration selects a way to log in.
     pub fn names_login(&self) -> bool {
         self.has_credentials()
             || self.credential_type().is_some()
@@ -93,6 +94,7 @@ impl Config {
                 "the SAS token is longer than {MAX_SIGNATURE} bytes; copy it again"
             ));
         }
+
         let environment = &network.environment;
         let uses_managed_identity = match self.credential_type() {
             Some(kind) => kind == "managed_identity",
@@ -102,6 +104,7 @@ impl Config {
             // `object_store` takes the secret of a managed identity from the process.
             process::check_variables(environment, &["IDENTITY_HEADER"])?;
         }
+
         let token_file = self
             .get(AzureConfigKey::FederatedTokenFile)
             .map(|path| environment.working_directory().join(path));
@@ -109,6 +112,9 @@ impl Config {
             AzureConfigKey::FederatedTokenFile,
             token_file.map(|path| path.to_string_lossy().into_owned()),
         );
+
+        // `object_store` exposes its credential provider only through a store, which is otherwise
+        // unused.
         let builder = config
             .with(
                 AzureConfigKey::MsiEndpoint,

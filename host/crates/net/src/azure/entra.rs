@@ -28,6 +28,8 @@ impl Assertion {
         {
             return Ok(Some(Self::File(name, path)));
         }
+
+        // Otherwise the token has to be requested from the pipeline's service.
         let url = environment.first(&[
             "ARM_OIDC_REQUEST_URL",
             "ACTIONS_ID_TOKEN_REQUEST_URL",
@@ -42,6 +44,8 @@ impl Assertion {
             return Ok(None);
         };
         let url = Url::parse(&url).map_err(|_| format!("{name} is not a URL"))?;
+
+        // Only Azure Pipelines has service connections.
         let connection = [
             "ARM_ADO_PIPELINE_SERVICE_CONNECTION_ID",
             "ARM_OIDC_AZURE_SERVICE_CONNECTION_ID",
@@ -103,11 +107,13 @@ fn with_defaults(mut url: Url, defaults: &[(&str, &str)]) -> Url {
     url
 }
 
+/// How an application proves its identity.
 pub(super) enum Proof {
     Secret(String),
     Assertion(Assertion),
 }
 
+/// A service principal, which logs in with the client credentials grant.
 pub(super) struct Application {
     pub(super) token_url: String,
     pub(super) client_id: String,
@@ -116,7 +122,7 @@ pub(super) struct Application {
 }
 
 impl Application {
-    /// `credential` wraps the access token.
+    /// Gets an access token for `scope`, and wraps it with `credential`.
     pub(super) async fn fetch<T>(
         &self,
         scope: &str,
@@ -128,6 +134,7 @@ impl Application {
             ("scope", scope),
             ("client_id", &self.client_id),
         ];
+
         let token;
         let (what, help) = match &self.proof {
             Proof::Secret(secret) => {
@@ -157,6 +164,7 @@ impl Application {
                 )
             }
         };
+
         let answer = self.client.oauth(&self.token_url, &form).await;
         answer
             .and_then(|answer| answer.issue(credential))

@@ -31,11 +31,14 @@ impl Principal {
                  and set AZURE_USE_AZURE_CLI=true"
             ));
         }
+
         let client_id = value_or_file("ARM_CLIENT_ID", environment)?
             .or_else(|| config.get(AzureConfigKey::ClientId));
         let authority = config
             .get(AzureConfigKey::AuthorityHost)
             .unwrap_or_else(|| format!("https://{}", cloud.login));
+
+        // `by` is the variable that has selected this login.
         let application = |by: &str, proof| {
             let found = client_id.clone().zip(
                 terraform_tenant(environment).or_else(|| config.get(AzureConfigKey::AuthorityId)),
@@ -53,6 +56,7 @@ impl Principal {
                 client: LoginClient::new(network),
             }))))
         };
+
         if let Some(secret) = value_or_file("ARM_CLIENT_SECRET", environment)? {
             return application("ARM_CLIENT_SECRET", Proof::Secret(secret));
         }

@@ -65,6 +65,8 @@ fn failed_lookup(error: io::Error, host: &Host) -> Error {
     }
 }
 
+/// Keeps the addresses that a connection may go to. If none is left, the error gives the last
+/// reason.
 fn permitted(
     mut found: Vec<SocketAddr>,
     host: &Host,

@@ -103,7 +103,8 @@ impl Client {
         }
     }
 
-    /// The pool does not know a host's protocol before it has connected, so it would open a
+    /// Sends a request, but lets only one request open the first connection to a host that may use
+    /// HTTP/2. The pool does not know a host's protocol before it has connected, so it would open a
     /// connection for each of the first requests.
     async fn request(
         &self,

@@ -97,6 +97,7 @@ impl Dialer {
                 tunnel(to_proxy, proxy, target.clone()).await?
             }
         };
+
         if !is_https(&target) {
             return Ok(Connection {
                 stream,
@@ -104,6 +105,7 @@ impl Dialer {
                 is_http2: false,
             });
         }
+
         let name = match &self.settings.tls.server_name {
             Some(name) => name.clone(),
             None => server_name(&self.settings.host)?,

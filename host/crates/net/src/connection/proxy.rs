@@ -26,7 +26,7 @@ pub(crate) struct Proxy {
 }
 
 impl Proxy {
-    /// Errors do not quote the URL, because it may contain a password.
+    /// Parses the URL of a proxy. Errors do not quote the URL, because it may contain a password.
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         let malformed = "it is not an http, https or socks5 URL";
         let url = proxy_url(text)
@@ -184,6 +184,7 @@ impl Proxies {
             .filter(|url| url.scheme().starts_with("http") || url.scheme().starts_with("socks"))
     }
 
+    /// The variable with the proxy for a host. Local hosts and those in `NO_PROXY` have none.
     fn select(&self, scheme: &str, name: &str, port: Option<u16>) -> Option<&ProxyVariable> {
         let (proxy, default_port) = if scheme == "https" {
             (&self.https, 443)
@@ -200,8 +201,8 @@ impl Proxies {
         Some(proxy)
     }
 
-    /// The matcher handles domains, addresses and networks. Ports and `*.domain` are interpreted as
-    /// in Go.
+    /// Whether `NO_PROXY` includes a host. hyper's matcher handles domains, addresses and networks.
+    /// Ports and `*.domain` are interpreted as in Go.
     fn is_exception(&self, name: &str, port: u16) -> bool {
         let port = format!(":{port}");
         let entries = self.exceptions.split([',', ' ']).map(|entry| match entry {
@@ -217,6 +218,8 @@ impl Proxies {
                 .strip_prefix('.')
                 .is_none_or(|domain| !domain.eq_ignore_ascii_case(name))
         });
+
+        // The matcher needs some proxy to intercept requests for. Nothing connects to it.
         let matcher = Matcher::builder()
             .all("proxy.invalid")
             .no(entries.collect::<Vec<_>>().join(","))

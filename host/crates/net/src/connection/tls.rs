@@ -70,6 +70,7 @@ pub(crate) enum Trust {
 }
 
 impl Trust {
+    /// Adds the system's authorities, if only others are trusted.
     pub(crate) fn with_system(self) -> Self {
         if let Self::Only(pem) = self {
             Self::SystemAnd(pem)
@@ -228,6 +229,8 @@ impl Authorities {
         })
     }
 
+    /// Checks that the server's certificate `leaf` leads to a trusted authority and is valid for
+    /// `name`.
     fn verify(
         &self,
         leaf: &CertificateDer<'_>,
@@ -238,6 +241,7 @@ impl Authorities {
         if self.trust == Trust::Unverified {
             return Ok(ServerCertVerified::assertion());
         }
+
         let parsed = ParsedCertificate::try_from(leaf)?;
         let signed_by = |roots| {
             verify_server_cert_signed_by_trust_anchor(
@@ -248,6 +252,9 @@ impl Authorities {
                 CRYPTO.signature_verification_algorithms.all,
             )
         };
+
+        // The configured authorities come first, and one of them may be the server's own
+        // certificate. The system's are loaded only if they are needed.
         let outcome = match signed_by(&self.roots) {
             Err(error)
                 if lacks_issuer(&error)
@@ -267,6 +274,7 @@ impl Authorities {
                 error
             }
         })?;
+
         verify_server_name(&parsed, name)?;
         Ok(ServerCertVerified::assertion())
     }
@@ -296,6 +304,8 @@ struct Verifier {
 type Signed = Result<HandshakeSignatureValid, rustls::Error>;
 
 impl Verifier {
+    /// Decides on the signature of a handshake. With a probe, an accepted signature ends the
+    /// handshake.
     fn verified(&self, signed: Signed) -> Signed {
         // If any certificate is accepted, a signature proves nothing. Besides, signatures cannot be
         // checked for X.509 version 1 or short keys.

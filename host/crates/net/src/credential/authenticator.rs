@@ -70,12 +70,15 @@ impl Authenticator {
         if refused.is_some() && refused == state.credential.as_deref() {
             state.is_rejected = true;
         }
+
+        // Log in, and keep trying while the login service is out of order.
         let mut lap = None;
         loop {
             let error = match self.attempt(context).await {
                 Ok(renewed) => return Ok(state.succeed(renewed, refused.is_some())),
                 Err(error) => error,
             };
+
             let is_first = state.waiting_since.is_none();
             let wait = state.wait_limit(&error, context.limits);
             let Some(limit) = wait else {
@@ -109,6 +112,7 @@ impl Authenticator {
         if let Ok(outcome) = timeout(NOTICEABLE, &mut login).await {
             return outcome;
         }
+
         let _lap = context.sources.logins.start();
         let what = self.origin.describe();
         context
@@ -144,7 +148,7 @@ impl CredentialOrigin {
 }
 
 impl LoginState {
-    /// What a request gets without a new login.
+    /// The outcome that a request gets without a new login, or `None` if it has to log in.
     fn reusable(
         &self,
         refused: Option<&ResolvedCredential>,
@@ -157,6 +161,7 @@ impl LoginState {
             return (is_cooling_down && !has_yet_to_wait)
                 .then(|| valid.ok_or_else(|| error.clone()));
         }
+
         let credential = self.credential.as_ref()?;
         let is_good = refused != Some(credential)
             && credential
@@ -165,6 +170,7 @@ impl LoginState {
         (is_good || (is_cooling_down && refused.is_some())).then(|| Ok(Arc::clone(credential)))
     }
 
+    /// The last credential, if it has not been rejected and is known not to have expired.
     fn still_valid(&self) -> Option<Arc<ResolvedCredential>> {
         self.credential.clone().filter(|credential| {
             !self.is_rejected
@@ -180,6 +186,7 @@ impl LoginState {
         if self.still_valid().is_some() {
             return None;
         }
+
         let factor = match outage {
             _ if self.credential.is_some() => RENEWAL_TIME_FACTOR,
             Outage::Busy => 1,

@@ -23,6 +23,7 @@ const RENEWAL_MARGIN: Duration = Duration::from_secs(240);
 /// How long before their expiry keys are no longer sent, even if there are no new ones.
 const EXPIRY_MARGIN: Duration = Duration::from_secs(15);
 
+/// Fetches keys, and makes `resolved` sign requests with them.
 pub(super) async fn add_to(
     login: &AwsLogin,
     resolved: &mut ResolvedCredential,
@@ -42,6 +43,7 @@ pub(super) async fn add_to(
                 .because(explain(&failure))
                 .with_outage(outage(&failure))
         })?;
+
     let margin = |end: SystemTime| {
         RENEWAL_MARGIN.min(end.duration_since(SystemTime::now()).unwrap_or_default() / 2)
     };
@@ -149,6 +151,7 @@ impl Access for GatewayAccess<'_> {
 }
 
 impl GatewayAccess<'_> {
+    /// Sends a request to a login service through the client for token endpoints.
     async fn send_to(&self, host: &Host, message: Message) -> Result<Vec<u8>, LoginError> {
         let (head, body) = message.into_parts();
         let is_plain = head.uri.scheme_str() == Some("http");
@@ -158,6 +161,7 @@ impl GatewayAccess<'_> {
             )
             .into());
         }
+
         let mut request = Request::new(head.method.as_str(), head.uri.to_string());
         request.headers = head
             .headers
@@ -166,6 +170,7 @@ impl GatewayAccess<'_> {
             .collect();
         request.body = Body::Bytes(body.into());
         request.retry = true;
+
         // The operator's variables or an approved setting have chosen the server, and a VPC
         // endpoint has a private address.
         let mut terms = self.grant.terms().clone();
@@ -174,6 +179,7 @@ impl GatewayAccess<'_> {
         if terms.authority.is_none() {
             request.tls = self.tls.clone();
         }
+
         let response = self
             .context
             .tokens
@@ -186,6 +192,7 @@ impl GatewayAccess<'_> {
                 _ => LoginError::Unreachable(reason),
             }
         })?;
+
         let headers = response
             .headers
             .into_iter()

@@ -30,6 +30,7 @@ pub struct GithubApp {
 }
 
 impl GithubApp {
+    /// Exchanges a JWT of the app for a token, and adds that token to `resolved`.
     pub(super) async fn add_to(
         &self,
         resolved: &mut ResolvedCredential,
@@ -42,10 +43,12 @@ impl GithubApp {
                 self.token_url
             ))
         };
+
         let claims = Map::from_iter([("iss".to_owned(), self.id.as_str().into())]);
         let jwt = SigningKey::parse(&self.key)
             .and_then(|key| key.sign(claims, SystemTime::now() - DRIFT));
         let jwt = jwt.map_err(|reason| failed(&format!("pem_file: {reason}")))?;
+
         let mut request = Request::new("POST", &self.token_url);
         let headers = [
             ("authorization", format!("Bearer {jwt}")),
@@ -62,6 +65,7 @@ impl GithubApp {
             .post(&server, request)
             .await
             .map_err(|error| failed(&error.message).with_outage(Outage::of_error(&error)))?;
+
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let text = |name| answer.get(name).and_then(Value::as_str);
         let token = if response.is_success() {

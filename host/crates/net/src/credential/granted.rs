@@ -45,6 +45,7 @@ impl CredentialContext<'_> {
         Ok(resolved)
     }
 
+    /// Reads a credential, and adds it to `resolved`.
     async fn add(
         self,
         credential: &Credential,
@@ -69,6 +70,8 @@ impl CredentialContext<'_> {
         }
     }
 
+    /// Like [`CredentialContext::add`], for the other kinds of credential. Some need a request for
+    /// a token.
     async fn add_extended(
         self,
         credential: &ExtendedCredential,

@@ -71,6 +71,7 @@ impl SigningKey {
             (None, Some(issuer)) => claims.entry("sub").or_insert(issuer),
             (None, None) => return Err("the JWT has no issuer; set claims: iss"),
         };
+
         let now = now
             .duration_since(SystemTime::UNIX_EPOCH)
             .unwrap_or_default()
@@ -85,6 +86,7 @@ impl SigningKey {
             ]
             .map(|(name, value)| (name.into(), value)),
         );
+
         let header = [
             ("alg", Some(self.pair.algorithm())),
             ("typ", Some("JWT")),

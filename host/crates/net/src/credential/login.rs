@@ -44,6 +44,7 @@ pub enum Secret {
 }
 
 impl Login {
+    /// Obtains the login's secret and client certificate, and adds them to `resolved`.
     pub(super) async fn add_to(
         &self,
         resolved: &mut ResolvedCredential,

@@ -53,6 +53,7 @@ impl<'a> TokenRequest<'a> {
         }
     }
 
+    /// Fills in the request for the client credentials grant.
     pub(super) async fn client_credentials(
         mut self,
         grant: &ClientCredentials,
@@ -73,7 +74,8 @@ impl<'a> TokenRequest<'a> {
         self.parameters(&grant.parameters).await
     }
 
-    /// `url` is the token endpoint, which is the default audience.
+    /// Fills in the request for the JWT bearer grant. `url` is the token endpoint, which is the
+    /// default audience.
     pub(super) async fn jwt_bearer(mut self, grant: &JwtBearer, url: &str) -> Result<Self, Error> {
         let unusable = |reason| {
             ErrorCode::Credential.because(format!(
@@ -86,6 +88,7 @@ impl<'a> TokenRequest<'a> {
         if let Some(id) = &grant.key_id {
             key.id = Some(self.value("key ID", id).await?);
         }
+
         let mut claims = Map::from_iter([("aud".to_owned(), url.into())]);
         let scope = grant.scopes.join(" ");
         for (name, value) in &grant.claims {
@@ -95,6 +98,7 @@ impl<'a> TokenRequest<'a> {
             claims.insert("scope".to_owned(), scope.as_str().into());
         }
         let assertion = key.sign(claims, SystemTime::now()).map_err(unusable)?;
+
         self.field("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer");
         self.field("assertion", &assertion);
         // Google reads the claim, and RFC 7521 specifies the field.
@@ -184,6 +188,7 @@ impl<'a> TokenRequest<'a> {
                 one_line(&without_login(&reasons, &self.secrets), 500)
             ));
         };
+
         if text("token_type").is_some_and(|kind| !kind.eq_ignore_ascii_case("bearer")) {
             return Err("it issued a token that is not a bearer token".to_owned());
         }
@@ -197,6 +202,7 @@ impl<'a> TokenRequest<'a> {
         ))
     }
 
+    /// Adds a field to the form, unless its value is empty.
     fn field(&mut self, name: &str, value: &str) {
         if !value.is_empty() {
             self.form.push((name.to_owned(), value.to_owned()));
@@ -232,6 +238,7 @@ impl<'a> TokenRequest<'a> {
         }
     }
 
+    /// Reads a secret, and notes that it has to be masked.
     async fn secret(&mut self, what: &str, source: &SecretSource) -> Result<String, Error> {
         let secret = self.sources.read(what, source, self.limits).await?;
         self.secrets.push(secret.clone());

@@ -35,7 +35,7 @@ pub(crate) struct ResolvedCredential {
     /// them.
     pub(crate) hidden_in_errors: Vec<String>,
     pub(crate) renew_at: Option<SystemTime>,
-    /// Until then, it can still be used if its renewal fails.
+    /// The time until which the credential can still be used if its renewal fails.
     pub(crate) valid_until: Option<SystemTime>,
 }
 
@@ -105,8 +105,8 @@ impl ResolvedCredential {
         )
     }
 
-    /// The ID of an access key is masked in a signature and in errors, but not in IAM's own
-    /// listings.
+    /// Signs requests with these keys, and masks them. The ID of the access key is masked in a
+    /// signature and in errors, but not in IAM's own listings.
     pub(crate) fn sign_with(&mut self, keys: Keys) {
         self.hide(&keys.secret_access_key);
         self.hide(keys.session_token.as_deref().unwrap_or_default());
@@ -126,6 +126,7 @@ impl ResolvedCredential {
         );
     }
 
+    /// Sets the expiry, and schedules the renewal shortly before it.
     pub(crate) fn expire(&mut self, end: Option<SystemTime>) {
         self.valid_until = end;
         self.renew_at = end.map(|end| {

@@ -25,8 +25,9 @@ const S3_PATH: &AsciiSet = &NON_ALPHANUMERIC
     .remove(b'/')
     .remove(b'%');
 
-/// The header that holds the hash of the body, and the only other service that requires it.
+/// The header that holds the hash of the body.
 pub(crate) const CONTENT_HASH: &str = "x-amz-content-sha256";
+/// The only service other than S3 that requires [`CONTENT_HASH`].
 const GLACIER: &str = "glacier";
 
 const SIGNATURE_HEADERS: [&str; 3] = ["authorization", "x-amz-date", "x-amz-security-token"];
@@ -79,6 +80,7 @@ impl Signer {
         for name in SIGNATURE_HEADERS {
             headers.remove(name);
         }
+
         let mut settings = SigningSettings::default();
         let is_s3 = scope.is_s3();
         if is_s3 {
@@ -90,6 +92,7 @@ impl Signer {
         if is_s3 || scope.service == GLACIER || headers.contains_key(CONTENT_HASH) {
             settings.payload_checksum_kind = PayloadChecksumKind::XAmzSha256;
         }
+
         let identity = self.credentials.clone().into();
         let parameters = SigningParams::builder()
             .identity(&identity)
@@ -108,6 +111,7 @@ impl Signer {
             SignableBody::Precomputed(digest),
         )?;
         let (instructions, _) = sign(signable, &parameters.into())?.into_parts();
+
         for (name, value) in instructions.headers() {
             let mut value = HeaderValue::try_from(value)?;
             value.set_sensitive(true);

@@ -80,6 +80,7 @@ impl VaultLogin {
         resolved.secret_header(TOKEN, token.trim())
     }
 
+    /// Logs in with an auth method. Returns the token, and sets the expiry of `resolved`.
     async fn log_in(
         &self,
         method: &AuthMethod,
@@ -94,6 +95,7 @@ impl VaultLogin {
                 method.url
             ))
         };
+
         let mut request = Request::new("PUT", &method.url);
         let namespace = method
             .namespace
@@ -117,12 +119,14 @@ impl VaultLogin {
         if grant.terms().authority.is_none() {
             request.tls = tls.clone();
         }
+
         let asked_at = SystemTime::now();
         let response = context
             .tokens
             .post(grant, request)
             .await
             .map_err(|error| failed(&error.message).with_outage(Outage::of_error(&error)))?;
+
         let answer: Value = serde_json::from_slice(&response.body).unwrap_or_default();
         let Some(token) = answer
             .pointer("/auth/client_token")
@@ -140,6 +144,7 @@ impl VaultLogin {
             ))
             .with_outage(Outage::of_status(response.status)));
         };
+
         let lifetime = answer
             .pointer("/auth/lease_duration")
             .and_then(Value::as_u64)
@@ -158,8 +163,8 @@ impl AuthMethod {
 }
 
 impl ResolvedCredential {
-    /// The token for Vault, if the response at this path contains it. There it is masked even if it
-    /// is as short as `root`.
+    /// The token for Vault, if it is too short to be masked everywhere and the response at this
+    /// path contains it. There it is masked even if it is as short as `root`.
     pub(crate) fn echoed_at(&self, path: &str) -> Option<String> {
         let token = self
             .headers

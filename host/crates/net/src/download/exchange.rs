@@ -106,8 +106,8 @@ impl<Body> Reply<Body> {
 }
 
 impl Client {
-    /// Sends a request, and writes the body of a successful response to what `new_body` returns.
-    /// That is called once for each attempt.
+    /// Sends a request, and writes the body of a successful response to the writer that `new_body`
+    /// returns. `new_body` is called anew for each attempt.
     ///
     /// # Errors
     /// If there is no complete response within the limits, or every attempt ends with a server
@@ -268,6 +268,7 @@ impl Read for PacedBody {
     }
 }
 
+/// How long the transfer of this many bytes may take.
 fn time_for(timeout: Duration, bytes: u64) -> Duration {
     timeout + Duration::from_secs(bytes / MIN_RATE)
 }

@@ -135,7 +135,8 @@ enum FailedAttempt {
 }
 
 impl FailedAttempt {
-    /// Names the origin that has failed, if redirects have led away from the one that was `asked`.
+    /// Adds the origin that was `reached` to the error, if redirects have led away from the origin
+    /// that was `asked`.
     fn at(self, reached: &Url, asked: &Url) -> Self {
         let redirected = |error| Error::Redirected {
             origin: one_line(&reached.origin().ascii_serialization(), 500),
@@ -252,6 +253,7 @@ impl Client {
         }
     }
 
+    /// Runs `attempt`, and repeats it with growing pauses after transient failures.
     fn retrying<T>(
         &self,
         url: &Url,
@@ -345,6 +347,7 @@ impl Client {
         Ok(())
     }
 
+    /// Describes a timeout or a broken connection, after which another attempt may succeed.
     fn interrupted(&self, error: &(dyn StdError + 'static)) -> FailedAttempt {
         let wrapped = error
             .downcast_ref()

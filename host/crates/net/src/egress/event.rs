@@ -8,8 +8,8 @@ use super::route::Route;
 use crate::activity::{Caller, Kind, Occurrence, Target};
 use crate::error::{Cause, Error};
 
-/// A request on its way. It is recorded when this is dropped, so a call that is cut off cannot hide
-/// a write.
+/// A request that is on its way. It is recorded when this value is dropped, so a call that is cut
+/// off cannot hide a write.
 pub(super) struct PendingEvent<'a> {
     egress: &'a Egress,
     caller: &'a Caller,
@@ -79,6 +79,7 @@ impl<'a> PendingEvent<'a> {
         outcome
     }
 
+    /// Adds the change to `$allow` that would avoid the error, if there is such a change.
     fn with_advice(&self, mut error: Error) -> Error {
         let grants = self.egress.configured();
         match (error.cause.as_deref(), &self.host) {
@@ -154,6 +155,7 @@ impl Egress {
 
     /// Records a refusal that is not the outcome of a request.
     pub(crate) fn record_refusal(&self, caller: &Caller, shown: &str, reason: &str) {
+        // The event is recorded when it is dropped.
         let mut event = PendingEvent::new(self, caller, shown);
         event.kind = Kind::Refused;
         event.outcome = reason.to_owned();

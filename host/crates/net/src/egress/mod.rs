@@ -253,7 +253,8 @@ impl Egress {
         denial.explain(&self.configured(), &variables)
     }
 
-    /// The environment of a component: its granted variables, and placeholders in those of its credentials.
+    /// The environment variables that a component sees: those that are granted to it, and a
+    /// placeholder for each variable that holds one of its credentials.
     #[doc(hidden)]
     pub fn variables(&self, environment: &Environment) -> BTreeMap<String, String> {
         let mut variables = BTreeMap::new();
@@ -281,7 +282,7 @@ impl Egress {
         variables
     }
 
-    /// The configuration that a component gets.
+    /// The configuration that a component gets, with placeholders in place of its secrets.
     #[doc(hidden)]
     pub fn concealed(&self, config: &Value) -> Value {
         let mut concealed = config.clone();
@@ -289,6 +290,7 @@ impl Egress {
         concealed
     }
 
+    /// Whether responses come from a recording.
     fn is_played(&self) -> bool {
         self.network.cassette().is_some_and(Cassette::is_playing)
     }
@@ -348,6 +350,7 @@ impl Egress {
         selected.map(drop)
     }
 
+    /// The grants, with the hosts that the provider's configuration names.
     pub(crate) fn configured(&self) -> Arc<Grants> {
         lock(&self.configured).clone()
     }
@@ -363,6 +366,7 @@ impl Egress {
         let Some(selector) = selector else {
             return Ok(());
         };
+
         let sources = &self.network.sources;
         let context = KubeContext::load_within(
             &selector,
@@ -372,6 +376,8 @@ impl Egress {
             &sources.environment,
         )?;
         context.check(&self.grants)?;
+
+        // Providers share a route, and so its credential, as long as the context is unchanged.
         let mut clusters = lock(&self.network.clusters);
         let known = clusters
             .get(&selector)
@@ -420,7 +426,7 @@ impl Egress {
         tracing::info!(target: "http", provider = %self.name, error = error.message, "{shown}");
     }
 
-    /// The route to a host: that of the selected cluster, or else that of the host's grant.
+    /// The route to a host. The selected cluster takes precedence over the host's grant.
     fn route(&self, grants: &Grants, host: &Host) -> Result<Arc<Route>, Denial> {
         if let Some(route) = lock(&self.cluster)
             .as_ref()
@@ -431,8 +437,11 @@ impl Egress {
             }
             return Ok(route.clone());
         }
+
         let grant = grants.grant_for(host)?;
         let all: Vec<_> = grants.grants_for(host)?.into_iter().cloned().collect();
+
+        // A route that uses the provider's login must not be shared with other providers.
         let needs_login = all
             .iter()
             .any(|grant| grant.terms().provider_login().is_some());

@@ -57,7 +57,8 @@ pub(super) struct CheckedRequest {
 }
 
 impl CheckedRequest {
-    /// The time until the provider's deadline, if it has set one at `start`.
+    /// The time until the provider's deadline for a request that began at `start`. `None` unless
+    /// the provider has set a timeout for all attempts together.
     pub(super) fn time_left(&self, start: Instant) -> Option<Duration> {
         if !self.timeout_is_total {
             return None;
@@ -78,6 +79,7 @@ impl CheckedRequest {
         let cluster = self.route.cluster.as_ref();
         let trust = self.route.trust(&network.sources, &egress.limits).await?;
         let proxy = self.proxy(egress, &trust)?;
+
         // HTTP/2 takes the host from the URL alone.
         let is_host_from_url = self
             .headers
@@ -94,6 +96,8 @@ impl CheckedRequest {
             authority_advice: self.route.authority_advice(egress),
             identity,
         };
+
+        // The provider's own settings, which have passed `check_own_tls`, take precedence.
         if let Some(own) = &self.tls {
             tls.trust = own_trust(own);
             tls.identity = own.identity.clone();
@@ -107,6 +111,7 @@ impl CheckedRequest {
                 ErrorCode::Invalid.because("the TLS server name is not a host name")
             })?);
         }
+
         Ok(ConnectionSettings {
             host: self.host.clone(),
             reach: self.route.reach(self.url.scheme() == "http"),
@@ -128,6 +133,7 @@ impl CheckedRequest {
         {
             return Ok(Some((own, trust.clone().with_system())));
         }
+
         let proxy = match &self.proxy {
             Some(chosen) => Some(chosen.clone()),
             None => {
@@ -184,6 +190,7 @@ impl CheckedTcp {
     }
 }
 
+/// The certificate authorities that a provider's own TLS settings trust.
 pub(super) fn own_trust(own: &TlsOptions) -> Trust {
     if own.insecure {
         return Trust::Unverified;
@@ -201,6 +208,8 @@ fn denied<T>(reason: impl Into<String>) -> Result<T, Error> {
     Err(ErrorCode::Denied.because(reason))
 }
 
+/// Checks a provider's request against its grants. `proxy` is the URL of a proxy that the provider
+/// has chosen.
 pub(super) fn check(
     egress: &Egress,
     phase: Phase,
@@ -237,6 +246,7 @@ pub(super) fn check_token_request(
     })
 }
 
+/// Checks that a provider may open a TCP connection, and notes that it has used the host's grant.
 pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<CheckedTcp, Error> {
     let host = Host::tcp(name, port).map_err(|error| ErrorCode::Invalid.because(error.reason))?;
     let route = egress.route(&egress.configured(), &host)?;
@@ -254,6 +264,8 @@ pub(super) fn check_tcp(egress: &Egress, name: &str, port: u16) -> Result<Checke
     Ok(CheckedTcp { route, host })
 }
 
+/// Applies all rules to a request, and notes which of `grants` it has needed. `route_to` finds the
+/// route to a host, and fails if the host is not granted.
 fn check_within(
     egress: &Egress,
     grants: &Grants,
@@ -262,6 +274,7 @@ fn check_within(
     request: Request,
     proxy: Option<&str>,
 ) -> Result<CheckedRequest, Error> {
+    // The destination must be granted, and so must a proxy that the provider has chosen.
     let method = parse_method(&request.method)?;
     let (url, host) = parse_target(&request.url)?;
     let route = route_to(&host)?;
@@ -274,6 +287,7 @@ fn check_within(
     if proxy.is_some() && host.name() == "localhost" {
         host.check_address(Ipv4Addr::LOCALHOST.into(), route.allows_private())?;
     }
+
     // A credential could not be masked in an encoded body.
     let decodes = !request.keep_encoding || route.authenticator.is_some();
     let headers = parse_headers(&request.headers, decodes)?;
@@ -281,6 +295,7 @@ fn check_within(
     check_binding(&route, &url, &headers, tls.is_some(), |named| {
         route_to(named).is_ok()
     })?;
+
     let bytes = if let Body::Bytes(bytes) = &request.body {
         Some(&**bytes)
     } else {
@@ -296,6 +311,9 @@ fn check_within(
         body: bytes,
     };
     wire.check_sendable()?;
+
+    // Placeholders are replaced only where the host's grants allow it. A cluster has no such
+    // grants.
     let host_grants = if route.cluster.is_none() {
         grants.grants_for(&host).unwrap_or_default()
     } else {
@@ -309,6 +327,7 @@ fn check_within(
         url.scheme() == "http",
         egress.is_played(),
     )?;
+
     // An approved login counts as a read.
     let with_login = substitution.login.as_ref().map(|login| {
         let mut grants = grants.clone();
@@ -319,6 +338,7 @@ fn check_within(
         return denied("the response to a login cannot be saved to a file");
     }
     let grants = with_login.as_ref().unwrap_or(grants);
+
     let aws_scope = if route.cluster.is_some() {
         None
     } else {
@@ -327,6 +347,8 @@ fn check_within(
     if egress.login.is_some() {
         wire.check_aws_credentials(grants)?;
     }
+
+    // A request that is not a read passes only if the phase allows writes, and it is not a login.
     let is_read = match wire.check_read(grants) {
         Err(Denial::Credentials(_)) if request.issues_nothing => true,
         Err(denial) if !phase.allows(Mutation::Request) || with_login.is_some() => {
@@ -335,6 +357,7 @@ fn check_within(
         verdict => verdict.is_ok(),
     };
     check_listed(egress, grants, &wire, is_read)?;
+
     let aws_action = aws_scope.as_ref().and_then(|_| wire.aws_action(grants));
     if let Some(recorder) = egress.recorder() {
         // No list applies to pravo's own requests for tokens, which have grants of their own.
@@ -349,6 +372,7 @@ fn check_within(
             }
         });
     }
+
     let Request {
         body,
         timeout,
@@ -410,6 +434,7 @@ fn parse_method(text: &str) -> Result<Method, Error> {
     }
 }
 
+/// Parses the URL of a request, and returns it without its fragment, together with its host.
 fn parse_target(text: &str) -> Result<(Url, Host), Error> {
     let invalid = |reason: &str| ErrorCode::Invalid.because(reason);
     if text.len() > MAX_URL {
@@ -427,6 +452,7 @@ fn parse_target(text: &str) -> Result<(Url, Host), Error> {
     Ok((url, host))
 }
 
+/// Parses the headers of a request. `decodes` is whether pravo will decode the response.
 fn parse_headers(written: &Headers, decodes: bool) -> Result<HeaderMap, Error> {
     check_size(written)?;
     let mut headers = HeaderMap::new();
@@ -474,7 +500,7 @@ pub(super) fn headers_size(headers: &Headers) -> u64 {
 }
 
 /// Prevents a request, and the operator's credential in it, from reaching anyone but the granted
-/// host.
+/// host. `own_tls` is whether the provider has its own TLS settings for the request.
 fn check_binding(
     route: &Route,
     url: &Url,
@@ -498,6 +524,7 @@ fn check_binding(
             ))
             .caused_by(Cause::PlainHttp(route.host.clone())));
     }
+
     if route.host.terms().tls_only && url.scheme() != "https" {
         return denied(
             "the provider's settings name this host with https, so it gets no request without TLS",
@@ -513,6 +540,7 @@ fn check_binding(
     {
         return denied("only the kubeconfig can ask for impersonation");
     }
+
     // One address can serve many names, and this header selects among them.
     for value in headers.get_all(header::HOST) {
         let named = value
@@ -530,6 +558,7 @@ fn check_binding(
     Ok(())
 }
 
+/// Checks that a provider may use its own TLS settings on this route.
 fn check_own_tls(route: &Route) -> Result<(), Error> {
     if route.authenticator.is_some() || route.host.terms().authority.is_some() {
         return denied(

@@ -25,10 +25,11 @@ use crate::error::{Error, ErrorCode};
 pub(super) struct Payload {
     pub(super) body: RequestBody,
     pub(super) length: Option<u64>,
-    /// What a signature covers in its place, which is usually its hash.
+    /// What a signature covers in place of the body, which is usually the body's hash.
     pub(super) digest: Option<String>,
 }
 
+/// Like [`assemble`], for the request's own body, which may be in a file.
 pub(super) async fn outgoing(
     request: &CheckedRequest,
     credential: &ResolvedCredential,
@@ -41,6 +42,7 @@ pub(super) async fn outgoing(
     )
 }
 
+/// Builds the message that is sent, with the credential's headers and signature.
 pub(super) fn assemble(
     request: &CheckedRequest,
     credential: &ResolvedCredential,
@@ -49,6 +51,8 @@ pub(super) fn assemble(
     if request.replace_only_placeholders {
         placeholder::check_only_placeholders_replaced(&request.headers, credential)?;
     }
+
+    // If placeholders have been replaced, the version with the secrets is sent.
     let Payload {
         body,
         length,
@@ -70,6 +74,7 @@ pub(super) fn assemble(
     {
         headers.insert(CONTENT_LENGTH, length.into());
     }
+
     if let (Some(signer), Some(scope), Some(digest)) =
         (&credential.signer, &request.aws_scope, digest)
     {
@@ -85,6 +90,7 @@ pub(super) fn assemble(
             ErrorCode::Credential.because(format!("it cannot be signed: {error}"))
         })?;
     }
+
     // The client adds this header for HTTP/1. In HTTP/2, nginx would reject it as a duplicate.
     if headers
         .get(HOST)
@@ -99,6 +105,7 @@ pub(super) fn assemble(
             .entry(ACCEPT_ENCODING)
             .or_insert(HeaderValue::from_static("gzip"));
     }
+
     let mut outgoing = http::Request::new(if length == Some(0) {
         RequestBody::default()
     } else {
@@ -130,6 +137,7 @@ fn in_memory(bytes: &bytes::Bytes, signed: bool) -> Payload {
     }
 }
 
+/// Prepares a body for sending. If the request will be `signed`, the body is hashed too.
 async fn payload(body: &Body, signed: bool, files: &Arc<dyn BodyFiles>) -> Result<Payload, Error> {
     let (path, files) = match body {
         Body::Bytes(bytes) => return Ok(in_memory(bytes, signed)),

@@ -30,6 +30,7 @@ impl Budget {
         }
     }
 
+    /// Uses up a part of the budget. Fails, and takes nothing, if that would exceed the limit.
     pub(super) fn take(&self, bytes: u64) -> Result<(), Error> {
         let add = |used: u64| {
             used.checked_add(bytes)
@@ -66,6 +67,7 @@ impl<'b> BudgetShare<'b> {
         Ok(())
     }
 
+    /// Keeps what has been taken, instead of giving it back.
     pub(super) fn keep(mut self) {
         self.taken = 0;
     }
@@ -140,6 +142,7 @@ pub(super) fn head(
     })
 }
 
+/// Copies a body to `sink` within the budget, and masks the strings in `hidden`.
 pub(super) async fn body(
     mut source: Reader,
     hidden: &[String],
@@ -158,7 +161,8 @@ pub(super) async fn body(
     Ok(sink.flush().await?)
 }
 
-/// The mask of a short credential is longer than the credential.
+/// Sets `Content-Length` to the length of the masked body, since the mask of a short credential is
+/// longer than the credential.
 pub(super) fn correct_length(response: &mut Response) {
     for (name, value) in &mut response.headers {
         if name == CONTENT_LENGTH.as_str() && !response.body.is_empty() {

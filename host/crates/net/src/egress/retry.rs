@@ -18,8 +18,8 @@ const MAX_LIMITED_BACKOFF: Duration = Duration::from_secs(2);
 /// How long after the end of a host's pause a new request starts.
 const STAGGER: Duration = Duration::from_millis(200);
 
-/// The time that a call keeps for its last attempt and for reporting the failure. If it ran into its
-/// time limit instead, nobody would know whether it had changed something.
+/// The time that a call keeps for its last attempt and for reporting the failure. If it ran into
+/// its time limit instead, nobody would know whether it had changed something.
 const RESERVE: Duration = Duration::from_secs(2);
 
 /// The attempts of one request so far.
@@ -43,7 +43,8 @@ impl Retries {
         (self.attempts < MAX_ATTEMPTS && self.waited <= MAX_TOTAL_WAIT).then_some(wait)
     }
 
-    /// Like [`Retries::next`] after a rate limit, where only the time that is left counts.
+    /// Like [`Retries::next`], after a rate limit. The number of such attempts is not limited, but
+    /// the delay has to fit into the time that is `left`.
     pub(super) fn next_limited(
         &mut self,
         asked: Option<Duration>,
@@ -58,8 +59,8 @@ impl Retries {
         (wait.saturating_add(RESERVE) <= left).then_some(wait)
     }
 
-    /// How long after the end of a pause this request starts. Those that were turned away most often
-    /// go first, so that none loses every time.
+    /// How long after the end of a pause this request starts. Those that were turned away most
+    /// often go first, so that none loses every time.
     pub(super) fn stagger(&self) -> Duration {
         STAGGER / (1 + self.limited)
     }
@@ -78,8 +79,8 @@ pub enum Effect {
     Unanswered,
 }
 
-/// What a write may have changed. A gateway answers 408, 499, 502 or 504 if it did not get an answer
-/// itself.
+/// What a write may have changed. A gateway answers 408, 499, 502 or 504 if it did not get an
+/// answer itself.
 pub(super) fn effect(outcome: &Result<Response, Error>) -> Effect {
     match status_or_code(outcome) {
         Ok(408 | 499 | 502 | 504)

@@ -24,14 +24,15 @@ pub(super) struct Route {
     authority: OnceCell<Arc<str>>,
     /// The certificates that the provider would have accepted, if the route uses its login.
     login_trust: Option<Trust>,
-    /// The name that it would have demanded of them.
+    /// The name that the provider would have demanded of the server's certificate.
     pub(super) login_server_name: Option<String>,
     /// The service whose login the route uses or obtains.
     login_service: Option<Service>,
 }
 
 impl Route {
-    /// The route of a grant. `all` are the grants whose credentials are sent, including that one.
+    /// The route of the grant `host`. `all` are the grants whose credentials are sent, including
+    /// `host`.
     pub(super) fn granted(host: &Host, all: &[Host]) -> Self {
         let authenticator = all
             .iter()
@@ -56,6 +57,7 @@ impl Route {
         }
     }
 
+    /// Applies the TLS settings and the cluster of a Terraform provider's login.
     pub(super) fn with_login(self, login: Option<&Login>) -> Self {
         let Some(login) = login else { return self };
         Self {
@@ -132,6 +134,8 @@ impl Route {
         }
     }
 
+    /// The certificate authorities that are trusted for the host. An authority from a grant is read
+    /// on first use.
     pub(super) async fn trust(
         &self,
         sources: &SecretSources,

@@ -100,9 +100,11 @@ impl<'a> Sender<'a> {
             write_back::check(&request, &self.files)
                 .await
                 .inspect_err(|error| self.egress.log_refusal(&shown, &error.message))?;
+
             let Some(cassette) = self.egress.network.cassette.get() else {
                 return self.send_with_retries(&request, &shown).await;
             };
+
             // A cassette stores the body, so the body has to pass through memory.
             let file = self.start_file(request.save_to.take()).await?;
             let outcome = cassette
@@ -117,6 +119,7 @@ impl<'a> Sender<'a> {
                 );
                 self.note_effect(&request, retry::effect(&outcome));
             }
+
             let mut response = outcome?;
             if let Some(file) = file
                 && response.is_success()
@@ -170,6 +173,8 @@ impl<'a> Sender<'a> {
             .map_err(|error| error.about(&shown))
     }
 
+    /// Applies the policy to a request, and logs a refusal. `shown` is how messages name the
+    /// request.
     pub(super) fn check(
         &self,
         request: Request,
@@ -180,6 +185,7 @@ impl<'a> Sender<'a> {
         policy::check(self.egress, self.caller.phase, request, proxy).inspect_err(log)
     }
 
+    /// Starts a TLS handshake, and returns the certificates that the server presents.
     async fn handshake(
         &self,
         request: &CheckedRequest,
@@ -192,6 +198,7 @@ impl<'a> Sender<'a> {
         if !verify {
             connector.tls.trust = Trust::Unverified;
         }
+
         let probe = Arc::new(CertificateProbe::default());
         let dialer = Dialer::new(
             connector,
@@ -206,7 +213,8 @@ impl<'a> Sender<'a> {
                 dialer.dial(uri(&request.url)?),
             )
             .await;
-        // The probe aborts the handshake once it has the chain, so an error matters only without one.
+        // The probe aborts the handshake once it has the chain, so an error matters only without
+        // one.
         let outcome = match probe.chain() {
             Some(chain) => Ok(chain),
             None => ended.map(|_| Vec::new()),
@@ -215,6 +223,7 @@ impl<'a> Sender<'a> {
         outcome
     }
 
+    /// Notes what a request may have changed, unless it is a read.
     fn note_effect(&self, request: &CheckedRequest, effect: Effect) {
         if !request.is_read {
             let mut greatest = lock(&self.effect);
@@ -234,6 +243,7 @@ impl<'a> Sender<'a> {
         tracing::info!(target: "http", provider = %self.egress.name, status, error, time = %format_args!("{time:.1?}"), "{shown}");
     }
 
+    /// Sends a request, and repeats it for as long as [`Sender::await_retry`] allows.
     async fn send_with_retries(
         &self,
         request: &CheckedRequest,
@@ -241,6 +251,9 @@ impl<'a> Sender<'a> {
     ) -> Result<Response, Error> {
         let mut retries = Retries::default();
         let start = Instant::now();
+
+        // If the host has asked for a pause, wait for its end, but not beyond the provider's
+        // deadline.
         let pause = self.throttle(&request.host).pause_left();
         if !pause.is_zero() {
             let pause = pause + retries.stagger();
@@ -253,6 +266,7 @@ impl<'a> Sender<'a> {
                 ));
             }
         }
+
         loop {
             let credential = self
                 .credential(&request.route, None)
@@ -269,6 +283,7 @@ impl<'a> Sender<'a> {
                 .await;
             self.log(shown, outcome.as_ref().ok(), outcome.as_ref().err(), time);
             self.note_effect(request, retry::effect(&outcome));
+
             let will_retry = self
                 .await_retry(request, &credential, &outcome, &mut retries, start)
                 .await?;
@@ -290,6 +305,7 @@ impl<'a> Sender<'a> {
         retries: &mut Retries,
         start: Instant,
     ) -> Result<bool, Error> {
+        // After a 401, try again at once, but only with a different credential.
         if outcome
             .as_ref()
             .is_ok_and(|response| response.status == 401)
@@ -297,11 +313,14 @@ impl<'a> Sender<'a> {
             return Ok(retries.next(Some(Duration::ZERO)).is_some()
                 && *self.credential(&request.route, Some(credential)).await? != *credential);
         }
+
+        // A pause that the server asks for applies to all requests to its host.
         let throttle = self.throttle(&request.host);
         let asked = outcome.as_ref().ok().and_then(retry::asked_wait);
         if let Some(asked) = asked.filter(|asked| *asked <= retry::MAX_TOTAL_WAIT) {
             throttle.pause(asked);
         }
+
         let (wait, may_retry) = if outcome.as_ref().is_ok_and(retry::is_rate_limit) {
             let stalled = throttle.note_limit(asked.unwrap_or_default());
             let may_recover = stalled <= self.egress.limits.time(Limit::RequestTime);
@@ -322,6 +341,7 @@ impl<'a> Sender<'a> {
         let Some(wait) = wait.filter(is_in_time) else {
             return Ok(false);
         };
+
         if start.elapsed().saturating_add(wait) >= NOTICEABLE {
             self.announce_retry(request, outcome);
         }
@@ -360,13 +380,15 @@ impl<'a> Sender<'a> {
             .unwrap_or_else(default)
     }
 
-    /// Returns `false` if the run was interrupted.
+    /// Waits for `time`. Returns `false` if the run was interrupted.
     async fn sleep(&self, time: Duration) -> bool {
         tokio::time::timeout(time, self.egress.interrupt.cancelled())
             .await
             .is_err()
     }
 
+    /// The current credential of a route, which is empty if the route has none. `refused` is a
+    /// credential that the server has answered with 401.
     pub(super) async fn credential(
         &self,
         route: &Route,
@@ -427,6 +449,7 @@ impl<'a> Sender<'a> {
             Ok(permit) => permit,
             Err(error) => return (Err(error), Duration::ZERO),
         };
+
         let most = limits.time(Limit::RequestTime);
         let own = timeout.filter(|own| *own < most);
         let start = Instant::now();
@@ -442,6 +465,7 @@ impl<'a> Sender<'a> {
         (outcome, start.elapsed())
     }
 
+    /// Sends the request once, and reads the response.
     async fn exchange(
         &self,
         request: &CheckedRequest,
@@ -460,6 +484,7 @@ impl<'a> Sender<'a> {
         let incoming = client
             .send(|| outgoing(request, credential, &self.files))
             .await?;
+
         let placeholders = &self.egress.placeholders;
         let substitution = &request.substitution;
         substitution.check_status(incoming.status().as_u16())?;
@@ -478,6 +503,8 @@ impl<'a> Sender<'a> {
         outcome.inspect_err(|_| self.note_effect(request, Effect::Unanswered))
     }
 
+    /// Reads a response. The body of a successful response goes to `file` if there is one, and any
+    /// other body stays in memory.
     async fn receive(
         &self,
         incoming: http::Response<response::Reader>,
@@ -507,6 +534,7 @@ impl<'a> Sender<'a> {
         Ok(response)
     }
 
+    /// Starts to write the file that a response is saved to, if the request names one.
     async fn start_file(
         &self,
         path: Option<String>,

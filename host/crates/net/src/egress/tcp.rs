@@ -50,6 +50,7 @@ impl Sender<'_> {
                      service with --record",
                 ));
             }
+
             let too_many = |_| {
                 ErrorCode::TooLarge.because(format!(
                     "a provider can have at most {MAX_CONNECTIONS} open connections"
@@ -60,6 +61,7 @@ impl Sender<'_> {
                 .clone()
                 .try_acquire_owned()
                 .map_err(too_many)?;
+
             let connecting = dial::direct(&target.host, target.route.reach(false));
             let (connected, _) = self
                 .in_turn(&target.route, &target.host, None, connecting)
@@ -73,6 +75,7 @@ impl Sender<'_> {
                 _permit: permit,
             })
         };
+
         let outcome = outcome.await;
         let outcome = event.finish(outcome, |_| "ok".to_owned());
         tracing::info!(target: "http", provider = %egress.name, error = outcome.as_ref().err().map(|error| &error.message), "{shown}");
@@ -92,6 +95,7 @@ impl Sender<'_> {
             egress.record_refusal(&self.caller, &shown, reason);
             return Err(ErrorCode::Denied.because(reason).about(&shown));
         }
+
         let mut connection = self.connect(host.name(), port).await?;
         let mut server = connection.stream.take().ok_or_else(closed)?;
         let outcome = tokio::io::copy_bidirectional(client, &mut server)
@@ -132,7 +136,7 @@ impl Sender<'_> {
         outcome.map_err(|error| self.note_failure(connection, error))
     }
 
-    /// Names the connection in an error, and records that if it is a refusal.
+    /// Adds the connection's host to an error, and records the error if it is a refusal.
     fn note_failure(&self, connection: &TcpConnection, error: Error) -> Error {
         if error.is_refusal() {
             self.egress.record_refusal(

@@ -67,8 +67,8 @@ impl Throttle {
         *lock(&self.limited_since) = None;
     }
 
-    /// Notes a rate limit, and returns for how long the host has taken no request. The wait that it
-    /// asks for does not count.
+    /// Notes a rate limit, and returns for how long the host has taken no request. The wait that
+    /// the host has `asked` for does not count.
     pub(super) fn note_limit(&self, asked: Duration) -> Duration {
         lock(&self.limited_since)
             .get_or_insert_with(Instant::now)

@@ -12,8 +12,9 @@ use super::policy::CheckedRequest;
 use super::{Body, BodyFiles, CHUNK};
 use crate::error::{Cause, Error};
 
-/// Checks the URL of any request, and the headers of a write. To a read with a mark in its URL, the
-/// server would answer that there is no such object.
+/// Checks that there is no mark in the URL of any request, and no mask in the headers of a write.
+/// Reads are checked too, because the server would answer that an object with a mark in its URL
+/// does not exist.
 pub(super) fn check_head(request: &CheckedRequest) -> Result<(), Error> {
     let url: Vec<u8> = percent_decode_str(request.url.as_str()).collect();
     refuse(Mark::find(&url), "the URL")?;

@@ -75,8 +75,9 @@ impl CertificateAuthority {
             .signed_by(&self.server_key, &self.issuer)
             .map_err(failed)?;
         let key = PrivatePkcs8KeyDer::from(self.server_key.serialize_der());
-        // rustls would prefer P-384 to the key that a client has sent. That takes another round, and older
-        // releases of Go then need tens of milliseconds for each connection.
+
+        // rustls would prefer P-384 to the key that a client has sent. That takes another round,
+        // and older releases of Go then need tens of milliseconds for each connection.
         let mut crypto = CryptoProvider::clone(&CRYPTO);
         crypto
             .kx_groups

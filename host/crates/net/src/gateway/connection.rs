@@ -39,6 +39,7 @@ const OWN_AUTHORITY: &str = "If a setting or an environment variable gives it a 
 pub(super) type Client = BufReader<TcpStream>;
 
 impl Gateway {
+    /// Serves a connection as a tunnel, as DNS, or as HTTP with or without TLS.
     pub(super) async fn serve_destination(&self, mut client: Client, destination: &Destination) {
         let Some(_slot) = self.admit(&format!("TCP {destination}")) else {
             return;
@@ -62,7 +63,8 @@ impl Gateway {
         }
     }
 
-    /// Counts a connection for as long as the result is kept.
+    /// Counts a connection for as long as the result is kept. Notes a refusal and returns `None` if
+    /// there are too many.
     pub(super) fn admit(&self, shown: &str) -> Option<SemaphorePermit<'_>> {
         let too_many = |_: &_| {
             self.refuse(
@@ -113,6 +115,8 @@ impl Gateway {
         opening
     }
 
+    /// Completes the client's TLS handshake with a certificate of the gateway, and serves the HTTP
+    /// requests that follow.
     async fn serve_tls(&self, client: Client, destination: &Destination) {
         let mut acceptor = LazyConfigAcceptor::new(Acceptor::default(), client);
         let start = match timeout(IDLE_TIME, &mut acceptor).await {
@@ -120,6 +124,7 @@ impl Gateway {
             Ok(Err(error)) => return self.handshake_failed(destination, &error),
             Err(_) => return,
         };
+
         let hello = start.client_hello();
         let server_name = hello
             .server_name()
@@ -131,6 +136,7 @@ impl Gateway {
             .filter(|name| destination.http_hosts().any(|host| host.name() == *name));
         let named = used.map(|name| Destination::named(name, destination.port));
         let destination = named.as_ref().unwrap_or(destination);
+
         let offered: Vec<_> = hello.alpn().into_iter().flatten().collect();
         if !offered.is_empty() && !offered.contains(&HTTP1) {
             let reason = if offered.contains(&HTTP2) {
@@ -140,6 +146,7 @@ impl Gateway {
             };
             return self.refuse_protocol(destination, reason);
         }
+
         let config = match self
             .authority
             .server(server_name.as_deref().unwrap_or(destination.name()))
@@ -154,6 +161,7 @@ impl Gateway {
             }
             Err(_) => return,
         };
+
         let Some(opening) = self.peek_first_bytes(&mut client, destination).await else {
             return;
         };
@@ -188,12 +196,15 @@ impl Gateway {
         }
     }
 
+    /// The first of the destination's names that is granted for HTTP.
     fn http_grant(&self, destination: &Destination) -> Option<Host> {
         destination
             .http_hosts()
             .find(|host| self.egress.permits(host).is_ok())
     }
 
+    /// Whether a destination is granted for HTTP, and either has a standard port or has already
+    /// been sent an HTTP request.
     fn is_known_as_http(&self, destination: &Destination) -> bool {
         self.http_grant(destination).is_some_and(|host| {
             matches!(destination.port, 80 | 443) || lock(&self.http_hosts).contains(&host)
@@ -221,10 +232,12 @@ impl Gateway {
         if let Some(denial) = address_denial(true).or_else(bypass) {
             return format!("; {denial}");
         }
+
         let is_private = host.is_loopback()
             || address_denial(false).is_some()
             || self.egress.permits_private(host);
         let private = if is_private { ", private: true" } else { "" };
+
         // The tunnel takes the place of a grant for HTTP to the same server.
         let mut others = Grants::clone(&self.egress.configured());
         others
@@ -253,8 +266,9 @@ impl Gateway {
     }
 }
 
-/// A grant has to name a server as the provider does, and a connection without a request does not
-/// tell how that is.
+/// Advice to grant a name instead of the destination's address, or an empty string. A grant has to
+/// name a server as the provider does, and a connection without a request does not show which name
+/// that is.
 fn other_names(destination: &Destination) -> String {
     let starts_with_address = destination
         .http_hosts()

@@ -21,7 +21,8 @@ const HEADER_BYTES: usize = 12;
 /// A question takes at most 259 bytes. The rest leaves room for options.
 const MAX_QUERY: usize = 1_232;
 
-/// The reply to a query. Both functions get a valid host name in lower case.
+/// The reply to a query, or `None` if the query is malformed. `is_unknown` and `address_of` get a
+/// valid host name in lower case.
 pub(super) fn answer(
     query: &[u8],
     is_unknown: impl FnOnce(&str) -> bool,
@@ -38,6 +39,7 @@ pub(super) fn answer(
         !query.has_flags(PacketFlag::RESPONSE) && query.opcode() == OPCODE::StandardQuery
     })?;
     let question = query.questions.first()?;
+
     let mut reply = Packet::new_reply(query.id());
     // Without these flags, Go takes an empty answer for a referral and tries again.
     reply.set_flags(
@@ -46,6 +48,7 @@ pub(super) fn answer(
             | PacketFlag::RECURSION_AVAILABLE,
     );
     reply.questions.push(question.clone());
+
     let labels: Vec<_> = question
         .qname
         .as_bytes()
@@ -70,6 +73,8 @@ pub(super) fn answer(
             }
             None => *reply.rcode_mut() = RCODE::ServerFailure,
         },
+
+        // The name exists, but has no records of other types.
         Some(_) => {}
     }
     reply.build_bytes_vec_compressed().ok()

@@ -35,13 +35,13 @@ impl Gate {
         ApplyCalls(self.apply_calls.subscribe())
     }
 
-    /// Notes a text that pravo is about to give to the process. A credential in it is no longer
-    /// masked, so it must not come from the process.
+    /// Notes a text that pravo is about to give to the process. A credential in that text is no
+    /// longer masked, so the text must not come from the process.
     pub fn disclose(&self, text: &str) {
         self.disclosed.add(text);
     }
 
-    /// Whether such a text has turned out to contain a credential.
+    /// Whether a text passed to [`Gate::disclose`] has turned out to contain a credential.
     pub fn has_disclosed_credential(&self) -> bool {
         self.disclosed.has_secret()
     }

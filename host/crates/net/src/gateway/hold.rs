@@ -42,7 +42,8 @@ pub(super) struct Traffic {
 }
 
 impl Traffic {
-    /// How long to wait for something else to happen.
+    /// How much longer to hold a refusal if the traffic stays as it is. `is_changing` is whether an
+    /// apply call is running.
     fn patience(&self, is_changing: bool) -> Duration {
         let may_all_be_held = self.held.len() >= self.calls;
         if may_all_be_held && !is_changing {

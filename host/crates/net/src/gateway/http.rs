@@ -51,7 +51,7 @@ pub(super) enum Origin<'a> {
     Plain(&'a Destination),
     /// With the server name of the handshake.
     Tls(&'a Destination, Option<&'a str>),
-    /// Nothing, because each request has a whole URL.
+    /// A connection to the proxy, where each request has a whole URL.
     Proxy,
 }
 
@@ -80,6 +80,7 @@ impl Gateway {
                 .await
                 .inspect_err(|error| *lock(&failure) = Some(error.clone()))
         });
+
         // The parser's limits are above the policy's, whose refusal can name the request.
         let outcome = http1::Builder::new()
             .timer(TokioTimer::new())
@@ -99,6 +100,7 @@ impl Gateway {
                 Origin::Proxy => self.refuse("a request to the proxy", &reason),
             }
         }
+
         let unreachable = lock(&failure)
             .take()
             .filter(|error| error.code == ErrorCode::Connect);
@@ -116,7 +118,7 @@ impl Gateway {
         }
     }
 
-    /// An error ends the connection without a response.
+    /// Answers one request. An error ends the connection without a response.
     async fn respond(
         &self,
         request: Request<Incoming>,
@@ -134,6 +136,7 @@ impl Gateway {
             self.refuse(&shown, &reason);
             return Ok(refusal_response(&format!("{shown}: {reason}")));
         }
+
         let headers = without_hop_by_hop(
             head.headers
                 .iter()
@@ -158,6 +161,7 @@ impl Gateway {
             )
             .await;
         drop(under_way);
+
         match outcome {
             Ok(download) => Ok(self.pass_on(download, shown)),
             Err(error) if error.is_unlisted() => {
@@ -176,8 +180,9 @@ impl Gateway {
         }
     }
 
-    /// Checks that all that a request says about its server agrees, so that it goes where the
-    /// process has meant it to.
+    /// Checks that the URL, the `Host` header, the connection and the TLS handshake all name the
+    /// same server, so that a request goes where the process meant it to go. Also refuses protocol
+    /// upgrades.
     fn check(&self, head: &Parts, base: &str, origin: Origin<'_>) -> Result<(), String> {
         let host = host_at(base).ok_or("the request does not name a valid host")?;
         let scheme = base.split(':').next().unwrap_or_default();
@@ -209,6 +214,7 @@ impl Gateway {
                 self.tunnel_advice(&host)
             ));
         }
+
         let mut known = lock(&self.http_hosts);
         if known.len() < MAX_NAMES {
             known.insert(host);
@@ -216,6 +222,7 @@ impl Gateway {
         Ok(())
     }
 
+    /// Turns the server's response into the response to the process.
     fn pass_on(&self, download: Download, shown: String) -> Response<Body> {
         let gate = Arc::clone(&self.gate);
         let egress = Arc::clone(&self.egress);
@@ -227,6 +234,7 @@ impl Gateway {
                 gate.refuse(error.clone().about(&shown).message);
             }
         });
+
         let mut response = Response::new(StreamBody::new(chunks.map_ok(Frame::data).boxed()));
         *response.status_mut() =
             StatusCode::from_u16(download.head.status).unwrap_or(StatusCode::BAD_GATEWAY);
@@ -240,6 +248,7 @@ impl Gateway {
                 .into_iter()
                 .filter_map(parsed),
         );
+
         if MAX_CONNECTIONS - self.connections.available_permits() > MAX_KEPT_ALIVE {
             response
                 .headers_mut()
@@ -273,6 +282,7 @@ fn host_at(base: &str) -> Option<Host> {
     host_of(&Url::parse(base).ok()?)
 }
 
+/// Removes the headers in [`HOP_BY_HOP`], and those that `Connection` lists.
 fn without_hop_by_hop(mut headers: Headers) -> Headers {
     let connection = headers
         .iter()
@@ -286,7 +296,8 @@ fn without_hop_by_hop(mut headers: Headers) -> Headers {
     headers
 }
 
-/// Clients do not retry this status. Some would take a 403 to mean that a new object is gone, and drop its ID.
+/// The response to a refused request. It has status 400, which clients do not retry. Some would
+/// take a 403 to mean that a new object is gone, and drop its ID.
 fn refusal_response(message: &str) -> Response<Body> {
     let text = Bytes::from(format!("pravo's gateway refused {message}\n"));
     let headers = [

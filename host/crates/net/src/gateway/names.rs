@@ -77,8 +77,8 @@ pub(super) struct Names {
 }
 
 impl Names {
-    /// Reads the files that the resolver of the process reads. As for that, a missing file is an
-    /// empty one.
+    /// Reads the files that the resolver of the process reads. Like the resolver, this treats a
+    /// missing file as empty.
     pub(super) fn of_system() -> Self {
         let read =
             |path| pravo_files::read_text(Path::new(path), MAX_SYSTEM_FILE).unwrap_or_default();
@@ -97,7 +97,7 @@ impl Names {
         }
     }
 
-    /// The address of a name in lower case.
+    /// The address of a name, which must be in lower case. A new name gets the next free address.
     pub(super) fn address(&self, name: &str) -> Result<Ipv4Addr, Error> {
         if name == LOCALHOST {
             return Ok(Ipv4Addr::LOCALHOST);
@@ -120,13 +120,14 @@ impl Names {
         Ok(address)
     }
 
-    /// The names for which a resolver may send this query. After a negative answer, it tries each
-    /// search domain.
+    /// The names that the process may have meant if its resolver asks for `asked`. After a negative
+    /// answer, a resolver appends each search domain in turn.
     pub(super) fn meanings<'n>(&self, asked: &'n str) -> impl Iterator<Item = &'n str> {
         let shortened = move |domain: &String| asked.strip_suffix(domain)?.strip_suffix('.');
         self.search.all.iter().filter_map(shortened).chain([asked])
     }
 
+    /// The server that the process means by connecting to this address.
     pub(super) fn destination(&self, address: SocketAddr) -> Destination {
         let ip = address.ip().to_canonical();
         let names = match self.asked(ip) {
@@ -156,8 +157,8 @@ impl Names {
             .cloned()
     }
 
-    /// An address that the process has not got from the gateway, and the names that it may have
-    /// found it under.
+    /// The names of an address that the process has not got from the gateway: the address itself,
+    /// its equivalents if it is a loopback address, and its entries in /etc/hosts.
     fn spellings(&self, address: IpAddr) -> Vec<String> {
         let literal = |address: IpAddr| {
             if address.is_ipv6() {

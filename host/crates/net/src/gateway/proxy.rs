@@ -35,7 +35,7 @@ const LOGIN_REQUIRED: &[u8] =
 
 pub(super) struct ProxyLogin {
     password: String,
-    /// The connections that have not given it yet.
+    /// Limits the connections that have not given the password yet.
     strangers: Semaphore,
 }
 
@@ -98,6 +98,9 @@ impl Gateway {
         let Some(head) = self.proxy.admit(&mut client).await else {
             return;
         };
+
+        // A request other than `CONNECT` is served directly, including the head that has already
+        // been read.
         let Some(rest) = head.strip_prefix(b"CONNECT ") else {
             let Some(_slot) = self.admit("a connection to the proxy") else {
                 return;
@@ -110,6 +113,7 @@ impl Gateway {
                 )
                 .await;
         };
+
         let authority =
             String::from_utf8_lossy(rest.split(|byte| *byte == b' ').next().unwrap_or_default());
         let host = Url::parse(&format!("https://{authority}"))

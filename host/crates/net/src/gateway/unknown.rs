@@ -1,8 +1,8 @@
 //! The granted hosts that have turned out not to exist.
 //!
 //! The gateway learns this only after it has accepted a connection, and clients retry a broken
-//! connection for up to an hour. Their next attempt looks up the name again, and then gets the answer
-//! that it would have got without the gateway.
+//! connection for up to an hour. Their next attempt looks up the name again, and then gets the
+//! answer that it would have got without the gateway.
 
 use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard};

@@ -49,6 +49,7 @@ impl LibraryLogin {
         json: &Value,
         environment: &Environment,
     ) -> Result<Self, String> {
+        // For these two sources, the library uses the environment of the process.
         if json
             .pointer("/credential_source/executable")
             .is_some_and(|program| !program.is_null())
@@ -61,6 +62,8 @@ impl LibraryLogin {
         {
             process::check_variables(environment, &AWS_VARIABLES)?;
         }
+
+        // The library would resolve a relative path against the directory of the process.
         let mut json = json.clone();
         if let Some(Value::String(path)) = json.pointer_mut("/credential_source/file") {
             *path = environment
@@ -69,6 +72,7 @@ impl LibraryLogin {
                 .to_string_lossy()
                 .into_owned();
         }
+
         // The caller handles impersonation. The library cannot parse the timeout while serde_json
         // has `arbitrary_precision` enabled, so `TIME_LIMIT` applies instead.
         for (parent, field) in [
@@ -79,6 +83,7 @@ impl LibraryLogin {
                 fields.remove(field);
             }
         }
+
         Ok(Self {
             origin: origin.to_owned(),
             kind: text(&json, "type").unwrap_or_default(),

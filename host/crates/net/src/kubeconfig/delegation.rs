@@ -35,7 +35,7 @@ impl KubeContext {
         })
     }
 
-    /// Runs that plugin in `root`, and returns what it has printed.
+    /// Runs the user's exec plugin in `root`, and returns what it has printed.
     ///
     /// # Errors
     /// If there is none, or it fails.
@@ -59,8 +59,9 @@ impl KubeContext {
         .await
     }
 
-    /// The text of a kubeconfig in which another command takes the place of that plugin. It can be stored
-    /// anywhere, and has no other user's credentials. `None` unless the user is defined in `file`.
+    /// The text of the kubeconfig `file`, with `command` in place of the user's exec plugin. The
+    /// text can be stored anywhere, and has no other user's credentials. `None` unless the user is
+    /// defined in `file`.
     #[doc(hidden)]
     pub fn with_other_plugin(
         &self,
@@ -80,6 +81,7 @@ impl KubeContext {
             "args": arguments,
             "interactiveMode": "Never",
         });
+
         let mut is_replaced = false;
         for user in entries(&mut document, "users", "user") {
             match user.get_mut("exec") {

@@ -151,7 +151,7 @@ impl<T> Located<T> {
     }
 }
 
-/// In a kubeconfig, an empty string counts as not set.
+/// The value of a field. In a kubeconfig, an empty string counts as not set.
 pub(super) fn non_empty(text: &Option<String>) -> Option<&str> {
     text.as_deref().filter(|text| !text.is_empty())
 }
@@ -206,7 +206,7 @@ fn parse(text: &str) -> Result<Document, String> {
     Ok(documents.pop().unwrap_or_default())
 }
 
-/// The parser's own message would quote the file, tokens included.
+/// Describes a syntax error. The parser's own message would quote the file, tokens included.
 fn explain(error: &serde_saphyr::Error, text: &str) -> String {
     let line = error
         .location()
@@ -233,6 +233,7 @@ fn explain(error: &serde_saphyr::Error, text: &str) -> String {
         + cause
 }
 
+/// Adds the entries of one file, except those whose names an earlier file has defined.
 fn add<T: Default>(
     entries: &mut Entries<T>,
     found: Option<Vec<Named<T>>>,

@@ -43,6 +43,7 @@ impl Secrets {
 }
 
 impl KubeContext {
+    /// Obtains the credential of the context's user.
     pub(crate) async fn login(
         &self,
         sources: &SecretSources,
@@ -52,6 +53,8 @@ impl KubeContext {
             ErrorCode::Credential
                 .because(format!("cannot get the kubeconfig's credential: {reason}"))
         };
+
+        // Secrets that are written down take precedence over an exec plugin and an auth-provider.
         let user = &self.user.entry;
         let mut secrets = self.written_secrets().map_err(failed)?;
         if let Some(exec) = &user.exec
@@ -68,6 +71,7 @@ impl KubeContext {
         {
             secrets.token = Some(id_token(provider).map_err(failed)?);
         }
+
         let mut credential = ResolvedCredential::default();
         credential.expire_at(secrets.expiration_timestamp.as_deref());
         if non_empty(&user.token_file).is_some() {
@@ -89,6 +93,7 @@ impl KubeContext {
         Ok(credential)
     }
 
+    /// The secrets that are in the kubeconfig, or in the files that it names.
     fn written_secrets(&self) -> Result<Secrets, String> {
         let user = &self.user.entry;
         let read = |path| {
@@ -151,6 +156,7 @@ impl KubeContext {
             .collect()
     }
 
+    /// Runs an exec plugin, and parses the credential that it prints.
     async fn run(
         &self,
         exec: &Exec,
@@ -167,6 +173,7 @@ impl KubeContext {
         })
     }
 
+    /// Runs an exec plugin, and returns what it has printed.
     pub(super) async fn output_of(
         &self,
         exec: &Exec,
@@ -185,6 +192,7 @@ impl KubeContext {
             }
             (mode, is_terminal) => is_terminal && mode != Some("Never"),
         };
+
         let cluster =
             (exec.provide_cluster_info == Some(true)).then(|| ("cluster", self.cluster_info()));
         let spec: Value = cluster
@@ -192,6 +200,7 @@ impl KubeContext {
             .chain([("interactive", json!(interactive))])
             .collect();
         let info = json!({"kind": "ExecCredential", "apiVersion": exec.api_version, "spec": spec});
+
         let mut command = sources.command(&exec.command, &self.user.directory);
         if interactive {
             command = command.interactive();
@@ -245,6 +254,7 @@ fn id_token(provider: &AuthProvider) -> Result<String, String> {
     }
 }
 
+/// Adds the headers for the user and the groups that the kubeconfig impersonates.
 fn impersonate(user: &User, credential: &mut ResolvedCredential) -> Result<(), Error> {
     if let Some(name) = non_empty(&user.as_user) {
         credential.header("impersonate-user", name)?;

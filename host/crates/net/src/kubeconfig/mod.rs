@@ -135,6 +135,8 @@ impl KubeContext {
         Self::load(selector, root, environment)
     }
 
+    /// Reads the default kubeconfig at `path`. If it is missing and no context is named, falls back
+    /// to the service account of `pod`.
     pub(crate) fn read_default(
         selector: &ClusterSelector,
         path: PathBuf,
@@ -170,6 +172,8 @@ impl KubeContext {
             .map_err(|reason| KubeconfigError::Invalid { path, reason })
     }
 
+    /// Looks up the selected context, and checks its cluster and its user. `files` are the paths
+    /// that `kubeconfig` was read from.
     fn select(
         kubeconfig: &Kubeconfig,
         selector: &ClusterSelector,
@@ -189,6 +193,7 @@ impl KubeContext {
             .transpose()?
             .cloned()
             .unwrap_or_default();
+
         if user
             .entry
             .auth_provider
@@ -207,6 +212,7 @@ impl KubeContext {
                  server; pass --as to kubectl proxy instead"
             ));
         }
+
         let proxy = non_empty(&located.entry.proxy_url)
             .map(Proxy::parse)
             .transpose()
@@ -223,6 +229,7 @@ impl KubeContext {
         };
         let (trust, authority) = trust(located)?;
         let server_name = non_empty(&located.entry.tls_server_name);
+
         let cluster = Cluster {
             selector: selector.clone(),
             server: format!(
@@ -241,6 +248,7 @@ impl KubeContext {
                 .as_ref()
                 .map(|exec| pinned_exec(exec, exec_config.as_ref())),
         };
+
         let server_name = server_name
             .map(|name| ServerName::try_from(name.to_owned()))
             .transpose()
@@ -316,6 +324,7 @@ impl KubeContext {
             .iter()
             .flatten()
             .map(|variable| format!("{}={}", variable.name, variable.value));
+
         let mut after_flag = false;
         let shown = |word: String| {
             let is_value = after_flag;
@@ -401,6 +410,8 @@ fn trust(cluster: &Located<Server>) -> Result<(Trust, String), String> {
     }
 }
 
+/// The string that pins an exec plugin in the lock file: its command, and a hash of its arguments,
+/// variables and configuration.
 fn pinned_exec(exec: &Exec, config: Option<&serde_json::Value>) -> String {
     let rest = serde_json::json!([
         exec.args.as_deref().unwrap_or_default(),

@@ -83,6 +83,7 @@ impl Overrides {
         KubeContext::select(&merged, &ClusterSelector::default(), &self.kubeconfigs).map(Some)
     }
 
+    /// Reads the kubeconfigs, and returns the selected cluster and user.
     fn selected(&self) -> Result<(Located<Server>, Located<User>), String> {
         let paths = self
             .kubeconfigs
@@ -97,7 +98,7 @@ impl Overrides {
         entries(&file, self).map_err(|reason| format!("kubeconfig {paths}: {reason}"))
     }
 
-    /// Inside a pod, the client ignores every setting but the token.
+    /// The cluster and the user of a pod. There, the client ignores every setting but the token.
     fn in_cluster(&self, pod: &Pod) -> Result<(Located<Server>, Located<User>), String> {
         let (server, mut user) = entries(&pod.kubeconfig(), &Self::default())?;
         if self.token.is_some() {
@@ -109,6 +110,7 @@ impl Overrides {
         Ok((server, user))
     }
 
+    /// Lays the settings over a cluster and a user, and checks that the result is unambiguous.
     fn merge(
         &self,
         (mut server, mut user): (Located<Server>, Located<User>),
@@ -174,6 +176,7 @@ impl Overrides {
 }
 
 impl ExecPlugin {
+    /// Lays this plugin over the one that the kubeconfig may have.
     fn over(&self, earlier: Option<Exec>) -> Exec {
         let mut exec = earlier.unwrap_or_default();
         exec.api_version = self.api_version.clone();

@@ -67,13 +67,15 @@ impl<T> Issued<T> {
         }
     }
 
+    /// Whether the credentials are valid for longer than `margin`.
     fn lasts(&self, margin: Duration) -> bool {
         self.expiry
             .is_none_or(|expiry| SystemTime::now() + margin < expiry)
     }
 }
 
-/// Nothing is fetched before the first request.
+/// Wraps a login in a cache that renews its credentials. Nothing is fetched before the first
+/// request.
 pub fn provider<L: Login>(login: L) -> Arc<dyn CredentialProvider<Credential = L::Credential>> {
     Arc::new(Cache {
         login: Arc::new(login),
@@ -105,6 +107,7 @@ impl<L: Login> Cache<L> {
         tokio::spawn(async move { login.fetch().await }.with_subscriber(NoSubscriber::new()))
     }
 
+    /// Returns valid credentials. Waits for a login only if there are none.
     async fn get(&self) -> Result<Arc<L::Credential>, LoginFailure> {
         let stopwatch = WAITING.try_with(Arc::clone).unwrap_or_default();
         let _lap = stopwatch.start();
@@ -115,6 +118,7 @@ impl<L: Login> Cache<L> {
         {
             slot.current = Some(issued);
         }
+
         // Requests do not wait for a renewal, so a slow login service cannot make the lease expire.
         if let Some(current) = slot
             .current
@@ -130,6 +134,7 @@ impl<L: Login> Cache<L> {
             }
             return Ok(current.credential.clone());
         }
+
         let fetched = slot.pending.get_or_insert_with(|| self.start()).await;
         slot.pending = None;
         let issued = fetched.map_err(|_| {

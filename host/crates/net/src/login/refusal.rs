@@ -24,6 +24,8 @@ impl Refusal {
     pub fn new(status: StatusCode, headers: &HeaderMap, body: &[u8]) -> Self {
         let body = String::from_utf8_lossy(body);
         let json: Value = serde_json::from_str(&body).unwrap_or_default();
+
+        // The details can be in a header, a field of a JSON body, or an element of an XML body.
         let header = |name: &str| {
             let value = headers.get(name)?.to_str().ok()?;
             Some(value.split(':').next()?.to_owned())
@@ -38,6 +40,7 @@ impl Refusal {
                 body.split_once(&format!("<{name}>"))?.1.split_once('<')?.0,
             ))
         };
+
         let code = element("Code").or_else(|| {
             field(&[
                 "/error",

@@ -31,7 +31,8 @@ const MAX_REDIRECTS: usize = 10;
 #[error("too many redirects")]
 struct TooManyRedirects;
 
-/// The error from rustls is wrapped in a way that leaves only its message accessible.
+/// Whether a message is about a rejected certificate. The error from rustls is wrapped in a way
+/// that leaves only its message accessible.
 pub fn is_certificate_error(cause: &str) -> bool {
     cause.contains("invalid peer certificate")
 }

@@ -35,7 +35,7 @@ impl Certificate {
         self.0.tbs_certificate.version == Version::V1
     }
 
-    /// Whether it is one of the three kinds, or self-signed.
+    /// Whether the certificate is self-signed, or of one of the three kinds that webpki rejects.
     pub(super) fn is_informal(&self) -> bool {
         let is_authority =
             matches!(self.extension::<BasicConstraints>(), Ok(Some(constraints)) if constraints.ca);
@@ -49,7 +49,8 @@ impl Certificate {
             || self.0.tbs_certificate.subject == self.0.tbs_certificate.issuer
     }
 
-    /// Checks that it is one of the authorities, or that a chain leads from it to one.
+    /// Checks that the certificate is one of the `authorities`, or that `chain` leads from it to
+    /// one of them.
     pub(super) fn verify(
         &self,
         chain: &[Self],
@@ -162,8 +163,8 @@ impl Certificate {
         })
     }
 
-    /// Follows libpq: the alternative names are checked, and the common name only if there is no
-    /// alternative name of the host's kind (DNS or IP).
+    /// Whether the certificate is valid for a host. As in libpq, the alternative names are checked,
+    /// and the common name only if there is no alternative name of the host's kind (DNS or IP).
     pub(super) fn is_valid_for_name(&self, host: &ServerName<'_>) -> bool {
         let text = host.to_str();
         let address = match host {
@@ -214,14 +215,15 @@ impl Certificate {
     }
 }
 
-/// rustls names an algorithm by the contents of its DER sequence.
+/// Whether two values name the same algorithm. rustls names an algorithm by the `contents` of its
+/// DER sequence.
 fn is_same(algorithm: &AlgorithmIdentifierOwned, contents: &[u8]) -> bool {
     algorithm
         .to_der()
         .is_ok_and(|der| der.get(2..) == Some(contents))
 }
 
-/// A leading `*` matches exactly one label.
+/// Whether a name in a certificate matches a host. A leading `*` matches exactly one label.
 fn is_match(pattern: &[u8], host: &str) -> bool {
     match (pattern.strip_prefix(b"*."), host.split_once('.')) {
         (Some(domain), Some((label, rest))) => {

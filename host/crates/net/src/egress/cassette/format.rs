@@ -10,6 +10,7 @@ use serde::{Deserialize, Serialize};
 use super::outline;
 use crate::egress::{Error, ErrorCode, Response};
 
+/// One line of a recording.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Exchange {
     pub(super) request: RecordedRequest,
@@ -41,7 +42,8 @@ impl RecordedRequest {
         self
     }
 
-    /// Whether a request to AWS asks for the same as this one. Older recordings have no target.
+    /// Whether `sent`, a request to AWS, asks for the same as this recorded request. Older
+    /// recordings have no target.
     pub(super) fn resembles(&self, sent: &Self) -> bool {
         let has_same_body = || match (&self.body, &sent.body) {
             (Content::Text(recorded), Content::Text(sent)) => {
@@ -146,6 +148,7 @@ impl Outcome {
     }
 }
 
+/// A body or the value of a header, as text if it is valid UTF-8.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, Serialize, Deserialize)]
 #[serde(untagged)]
 pub(super) enum Content {
@@ -154,7 +157,7 @@ pub(super) enum Content {
 }
 
 impl Content {
-    /// Returns the new length if that has changed.
+    /// Rewrites the content if it is text. Returns the new length if the length has changed.
     fn rewrite(&mut self, rewrite: impl Fn(&str) -> String) -> Option<usize> {
         let Self::Text(text) = self else {
             return None;

@@ -23,7 +23,8 @@ const MAX_CASSETTE: u64 = 256 << 20;
 /// The method under which a request for certificates is recorded.
 const HANDSHAKE: &str = "TLS";
 
-/// For each request as it is sent, the exchanges as they are written, by their position in the file.
+/// The recorded exchanges of each request, by their position in the file. A key has the secrets put
+/// back, so that it equals the request that a provider sends. The exchanges keep their stand-ins.
 type Exchanges = HashMap<RecordedRequest, BTreeMap<usize, Exchange>>;
 
 /// Records requests and responses, plays them back without a network, or both. Grants are enforced
@@ -131,11 +132,13 @@ impl Cassette {
             target,
             login,
         };
+
         self.learn_secrets();
         let request = self.as_recorded(sent, request.aws_scope.is_some());
         if let Some(recorded) = self.next_recorded(&request)? {
             return self.replay(recorded)?.into_response();
         }
+
         let result = live.await;
         self.append(request, result.as_ref().map(Outcome::of_response))
             .and(result)
@@ -157,10 +160,12 @@ impl Cassette {
             target: None,
             login: BTreeMap::new(),
         };
+
         self.learn_secrets();
         if let Some(recorded) = self.next_recorded(&request)? {
             return self.replay(recorded)?.into_certificates();
         }
+
         let result = live.await;
         self.append(
             request,
@@ -171,7 +176,8 @@ impl Cassette {
         .and(result)
     }
 
-    /// The form in which the recording that is being played back has a request, if that differs.
+    /// Requests to AWS vary from one run to the next. If the recording lacks `sent`, but has
+    /// exactly one request that resembles it, returns that request. Otherwise returns `sent`.
     fn as_recorded(&self, sent: RecordedRequest, is_for_aws: bool) -> RecordedRequest {
         if !is_for_aws && sent.target.is_none() {
             return sent;
@@ -182,6 +188,9 @@ impl Cassette {
         if exchanges.contains_key(&sent) {
             return sent;
         }
+
+        // If several recorded requests resemble this one, picking the wrong one would describe
+        // another object.
         let mut similar = exchanges
             .keys()
             .filter(|recorded| recorded.resembles(&sent));
@@ -204,6 +213,7 @@ impl Cassette {
                 left.values().next().cloned()
             });
         }
+
         let has_url = exchanges
             .keys()
             .any(|known| known.method == request.method && known.url == request.url);
@@ -230,13 +240,15 @@ impl Cassette {
         }
     }
 
-    /// Copies an exchange as it is written, so that the two files can be compared.
+    /// Returns the outcome of a recorded exchange, with its secrets put back. If a new recording is
+    /// being made, the exchange is copied to it unchanged, so that the two files can be compared.
     fn replay(&self, exchange: Exchange) -> Result<Outcome, Error> {
         self.write(&exchange)?;
         let stand_ins = lock(&self.stand_ins);
         Ok(exchange.outcome.map_text(|text| stand_ins.restore(text)))
     }
 
+    /// Records an exchange, with stand-ins for its secrets.
     fn append(
         &self,
         request: RecordedRequest,

@@ -24,6 +24,7 @@ pub(super) fn of(body: &str) -> Vec<String> {
     outline
 }
 
+/// Removes list indices from a parameter's name, so that `Tag.1.Key=a` becomes `Tag.Key=a`. Returns
 /// `None` for an idempotency token.
 fn without_position(part: &str) -> Option<String> {
     let Some((name, value)) = part.split_once(['=', ':', '>']) else {

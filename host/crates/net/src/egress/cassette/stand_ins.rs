@@ -1,7 +1,7 @@
 //! Keeps secrets out of recordings.
 //!
-//! A secret is recorded as a stand-in with its hash. A replay that has the same secret puts it back,
-//! so providers see exactly what they saw when the recording was made.
+//! A secret is recorded as a stand-in with its hash. A replay that has the same secret puts it
+//! back, so providers see exactly what they saw when the recording was made.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeSet, HashMap};
@@ -38,6 +38,7 @@ impl StandIns {
         self.secrets.len() > known
     }
 
+    /// Replaces each known secret with its stand-in, starting with the longest.
     pub(super) fn mask(&self, text: &str) -> String {
         let mut found: Vec<_> = self
             .secrets
@@ -48,7 +49,8 @@ impl StandIns {
         replace_text(text, found, stand_in)
     }
 
-    /// A stand-in stays if the run lacks its secret, since a replay needs no real credentials.
+    /// Replaces each stand-in with its secret. A stand-in stays if the run lacks its secret, since
+    /// a replay needs no real credentials.
     pub(super) fn restore(&self, text: &str) -> String {
         let found: BTreeSet<_> = text
             .match_indices(OPEN)

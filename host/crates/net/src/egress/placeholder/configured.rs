@@ -18,7 +18,7 @@ const MARKS: [&str; 2] = ["placeholder", "00000000"];
 /// What remains of a header if a provider was configured without a secret.
 const EMPTY: [&str; 5] = ["", ":", "basic", "bearer", "token"];
 
-/// Checks that the credential replaces only placeholders.
+/// Checks that every header that the credential would replace is empty or holds a placeholder.
 pub(in crate::egress) fn check_only_placeholders_replaced(
     headers: &HeaderMap,
     credential: &ResolvedCredential,

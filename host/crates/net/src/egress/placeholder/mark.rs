@@ -12,7 +12,8 @@ use memchr::memmem::Finder;
 use super::shape::MARKS;
 use crate::error::{Error, ErrorCode};
 
-/// The placeholder for a credential that pravo adds contains this, and so does a credential that has been masked.
+/// The text that is part of every masked credential, and of the placeholder for a credential that
+/// pravo adds.
 pub const PLACEHOLDER_MARK: &str = "PRAVOPLACEHOLDER";
 
 /// What a masked credential starts with. More asterisks make up its length.
@@ -78,6 +79,7 @@ impl Mark {
     }
 }
 
+/// Searchers for `text` as it is, in Base64 at each alignment, and in `other_spelling`.
 fn finders(text: &str, other_spelling: Option<String>) -> Vec<Finder<'static>> {
     // Base64 encodes groups of three bytes, and the text can start anywhere in one.
     let groups = text
@@ -95,11 +97,12 @@ fn finders(text: &str, other_spelling: Option<String>) -> Vec<Finder<'static>> {
 /// Finds a mark in a body that arrives in chunks.
 #[derive(Default)]
 pub(crate) struct Scanner {
+    /// The end of the earlier chunks, in which a mark may have begun.
     tail: Vec<u8>,
 }
 
 impl Scanner {
-    /// The mark that ends in this chunk.
+    /// Takes the next chunk, and returns the mark in it, which may have begun in an earlier chunk.
     pub(crate) fn push(&mut self, chunk: &[u8]) -> Option<Mark> {
         self.tail.extend_from_slice(chunk);
         let found = Mark::find(&self.tail);

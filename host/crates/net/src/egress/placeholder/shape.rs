@@ -1,6 +1,8 @@
-//! Makes a placeholder that passes a provider's checks of its secret, and that any later run can recognise.
+//! Makes a placeholder that passes a provider's checks of its secret, and that any later run can
+//! recognise.
 //!
-//! It is a mark followed by a number. Of the secret, it reveals only the length and the class of characters.
+//! It is a mark followed by a number. Of the secret, it reveals only the length and the class of
+//! characters.
 
 const DIGITS: &str = "77286752234653";
 const UUID: &str = "77286752-2346-4534-8";
@@ -12,7 +14,7 @@ pub(in crate::egress) const MARKS: [&str; 4] = [DIGITS, UUID, LOWER_CASE, UPPER_
 
 const MIN_LENGTH: usize = 16;
 
-/// `number` tells the placeholders of one provider apart.
+/// Makes the placeholder for a secret. `number` tells the placeholders of one provider apart.
 pub(in crate::egress) fn placeholder(secret: &str, number: usize) -> String {
     let all = |test: fn(&u8) -> bool| secret.as_bytes().iter().all(test);
     let has_upper_case = secret.contains(|c: char| c.is_ascii_uppercase());
@@ -20,6 +22,8 @@ pub(in crate::egress) fn placeholder(secret: &str, number: usize) -> String {
     if groups.eq([8, 4, 4, 4, 12]) && all(|byte| byte.is_ascii_hexdigit() || *byte == b'-') {
         return format!("{UUID}000-{number:012}");
     }
+
+    // The number is written with characters of the same class as the secret's.
     let (mark, numerals) = match (all(u8::is_ascii_hexdigit), has_upper_case) {
         _ if all(u8::is_ascii_digit) => (DIGITS, "0123456789"),
         (true, false) => (DIGITS, "abcdef6789"),
@@ -27,6 +31,7 @@ pub(in crate::egress) fn placeholder(secret: &str, number: usize) -> String {
         (false, false) => (LOWER_CASE, "abcdefghij"),
         (false, true) => (UPPER_CASE, "ABCDEFGHIJ"),
     };
+
     let digits = number.to_string();
     let padding = secret
         .len()

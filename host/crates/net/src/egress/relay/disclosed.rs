@@ -1,5 +1,5 @@
-//! The credentials that pravo has given to a process as part of other values. Masking those would
-//! protect nothing, and corrupt the values.
+//! Tracks the credentials that pravo has given to a process as part of other values. Masking such a
+//! credential would protect nothing, and would corrupt the values.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Mutex;
@@ -9,8 +9,8 @@ use pravo_secrets::spellings;
 use crate::credential::resolved::MIN_HIDDEN;
 use crate::lock;
 
-/// Credentials are obtained on demand and renewed, so the texts are kept to be searched for later
-/// ones.
+/// The texts that a process has been given. They are kept because credentials are obtained on
+/// demand and renewed, so a text may contain a credential that pravo learns only later.
 #[derive(Default)]
 pub(crate) struct DisclosedSecrets(Mutex<Disclosures>);
 
@@ -22,6 +22,7 @@ struct Disclosures {
 }
 
 impl DisclosedSecrets {
+    /// Notes a text that the process is given.
     pub(crate) fn add(&self, text: &str) {
         let mut known = lock(&self.0);
         if text.len() >= MIN_HIDDEN && !known.texts.contains(text) {
@@ -32,6 +33,7 @@ impl DisclosedSecrets {
         }
     }
 
+    /// Whether any of the texts is known to contain a secret.
     pub(crate) fn has_secret(&self) -> bool {
         lock(&self.0)
             .secrets

@@ -32,6 +32,7 @@ pub(crate) struct Download {
 }
 
 impl Download {
+    /// Starts to pass on a response, and keeps the strings in `hidden` out of its headers and body.
     pub(super) async fn open(
         incoming: http::Response<Incoming>,
         method: &Method,
@@ -51,6 +52,7 @@ impl Download {
             headers,
             body: Vec::new(),
         };
+
         let mut download = Self {
             head,
             body: body
@@ -62,6 +64,7 @@ impl Download {
         if parts.headers.contains_key(TRANSFER_ENCODING) {
             download.remove_header(&CONTENT_LENGTH);
         }
+
         if !masker.has_secrets() || method == Method::HEAD {
             Ok(download)
         } else if response::is_gzip(&parts.headers) {
@@ -116,6 +119,9 @@ impl Download {
         }
     }
 
+    /// Searches a compressed body for secrets. If there is one in the preview, the body is decoded
+    /// and masked. Otherwise it stays compressed, and a secret that comes later ends it with an
+    /// error.
     async fn scan_gzip(mut self, masker: Masker) -> Self {
         let mut scanner = GzipScanner::new(masker.clone());
         let deadline = Instant::now() + PREVIEW_TIME;
@@ -126,8 +132,11 @@ impl Download {
             && let Ok(Some(chunk)) = timeout_at(deadline, self.body.next()).await
         {
             read.push(chunk.clone());
+
+            // An error ends the preview.
             size += chunk.as_ref().map_or(PREVIEW, Bytes::len);
             match chunk.map(|chunk| scanner.push(chunk)) {
+                // The scanner has found a secret, so start again from the first chunk.
                 Ok(Err(_)) => {
                     return Self {
                         body: stream::iter(read).chain(self.body).boxed(),
@@ -145,6 +154,7 @@ impl Download {
         }
     }
 
+    /// Decompresses a body in gzip.
     fn decoded(mut self) -> Self {
         self.remove_header(&CONTENT_ENCODING);
         self.remove_header(&CONTENT_LENGTH);

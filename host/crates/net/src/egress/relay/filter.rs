@@ -13,7 +13,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 
 pub(super) type Chunks = BoxStream<'static, Result<Bytes, Error>>;
 
-/// The bytes that a method returns are passed on.
+/// Transforms a streamed body. Each method returns the bytes that can be passed on now.
 pub(crate) trait Filter: Sized + Send + 'static {
     /// Takes the next chunk.
     fn push(&mut self, chunk: Bytes) -> Result<Bytes, Error>;
@@ -29,6 +29,7 @@ pub(crate) trait Filter: Sized + Send + 'static {
     /// The body has broken off.
     fn fail(&mut self, _error: &Error) {}
 
+    /// Passes `body` through this filter.
     fn apply(self, body: Chunks) -> Chunks {
         let next = |left: Option<(Chunks, Self, Duration)>| async move {
             let Some((mut body, mut filter, patience)) = left else {

@@ -20,7 +20,7 @@ use crate::error::{Error, ErrorCode};
 /// How many compressed bytes may be held back.
 const MAX_UNDECIDED: usize = 1 << 20;
 
-/// Replaces each secret with a mask. That can be neither written back nor stored, so the change
+/// Replaces each secret with a mask. A mask can be neither written back nor stored, so the change
 /// cannot go unnoticed.
 #[derive(Clone)]
 pub(crate) struct Masker {
@@ -45,7 +45,7 @@ impl Masker {
         self.secrets.iter().all(|secret| secret.len() >= MASK.len())
     }
 
-    /// Masks a complete value.
+    /// Masks a complete value. Returns `None` if it contains no secret.
     pub(crate) fn mask(&self, bytes: &[u8]) -> Option<Vec<u8>> {
         replace(bytes, &self.secrets, |secret| {
             MASK.to_owned() + &"*".repeat(secret.len().saturating_sub(MASK.len()))
@@ -63,6 +63,7 @@ impl Masker {
             Some(masked) => (Bytes::from(masked), true),
             None => (window, false),
         };
+
         let longest = self.secrets.iter().map(String::len).max().unwrap_or(0);
         let last_line = window
             .iter()
@@ -113,7 +114,7 @@ impl Filter for Masker {
     }
 }
 
-/// Looks for secrets in what is written to it.
+/// A sink that looks for secrets in the bytes that are written to it.
 struct SecretSearch {
     masker: Masker,
     searched: u64,

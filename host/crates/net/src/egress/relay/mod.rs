@@ -57,6 +57,7 @@ impl ApplyCalls {
         }
     }
 
+    /// Completes once no apply call is running.
     async fn ended(mut self) {
         // An error means that the gateway is gone, which ends all calls too.
         let _ = self.0.wait_for(|apply_calls| *apply_calls == 0).await;
@@ -100,8 +101,9 @@ impl Egress {
         let upload = Upload::begin(body, buffers)
             .await
             .map_err(|error| error.about(&shown))?;
-        // The policy knows nothing about a body in a file, and the same goes for one that has not
-        // arrived yet.
+
+        // A body that has not fully arrived is presented as a file, because the policy assumes
+        // nothing about the contents of a file.
         let request = Request {
             body: upload
                 .whole()
@@ -114,6 +116,7 @@ impl Egress {
             Some(action) => format!("{shown} ({})", one_line(&action, 200)),
             None => shown,
         };
+
         let issues_nothing = self.reads_stored_secret(&request).await;
         let relay = Relay {
             sender: Sender::new(
@@ -143,7 +146,8 @@ impl Egress {
             .map_err(|error| error.about(&shown))
     }
 
-    /// Most requests to a service of AWS have the same method and URL, and differ only in this.
+    /// The action of a request to AWS. Most requests to one of its services have the same method
+    /// and URL, and differ only in their action.
     fn aws_action(&self, request: &Request) -> Option<String> {
         let url = Url::parse(&request.url).ok()?;
         let method = &request.method;
@@ -226,8 +230,8 @@ fn adapt_for_relay(request: &mut CheckedRequest, accepted: Option<HeaderValue>) 
     }
 }
 
-/// What a request to S3 states in place of its body's hash. S3 signs this statement and checks the
-/// body against it.
+/// The hash that a request to S3 declares for its body. The signature covers the declared hash, and
+/// S3 checks the body against it, so pravo need not read the body to sign the request.
 fn declared_hash(request: &CheckedRequest) -> Option<&str> {
     if !request.aws_scope.as_ref()?.is_s3() {
         return None;
@@ -245,6 +249,8 @@ struct Relay<'a> {
 }
 
 impl Relay<'_> {
+    /// Checks the request and sends it. `target` is the path and query as the program has written
+    /// them.
     async fn run(
         &self,
         request: Request,
@@ -260,6 +266,8 @@ impl Relay<'_> {
         check_target(&request, target).inspect_err(log)?;
         write_back::check_head(&request).inspect_err(log)?;
         adapt_for_relay(&mut request, accepted);
+
+        // The whole body is needed to record the request, or to hash it for a signature.
         if egress.network.cassette().is_some()
             || (request.aws_scope.is_some() && declared_hash(&request).is_none())
         {
@@ -271,6 +279,8 @@ impl Relay<'_> {
         self.respond(request, upload).await
     }
 
+    /// Gets the response from the server or from a recording, and records it if a recording is
+    /// being made.
     async fn respond(&self, request: CheckedRequest, upload: Upload) -> Result<Download, Error> {
         let network = &self.sender.egress.network;
         let Some(cassette) = network.cassette() else {
@@ -341,6 +351,7 @@ impl Relay<'_> {
         })
     }
 
+    /// Sends the request once, as soon as the host's throttle allows, and logs the outcome.
     async fn attempt(
         &self,
         request: &CheckedRequest,
@@ -366,6 +377,7 @@ impl Relay<'_> {
         outcome
     }
 
+    /// Sends the request with its credential, and returns the response with secrets masked.
     async fn exchange(
         &self,
         request: &CheckedRequest,
@@ -380,6 +392,8 @@ impl Relay<'_> {
             .network
             .clients
             .get(&connector, &egress.network.roots)?;
+
+        // A write may be sent only while an apply call is running, which can end at any moment.
         let apply_calls = (!request.is_read).then_some(self.apply_calls);
         let is_late = || {
             apply_calls.is_some_and(|apply_calls| !apply_calls.phase().allows(Mutation::Request))
@@ -412,6 +426,9 @@ impl Relay<'_> {
                 },
             )
         };
+
+        // If pravo has broken off the upload itself, report the reason instead of the lost
+        // connection.
         let incoming = client.send(build).await;
         write_back::refuse(lock(upload).streamed_mark(), "the body")?;
         let incoming = incoming.map_err(|error| {
@@ -421,11 +438,15 @@ impl Relay<'_> {
                 error
             }
         })?;
+
         request
             .substitution
             .check_status(incoming.status().as_u16())?;
         let hidden = self.secrets_to_mask(request, credential, &connector, incoming.status());
+
         let download = Download::open(incoming, &request.method, hidden).await?;
+
+        // The response to a login is read in full, so that its tokens can be replaced.
         let Some(login) = &request.substitution.login else {
             return Ok(download);
         };

@@ -14,6 +14,7 @@ use crate::egress::policy::CheckedRequest;
 use crate::egress::{Network, Response};
 use crate::error::{Error, ErrorCode};
 
+/// Wraps a download so that its body is recorded as it passes.
 pub(super) fn recorded(
     download: Download,
     network: Arc<Network>,
@@ -46,10 +47,12 @@ pub(super) fn recorded(
 struct ResponseRecorder {
     network: Arc<Network>,
     request: CheckedRequest,
+    /// The announced length of the body.
     length: Option<usize>,
     /// `None` once it has been recorded.
     response: Option<Response>,
     pool: Arc<Semaphore>,
+    /// The part of `pool` that the body takes up so far.
     share: Option<OwnedSemaphorePermit>,
 }
 
@@ -85,7 +88,8 @@ impl Filter for ResponseRecorder {
         self.record(Ok).map(|()| Bytes::new())
     }
 
-    /// The part that has arrived would be played back as if it were complete.
+    /// Records the error, because the part that has arrived would be played back as if it were
+    /// complete.
     fn fail(&mut self, error: &Error) {
         let _ = self.record(|_| Err(error.clone()));
     }

@@ -23,8 +23,9 @@ const MAX_INSPECTED: u32 = 4 << 20;
 /// Base64.
 pub(super) const MAX_HELD: u32 = 128 << 20;
 
-/// The memory for the bodies of one process. Requests wait for their share, and one that has a
-/// share of the first pool can wait for the second without a deadlock.
+/// The memory for the bodies of one process, as pools of bytes. Requests wait for their share. The
+/// pools are separate, so a request that has a share of `inspected` can wait for `held` without a
+/// deadlock.
 pub(crate) struct BodyBuffers {
     inspected: Arc<Semaphore>,
     held: Arc<Semaphore>,
@@ -63,6 +64,7 @@ pub(super) struct Upload {
     streamed_mark: Arc<OnceLock<Mark>>,
 }
 
+/// The part of a body that comes after [`Upload::start`].
 enum RestOfBody {
     None,
     Unread(Incoming),
@@ -110,6 +112,7 @@ impl Upload {
         let (RestOfBody::Unread(body), Some(expected)) = (&mut self.rest, expected) else {
             return Ok(());
         };
+
         let mut share = pool
             .clone()
             .acquire_many_owned(expected)
@@ -130,6 +133,7 @@ impl Upload {
             })?;
             bytes.extend_from_slice(&frame.into_data().unwrap_or_default());
         }
+
         bytes.shrink_to_fit();
         self.start = Bytes::from_owner(CountedBytes {
             _share: share.split(bytes.len().min(share.num_permits())),
@@ -138,8 +142,10 @@ impl Upload {
         Ok(())
     }
 
-    /// The body to send, and its length if that is known. A streamed body can be sent once. That of
-    /// a write breaks off when `apply_calls` have ended, or before a mark is complete.
+    /// The body to send, and its length if that is known. A streamed body can be sent only once.
+    ///
+    /// `apply_calls` is set for a write. Its stream breaks off when the last apply call ends, or
+    /// before a mask or a placeholder has been sent in full.
     pub(super) fn body(
         &mut self,
         apply_calls: Option<&ApplyCalls>,
@@ -150,11 +156,14 @@ impl Upload {
                 Some(self.start.len() as u64),
             ));
         }
+
         let RestOfBody::Unread(rest) = std::mem::replace(&mut self.rest, RestOfBody::Sent) else {
             return Err(ErrorCode::Connect.because(
                 "the server did not accept the request; it may be overloaded or shutting down",
             ));
         };
+
+        // Fail instead of sending the chunk that completes a mask or a placeholder.
         let mut scanner = apply_calls.map(|_| Scanner::default());
         let streamed_mark = self.streamed_mark.clone();
         let unless_marked = move |chunk: Bytes| {
@@ -168,6 +177,8 @@ impl Upload {
                 Ok(chunk)
             })
         };
+
+        // A write ends with the last apply call. A read is never cut off.
         let apply_calls = apply_calls.cloned();
         let is_cut_off = self.is_cut_off.clone();
         let ended = async move {
@@ -179,6 +190,7 @@ impl Upload {
         };
         let chunks = stream::iter([Ok(std::mem::take(&mut self.start))])
             .chain(rest.into_data_stream().map_err(io::Error::other));
+
         // The error keeps a body of unknown length from ending as if it were complete.
         let is_cut_off = self.is_cut_off.clone();
         let failure = stream::iter([()]).filter_map(move |()| {
@@ -188,6 +200,7 @@ impl Upload {
                     .then(|| Err(io::Error::from(io::ErrorKind::PermissionDenied))),
             )
         });
+
         let frames = chunks
             .and_then(unless_marked)
             .take_until(ended)

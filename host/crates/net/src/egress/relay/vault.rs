@@ -31,8 +31,9 @@ impl Egress {
             .is_some_and(|engine| STORES.contains(&engine))
     }
 
-    /// The request by which Vault's own command line finds the engine of a path. A token that may
-    /// use the path may also send this.
+    /// Builds the request by which Vault's own command line finds the engine of a path. A token
+    /// that may use the path may also send that request. `None` unless `request` is a `GET` to
+    /// Vault that would be refused because it seems to issue a credential.
     fn mount_lookup(&self, request: &Request) -> Option<Request> {
         if request.method != "GET" {
             return None;
@@ -59,6 +60,7 @@ impl Egress {
         {
             return None;
         }
+
         let mut lookup = Request::new(
             "GET",
             format!(

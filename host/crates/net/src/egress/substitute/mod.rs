@@ -1,7 +1,9 @@
-//! Gives a provider placeholders for its secrets, and puts the secrets back where a grant allows it.
+//! Gives a provider placeholders for its secrets, and puts the secrets back where a grant allows
+//! it.
 //!
-//! The grant fixes that place, since a provider that could choose it could have the secret stored
-//! and read it back. The policy, the log and recordings see only the request with the placeholder.
+//! The grant fixes where in a request a secret may go. A provider that could choose the place could
+//! have the service store the secret, and read it back. The policy, the log and recordings see only
+//! the request with the placeholder.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -40,10 +42,11 @@ pub struct Placeholders {
 #[derive(Default)]
 struct SecretTable {
     known: VecDeque<Arc<KnownSecret>>,
+    /// How many placeholders have been issued, which gives each its number.
     count: usize,
 }
 
-/// A secret or a token, and what stands in for it.
+/// A secret or a token, and its placeholder.
 struct KnownSecret {
     /// For a token, the secret of its login.
     input: SecretInput,
@@ -55,9 +58,10 @@ struct KnownSecret {
 #[derive(PartialEq)]
 enum SecretRole {
     Secret,
-    /// What a secret has before its first colon. That is often a name, so it is not masked in responses.
+    /// The part of a secret before its first colon. It is often a user name, so it is not masked in
+    /// responses.
     User,
-    /// With the field or header in which a login has returned it.
+    /// A token that a login has returned, with the name of the field or header that contained it.
     Token(String),
 }
 
@@ -68,7 +72,7 @@ impl KnownSecret {
 }
 
 impl Placeholders {
-    /// For the secrets that these grants name, and some `others`.
+    /// Prepares placeholders for the secrets that these grants name, and for `others`.
     pub fn new(grants: &Grants, others: impl IntoIterator<Item = SecretInput>) -> Self {
         let places = grants
             .net
@@ -102,7 +106,8 @@ impl Placeholders {
         }
     }
 
-    /// A setting that is a block or a list covers all strings in it.
+    /// Conceals the secrets at `path` and below it. A setting that is a block or a list covers all
+    /// strings in it, and `outer` is such an enclosing setting.
     fn conceal_below(
         &self,
         path: &Path,
@@ -147,6 +152,8 @@ impl Placeholders {
             .collect()
     }
 
+    /// Returns the placeholder for a value. A value of the form `user:secret` gets one for each
+    /// part.
     fn conceal(&self, input: &SecretInput, value: &str) -> String {
         // A value from a file or a command often ends with a line break.
         let value = value.trim_end_matches(['\r', '\n']);
@@ -171,6 +178,7 @@ impl Placeholders {
         })
     }
 
+    /// Like [`Placeholders::add`], but `placeholder` makes a new placeholder from its number.
     fn add_as(
         &self,
         input: &SecretInput,
@@ -185,6 +193,7 @@ impl Placeholders {
         if let Some(old) = known.iter().find(is_same) {
             return old.placeholder.clone();
         }
+
         if known.len() >= MAX_KNOWN
             && let Some(oldest) = known.iter().position(|old| old.is_token())
         {
@@ -201,14 +210,16 @@ impl Placeholders {
         placeholder
     }
 
-    /// The longest come first, since one placeholder may start with another.
+    /// All secrets and tokens. The longest placeholders come first, since one may start with
+    /// another.
     fn known(&self) -> Vec<Arc<KnownSecret>> {
         let mut known: Vec<_> = lock(&self.table).known.iter().cloned().collect();
         known.sort_by_key(|one| std::cmp::Reverse(one.placeholder.len()));
         known
     }
 
-    /// What is masked in the response to a request. A login may return a token again.
+    /// The strings to mask in the response to a request. Tokens are not masked in the response to a
+    /// login, which may return the same token again.
     pub(super) fn hidden(&self, substitution: &Substitution) -> Vec<String> {
         let known = self.known();
         let masked = known.iter().filter(|one| {

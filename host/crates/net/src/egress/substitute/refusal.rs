@@ -14,19 +14,23 @@ use crate::error::{Error, ErrorCode};
 
 const MAX_SHOWN: usize = 80;
 
-/// Fails if the search has found a placeholder that must not be replaced. `grant` is that of the host.
+/// Fails if the search has found a placeholder that must not be replaced. `grant` is the grant of
+/// the request's host, and `is_plain` is whether the request is sent without TLS.
 pub(super) fn check(
     search: &PlaceholderSearch<'_>,
     all: &Grants,
     grant: Option<&Host>,
     is_plain: bool,
 ) -> Result<(), Error> {
+    // Report a placeholder that no grant could allow before any other, and a secret before a user
+    // name.
     let worst = search.misplaced.iter().min_by_key(|(known, spot)| {
         (
             !matches!(spot, RequestPart::Elsewhere(_)),
             known.role == SecretRole::User,
         )
     });
+
     let reason = match (worst, &search.foreign) {
         (None, None) => return Ok(()),
         (None, Some(spot)) => format!(
@@ -63,6 +67,7 @@ pub(super) fn check(
     Err(ErrorCode::Denied.because(reason))
 }
 
+/// The error for a rejected credential that the provider may have computed from a placeholder.
 pub(super) fn derived(input: &SecretInput, status: u16) -> Error {
     ErrorCode::Denied.because(format!(
         "the service has answered {status} to a credential without the placeholder for {input}. The provider may \
@@ -71,6 +76,7 @@ pub(super) fn derived(input: &SecretInput, status: u16) -> Error {
     ))
 }
 
+/// Tells the user how to give the provider the secret itself.
 pub(super) fn way_out(input: &SecretInput) -> String {
     let how = match input.as_variable() {
         Some(name) => {
@@ -102,6 +108,7 @@ fn places_needed(search: &PlaceholderSearch<'_>) -> Option<SecretPlaces> {
         masked_query(request.query)
     );
     let login = is_login.then(|| rule.parse()).transpose().ok()?;
+
     for (known, spot) in &search.misplaced {
         let place = places.0.entry(known.input.clone()).or_default();
         if known.role == SecretRole::Secret {
@@ -126,7 +133,7 @@ fn places_needed(search: &PlaceholderSearch<'_>) -> Option<SecretPlaces> {
     (places != *search.places && places.check().is_ok()).then_some(places)
 }
 
-/// The whole list `net`, which starts with the changed grant.
+/// The list `net` to suggest to the user: `grant` with these places, followed by the other hosts.
 fn advised_hosts(
     all: &Grants,
     grant: &Host,
@@ -149,8 +156,8 @@ fn advised_hosts(
     Some([changed].into_iter().chain(others).collect())
 }
 
-/// A secret that has turned out to be for a login elsewhere does not belong into the header that pravo
-/// proposed at first. That gets the login's token instead.
+/// Corrects pravo's first guess that a secret goes into the default header. If the secret has
+/// turned out to be for a login at another host, the header gets the login's token instead.
 fn without_guess(grant: Host, corrected: &SecretPlaces) -> Host {
     let Some(mut places) = grant.terms().secret_places().cloned() else {
         return grant;

@@ -1,4 +1,5 @@
-//! Finds the placeholders in a request, and prepares the headers and the body that are sent instead.
+//! Finds the placeholders in a request, and prepares the headers and the body that are sent
+//! instead.
 
 use std::sync::Arc;
 
@@ -22,7 +23,8 @@ use crate::error::{Error, ErrorCode};
 /// No grant can name a longer key.
 const MAX_KEY: usize = 200;
 
-/// What is sent in place of a request's own parts. Only those are logged and recorded.
+/// The headers and the body that are sent in place of a request's own. They contain secrets, so
+/// only the request's own parts are logged and recorded.
 #[derive(Default)]
 pub(in crate::egress) struct Substitution {
     pub(in crate::egress) headers: Option<HeaderMap>,
@@ -52,20 +54,29 @@ pub(super) enum RequestPart {
     Elsewhere(&'static str),
 }
 
+/// Replaces the placeholders in one request, and collects those that must not be replaced.
 pub(super) struct PlaceholderSearch<'a> {
     pub(super) request: &'a HttpRequest<'a>,
+    /// Where the host's grant allows each secret.
     pub(super) places: &'a SecretPlaces,
     known: Vec<Arc<KnownSecret>>,
     /// Whether the request asks for a token by OAuth 2, so that it has to be approved as a login.
     pub(super) is_oauth: bool,
+    /// The secrets whose placeholders have been found so far.
     replaced: Vec<Arc<KnownSecret>>,
+    /// The placeholders that are somewhere that the grant does not allow.
     pub(super) misplaced: Vec<(Arc<KnownSecret>, RequestPart)>,
     /// A place with a placeholder that this run has not issued, or that has been altered.
     pub(super) foreign: Option<RequestPart>,
 }
 
 impl Placeholders {
-    /// `grants` are those of the request's host. A recording that `is_played` needs no secrets.
+    /// Puts the secrets in place of a request's placeholders, and fails if a placeholder is
+    /// somewhere that its grant does not allow.
+    ///
+    /// `all` are the provider's grants, and `grants` those of the request's host. `is_plain` is
+    /// whether the request is sent without TLS. If the response `is_played` from a recording,
+    /// nothing is replaced.
     pub(in crate::egress) fn substitute(
         &self,
         all: &Grants,
@@ -79,6 +90,7 @@ impl Placeholders {
         if self.inputs.is_empty() {
             return Ok(substitution);
         }
+
         let binding = grants
             .iter()
             .find(|grant| grant.terms().secret_places().is_some());
@@ -97,6 +109,7 @@ impl Placeholders {
             misplaced: Vec::new(),
             foreign: None,
         };
+
         let login = search
             .places
             .0
@@ -111,6 +124,8 @@ impl Placeholders {
         if is_played {
             return Ok(substitution);
         }
+
+        // Nothing is replaced in the URL. It is searched so that a placeholder there is refused.
         for part in [request.path, request.query] {
             search.replace(
                 &percent_decode_str(part).decode_utf8_lossy(),
@@ -125,11 +140,15 @@ impl Placeholders {
             substitution.body = search.replace_fields(body, headers).map(Bytes::from);
         }
         refusal::check(&search, all, binding.or(grants.first()).copied(), is_plain)?;
+
         if substitution.login.is_some() {
             // Tokens can be found only in a whole response that is not compressed.
             sent.remove(RANGE);
             sent.insert(ACCEPT_ENCODING, HeaderValue::from_static("identity"));
         }
+
+        // A credential without any placeholder may have been computed from one. Remember that, to
+        // explain the failure if the service rejects the request.
         if search.replaced.is_empty() && seems_authenticated(request.query, headers) {
             let mut bound = search.known.iter().map(|known| &known.input);
             substitution.derived_from = bound
@@ -164,7 +183,8 @@ fn is_form(headers: &HeaderMap) -> bool {
     media_type(headers).is_some_and(|name| name == "application/x-www-form-urlencoded")
 }
 
-/// It is empty without the header, and `None` if there are several.
+/// The media type of a body in lower case. It is empty without a `Content-Type`, and `None` if
+/// there are several or the value is not text.
 fn media_type(headers: &HeaderMap) -> Option<String> {
     let values: Vec<_> = headers.get_all(CONTENT_TYPE).iter().collect();
     match values.as_slice() {
@@ -182,6 +202,7 @@ fn media_type(headers: &HeaderMap) -> Option<String> {
 }
 
 impl PlaceholderSearch<'_> {
+    /// Whether the request is the login that `place` approves.
     fn is_login(&self, place: &SecretPlace) -> bool {
         let HttpRequest {
             method,
@@ -196,6 +217,7 @@ impl PlaceholderSearch<'_> {
             .is_some_and(|rule| rule.matches(method, host, path, query))
     }
 
+    /// Whether the grant allows a secret in this part of the request.
     fn allows(&self, known: &KnownSecret, spot: &RequestPart) -> bool {
         let Some(place) = self.places.0.get(&known.input) else {
             return false;
@@ -230,7 +252,9 @@ impl PlaceholderSearch<'_> {
         }
     }
 
-    /// The text with its secrets, if it has placeholders. Each is replaced only once in a request.
+    /// Returns the text with secrets in place of its placeholders. `None` if it has no placeholder,
+    /// or one that must not be replaced, which is then noted. A placeholder may occur only once in
+    /// a request.
     fn replace(&mut self, text: &str, spot: &RequestPart) -> Option<String> {
         let mut result = String::new();
         let mut rest = text;
@@ -295,7 +319,8 @@ impl PlaceholderSearch<'_> {
         Ok(sent)
     }
 
-    /// The encoded user name and password, if they have placeholders.
+    /// Replaces the placeholders in the value of a header for Basic authentication, and returns the
+    /// newly encoded user name and password. `None` if there are no placeholders.
     fn replace_basic(&mut self, header: &str) -> Option<String> {
         let (_, token) = header
             .split_once(' ')
@@ -313,13 +338,15 @@ impl PlaceholderSearch<'_> {
         Some(BASE64_STANDARD.encode(parts.concat()))
     }
 
-    /// The body is parsed as its type says and encoded anew, so that the server sees the same fields.
+    /// Replaces the placeholders in the fields of a form or a JSON object. The body is parsed as
+    /// its type says and encoded anew, so that the server sees the same fields as pravo.
     fn replace_fields(&mut self, body: &[u8], headers: &HeaderMap) -> Option<String> {
         const BODY: RequestPart = RequestPart::Elsewhere("the body");
         let is_small = body.len() <= MAX_LOGIN_BYTES;
         let is_json = media_type(headers).is_some_and(|name| {
             name.is_empty() || name == "application/json" || name.ends_with("+json")
         });
+
         let replaced = if is_small && is_form(headers) {
             let mut form = form_urlencoded::Serializer::new(String::new());
             for (name, value) in form_urlencoded::parse(body) {
@@ -352,6 +379,8 @@ impl PlaceholderSearch<'_> {
         } else {
             return self.replace(&String::from_utf8_lossy(body), &BODY);
         };
+
+        // Any placeholder that is left is in a place that no grant can name, and has to be refused.
         if self.misplaced.is_empty() {
             self.replace(&replaced, &BODY);
         }

@@ -1,7 +1,7 @@
 //! Replaces the tokens in the response to a login with placeholders.
 //!
-//! Nothing marks a token, so it is recognised by its name or as a JWT. If a login succeeds and none is found,
-//! the response is withheld.
+//! Nothing marks a token, so it is recognised by its name or as a JWT. If a login succeeds and none
+//! is found, the response is withheld.
 
 use pravo_model::capability::SecretInput;
 use pravo_model::json;
@@ -21,7 +21,8 @@ const TOKEN_NAME_ENDINGS: &str = "access auth authorization bearer credential jw
                        sessionid sid ticket token tokenid";
 
 impl Placeholders {
-    /// `input` is the secret of the login.
+    /// Replaces the tokens in the response to a login with placeholders. `input` is the secret that
+    /// the login has used.
     pub(in crate::egress) fn conceal_tokens(
         &self,
         input: &SecretInput,
@@ -36,6 +37,8 @@ impl Placeholders {
         if response.body.len() > MAX_LOGIN_BYTES {
             return Err(withheld("it is too large"));
         }
+
+        // Tokens can be in headers, in the strings of a JSON body, or be the whole body.
         let mut tokens: Vec<_> = response
             .headers
             .iter()
@@ -58,6 +61,7 @@ impl Placeholders {
         if tokens.len() > MAX_TOKENS || (tokens.is_empty() && response.is_success()) {
             return Err(withheld("pravo cannot tell which part of it is the token"));
         }
+
         let pairs: Vec<_> = tokens
             .iter()
             .map(|(name, token)| {
@@ -84,6 +88,7 @@ impl Placeholders {
     }
 }
 
+/// The name of a response header and the token in it, if it seems to have one.
 fn token_in_header(name: &str, value: &[u8]) -> Option<(String, String)> {
     let value = str::from_utf8(value).ok()?;
     let token = match name {
@@ -114,7 +119,8 @@ fn is_jwt(text: &str) -> bool {
     text.starts_with("eyJ") && text.split('.').count() == 3
 }
 
-/// Providers read the claims of a JWT, which is worthless without its signature.
+/// The part of a value that has to be concealed, or `None` if the value cannot be a token. Of a
+/// JWT, that is only the signature: providers read the claims, which are worthless without it.
 fn secret_part(value: &str) -> Option<String> {
     let token = value.strip_prefix("Bearer ").unwrap_or(value);
     let signature = token
