@@ -149,3 +149,69 @@ fn generated_packages_are_valid_in_both_versions() {
             .says(&["tagz: field not allowed"]);
     }
 }
+
+/// Places that no resource reads. `@` stands for a value.
+const UNREAD_PLACES: [&str; 16] = [
+    "#A: @",
+    "_#A: b: [@]",
+    "_a: b: @",
+    "a: #B: #C: _d: @",
+    "a: b!: @",
+    "a: b?: @",
+    "#A: b!: @",
+    "a: {1, #B: @}",
+    "#A: [string]: @",
+    "#A: {if true {b: @}}",
+    "#A: {on: bool, if on {b: @}}",
+    "#A: *{b: @} | null",
+    "#M: {#config: {...}}, m: #M & {#config: b: @}",
+    "let L = {b: @}\n#A: L",
+    "file: #B: @",
+    "#A: $local.#Resource.local_file & {_b: @}",
+];
+
+const VALUES_TO_VET: [&str; 10] = [
+    "1 & 2",
+    "400 & <=365",
+    "close({x: 1}) & {y: 1}",
+    "[1, 2] & [1]",
+    r#"("x" | "y") & "z""#,
+    "file.filename & int",
+    "file.id & int",
+    "int",
+    r#"{x: string, y: "\(x)-\(file.id)"}"#,
+    "{x!: int, y: x + 1}",
+];
+
+#[test]
+fn validate_refuses_what_cue_vet_refuses() {
+    let Some(cue) = program("cue") else {
+        return;
+    };
+    let head = r#"package demo
+import "pravo.dev/providers/hashicorp/local"
+$local: local.#Provider
+file: $local.#Resource.local_file & {filename: "out/file", content: "text"}
+"#;
+    let sandbox = Sandbox::with(head);
+    for line in ["mod init", "init --approve", "mod gen"] {
+        sandbox.pravo(line).exits(0);
+    }
+
+    let mut refusals = 0;
+    let mut differences = Vec::new();
+    for place in UNREAD_PLACES {
+        for value in VALUES_TO_VET {
+            let code = place.replace('@', value);
+            sandbox.write("main.cue", format!("{head}{code}\n"));
+            let theirs = run(&cue, &sandbox, "vet -c=false .");
+            let ours = sandbox.pravo("validate");
+            refusals += usize::from(theirs.code != 0);
+            if (theirs.code == 0) != (ours.code == 0) {
+                differences.push(format!("{code}\n{}{}", theirs.stderr, ours.stderr));
+            }
+        }
+    }
+    assert!(differences.is_empty(), "{}", differences.join("\n"));
+    assert!((60..90).contains(&refusals), "{refusals} were refused");
+}

@@ -23,6 +23,7 @@ mod context;
 mod copies;
 mod deadlock;
 mod deciding;
+mod definitions;
 mod deletions;
 mod edges;
 mod false_cycles;
@@ -112,6 +113,7 @@ pub(crate) struct CueConversation {
     absent_settings: Vec<&'static str>,
     /// The engine may advance a conversation that is done, which must not repeat the warnings.
     has_examined_tests: bool,
+    has_checked_definitions: bool,
 }
 
 impl CueConversation {
@@ -145,6 +147,7 @@ impl CueConversation {
             mounts: Mounts::default(),
             outputs: WantedOutputs::default(),
             has_examined_tests: false,
+            has_checked_definitions: false,
         }
     }
 
@@ -238,6 +241,19 @@ impl CueConversation {
         }
         self.walk.finish(&mut self.cx);
         self.warn_of_dead_tests();
+        self.check_definitions();
+    }
+
+    /// An apply can skip this, because it has the code that its plan has checked.
+    fn check_definitions(&mut self) {
+        let cx = &mut self.cx;
+        if cx.purpose.is_apply || !cx.errors.is_empty() {
+            return;
+        }
+
+        self.has_checked_definitions = true;
+        cx.errors = self.walk.take_definitions().errors(&mut cx.evaluator);
+        self.questions.skip_answered(&cx.evaluator.session);
     }
 
     fn warn_of_dead_tests(&mut self) {
@@ -284,7 +300,7 @@ impl Conversation for CueConversation {
         // An apply acts on each batch, and anything else only on the whole.
         let session = &mut self.cx.evaluator.session;
         let raised = session.raised();
-        if done {
+        if done && !self.has_checked_definitions {
             // Only a full plan knows all that can be known before the apply.
             let purpose = &self.cx.purpose;
             session.refuse_unknown_changes(purpose.demand == Demand::All && !purpose.inspects_only);

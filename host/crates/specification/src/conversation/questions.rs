@@ -99,6 +99,11 @@ impl Questions {
         answered
     }
 
+    /// Leaves out the questions that were raised since the last turn, and answered on the spot.
+    pub(super) fn skip_answered(&mut self, session: &Session) {
+        self.seen = session.raised();
+    }
+
     pub(super) fn answer(&mut self, cx: &mut Context, id: QuestionId, answer: model::Answer) {
         let Some(owner) = self.open.remove(&id) else {
             return;

@@ -15,6 +15,7 @@ use pravo_model::{Address, Dependencies, Segment};
 use super::checks::{Checks, bundle_without_files, depends_on_of_call};
 use super::context::Context;
 use super::copies::{Copies, EnclosingCopies};
+use super::definitions::Definitions;
 use super::groups::{FromField, GroupId};
 use super::missing::Missing;
 use super::presence::PresenceCheck;
@@ -107,6 +108,7 @@ pub(super) struct Walk {
     checks: Checks,
     missing: Missing,
     copies: Copies,
+    definitions: Definitions,
 }
 
 impl Walk {
@@ -189,6 +191,11 @@ impl Walk {
         self.checks.unsatisfied_groups(&cx.evaluator, &cx.registry)
     }
 
+    /// What the walk has left out so far.
+    pub(super) fn take_definitions(&mut self) -> Definitions {
+        std::mem::take(&mut self.definitions)
+    }
+
     pub(super) fn is_done(&self) -> bool {
         self.frontier.is_empty() && self.unfinished.is_empty()
     }
@@ -268,7 +275,12 @@ impl Walk {
                     self.visit_composite(cx, &mut visit);
                 }
             }
-            _ => self.checks.add_leaf(session, node),
+            _ => {
+                if has_members {
+                    self.definitions.add_skipped(node);
+                }
+                self.checks.add_leaf(session, node);
+            }
         }
     }
 
@@ -276,12 +288,15 @@ impl Walk {
         let (session, node) = (&mut cx.evaluator.session, visit.node);
         // A short name for the types of an instance: `_R: $aws.#Resource`.
         if session.is_template(node) {
-            return;
+            return self.definitions.add_skipped(node);
         }
         let mut enclosing = visit.enclosing.clone();
         match Relation::of(session, node) {
             Relation::Original => {}
-            Relation::Alias(target) => return cx.registry.add_alias(node, target),
+            Relation::Alias(target) => {
+                self.definitions.add_alias_of(session, target);
+                return cx.registry.add_alias(node, target);
+            }
             Relation::Copy => {
                 cx.registry.remove_alias(node);
                 enclosing.copies = enclosing.copies.with(session, node);
@@ -301,6 +316,9 @@ impl Walk {
             && !self.copies.is_original(cx, node, &enclosing.copies)
         {
             return self.withdraw(cx, visit);
+        }
+        if kind.is_some() && cx.evaluator.session.is_final(node) {
+            self.definitions.add_hosted(node);
         }
         match kind {
             Some(HostKind::Provider) => _ = instances::register(cx, node),
@@ -327,6 +345,7 @@ impl Walk {
             if session.is_final(node) {
                 self.checks.add_meta_fields_of(session, node);
                 self.missing.add_fields_of(session, node);
+                self.definitions.add_fields_of(session, node);
                 cx.errors.extend(bundle_without_files(&cx.evaluator, node));
                 Vec::from_iter(cx.evaluator.children(node).filter(is_walked).map(
                     |(segment, child)| {

@@ -321,7 +321,7 @@ fn inputs_still_rule_variants_out() {
         s: #Pool & (*{domain: "a"} | {size: 2})
         _env: "dev", s: *{env: _env & "prod", db: #Pet} | {}
         #env: "dev", s: *{env: #env & "prod", db: #Pet} | {}
-        #Big: {n: *1 | int, ok: true & n > 3, db: #Pet}, s: *#Big | {n: 1}
+        s: *{n: *1 | int, ok: true & n > 3, db: #Pet} | {n: 1}
         #Big: {n: int, ok: true, if n < 3 {ok: false}, db: #Pet}, s: (*#Big | {...}) & {n: 1}
         #Big: {n: int, if n < 3 {_|_}, db: #Pet}, s: (*#Big | {...}) & {n: 1}
         #Big: {db: #Pet & {length: n}, n: >3}, s: (*#Big | {...}) & {n: 1}
@@ -337,13 +337,22 @@ fn inputs_still_rule_variants_out() {
 #[test]
 fn an_invalid_variant_that_decides_nothing_gets_a_warning() {
     let lines = r#"
-        s: #Own | *#Good
-        s: (*#Own | #Shared) & {kind: "shared"}
+        s: OWN | *#Good
+        s: (*OWN | #Shared) & {kind: "shared"}
         s: (*{kind: "own", db: #Pet & {prefx: "a"}} | #Shared) & {kind: "shared"}
-        s: (*#Own | {n: int}) & {n: 1}
-        old: #Pet, s: (*#Own | #Shared) & {kind: old.id}
+        s: (*OWN | {n: int}) & {n: 1}
+        old: #Pet, s: (*OWN | #Shared) & {kind: old.id}
         note: *lib.#Broken | #Shared, p: #Pet
     "#;
-    let head = r#"#Own: {db: #Pet & {prefx: "a"}, kind: "own", n?: >3}"#;
-    check(head, lines, warns_of("field not allowed"));
+    let own = r#"{db: #Pet & {prefx: "a"}, kind: "own", n?: >3}"#;
+    check(
+        "",
+        &lines.replace("OWN", own),
+        warns_of("field not allowed"),
+    );
+
+    // A definition has to be valid by itself.
+    let head = format!("#Own: {own}");
+    let stops = fails_with("#Own.db.prefx: field not allowed");
+    check(&head, &lines.replace("OWN", "#Own"), stops);
 }

@@ -3,6 +3,7 @@
 mod blocks;
 mod conditions;
 mod dead_tests;
+mod definitions;
 mod edges;
 mod existence;
 mod feedback;

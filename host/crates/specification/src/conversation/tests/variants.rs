@@ -27,6 +27,9 @@ const UNFINISHED: &[&str] = &[
     "size: _table.b",
 ];
 
+/// Those of them that make a definition invalid, whether or not anything uses it.
+const INVALID: &[&str] = &["#First:", "x: y: x", "#Tree:", "all: {", "deep:"];
+
 fn each_variant(uses: &[&str]) -> String {
     let with = |code| {
         let own = format!(r#"{{{code}, kind: "own", db: #Pet}}"#);
@@ -91,7 +94,15 @@ fn an_unfinished_variant_that_loses_anyway_is_not_reported() {
         "#Own: OWN, s: (*#Own | {other: int}) & {other: 1}",
         r#"#Own: OWN, #M: s: *#Own | #Shared, m: #M & {s: kind: "shared"}"#,
     ];
-    check(HEAD, &each_variant(&uses), is_quiet);
+    let lines = each_variant(&uses);
+    let (invalid, valid): (Vec<&str>, Vec<&str>) = lines
+        .lines()
+        .partition(|line| INVALID.iter().any(|code| line.contains(code)));
+    check(HEAD, &valid.join("\n"), is_quiet);
+    check(HEAD, &invalid.join("\n"), fails_with("Error: #Own."));
+
+    let inline = r#"s: (*OWN | #Shared) & {kind: "shared"}"#;
+    check(HEAD, &each_variant(&[inline]), is_quiet);
 }
 
 #[test]
