@@ -9,7 +9,7 @@
 //! | When does a record follow a move that an undo has reverted? | `undone` |
 
 pub(super) mod declared;
-mod generated;
+pub(super) mod generated;
 pub(super) mod groups;
 pub(super) mod implied;
 pub(super) mod undone;

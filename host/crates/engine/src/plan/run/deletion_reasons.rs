@@ -5,7 +5,9 @@ use std::collections::{BTreeSet, HashMap};
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use pravo_model::Address;
-use pravo_model::deletion_reasons::{DeletedResource, DeletionQuery, DeletionReasons};
+use pravo_model::deletion_reasons::{
+    DeletedResource, DeletionQuery, DeletionReasons, Explanation, ReasonStep, StepKind,
+};
 use pravo_model::front_end::Conversation;
 use pravo_model::plan::{Action, Reason};
 use pravo_secrets::overlap;
@@ -13,6 +15,7 @@ use pravo_secrets::overlap;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::plan::data::plan::Plan;
 use crate::plan::data::withheld::may_be_withheld;
+use crate::plan::moves::generated::is_former;
 use crate::secrets::marks;
 
 /// How often a string may be compared with a secret, for all reasons of a plan together.
@@ -46,13 +49,36 @@ pub(super) fn explain(
         .map(|change| change.address.clone())
         .collect();
 
+    // The code has never declared these addresses, so only the engine knows the reason.
+    let (former, deleted): (Vec<_>, Vec<_>) = deleted
+        .into_iter()
+        .partition(|resource| is_former(&resource.address));
+
     let check = SecretCheck::new(plan, configured);
     let query = DeletionQuery {
         deleted: &deleted,
         created: &created,
         is_secret: &|text| check.is_secret(text),
     };
-    catch_unwind(AssertUnwindSafe(|| specification.explain_deletions(&query))).unwrap_or_default()
+    let search = AssertUnwindSafe(|| specification.explain_deletions(&query));
+    let mut reasons = catch_unwind(search).unwrap_or_default();
+    if !former.is_empty() {
+        reasons.explanations.push(without_owner(former));
+    }
+    reasons
+}
+
+fn without_owner(values: Vec<DeletedResource>) -> Explanation {
+    let step = ReasonStep {
+        depth: 0,
+        kind: StepKind::Undeclared,
+        text: "the objects that the generated value belonged to are gone".to_owned(),
+        places: Vec::new(),
+    };
+    Explanation {
+        addresses: values.into_iter().map(|value| value.address).collect(),
+        steps: vec![step],
+    }
 }
 
 /// Recognises secrets by their values.

@@ -35,6 +35,9 @@ use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::NodeId;
 use crate::providers::pool::Pool;
 
+/// The field below its old address at which a value is deleted, if that address is still in use.
+const FORMER: &str = "$former";
+
 /// The record that `record` holds in this pass is offered at `address` in the next one.
 pub(super) struct RecordMove {
     pub(super) record: NodeId,
@@ -226,10 +229,15 @@ fn address_for_deletion(graph: &Graph, record: NodeId) -> Address {
     }
 }
 
+/// Whether this is the address of a value that has had to make way for another owner's.
+pub(crate) fn is_former(address: &Address) -> bool {
+    address.as_str().ends_with(FORMER)
+}
+
 /// An address for a record that no body can claim. An apply stores its moves before the first step,
 /// so the value stays out of reach of the new owner even if that apply fails.
 fn unused_address(graph: &Graph, record: NodeId) -> Address {
-    let former = Segment::Field("$former".to_owned());
+    let former = Segment::Field(FORMER.to_owned());
     let mut address = graph.node(record).stored_address().below(&former);
     while graph.find(&address).is_some() {
         address = address.below(&former);
