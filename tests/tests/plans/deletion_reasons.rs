@@ -108,6 +108,30 @@ fn the_many_keys_that_one_loop_has_lost_share_one_explanation() {
 }
 
 #[test]
+fn each_of_many_false_conditions_is_matched_with_its_own_resource() {
+    let rows = |is_enabled: bool| {
+        format!(
+            "import \"list\"
+            _rows: {{for i in list.Range(0, 100, 1) {{\"r\\(i)\": {{}}}}}}
+            _enabled: {is_enabled}
+            for name, _ in _rows if _enabled {{pets: (name): #Pet}}"
+        )
+    };
+    let root = Root::new(&rows(true));
+    root.run(APPLY);
+    root.set(&rows(false));
+
+    let plan = document(&root, "plan --json");
+    let explanation = &plan["explanations"][0];
+    assert_eq!(explanation["addresses"].as_array().unwrap().len(), 100);
+    assert_eq!(
+        explanation["summary"],
+        "the condition `_enabled` at resources.cue:5 is false, because `_enabled` is false \
+         (resources.cue:4)"
+    );
+}
+
+#[test]
 fn inactive_code_that_exceeds_the_limits_does_not_fail_the_plan() {
     let root = Root::new("a: #Pet, b: #Pet");
     root.run(APPLY);

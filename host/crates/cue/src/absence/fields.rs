@@ -1,5 +1,6 @@
 //! Chooses the obstacles that explain a missing resource, or a missing field of any other value.
 
+use std::rc::Rc;
 use std::sync::Arc;
 
 use super::hints::SimilarFields;
@@ -38,6 +39,32 @@ struct Wanted<'w> {
     type_name: &'w str,
 }
 
+/// The inactive code for one field on the path of a resource, if that field does not exist.
+pub(super) struct MissingLevel {
+    /// Whether any inactive code would declare the field.
+    is_declared: bool,
+    /// That code, if its obstacle can be a reason. The most likely comes first.
+    candidates: Vec<InactiveCode>,
+    /// The code that would apply to the field once it is declared.
+    constraints: Vec<InactiveCode>,
+    /// What all of that code would declare in the field.
+    outline: Outline,
+}
+
+/// The candidates with the fewest assumptions so far, and among those with the best fit.
+#[derive(Default)]
+struct BestFit {
+    rank: Option<(u32, Fit)>,
+    candidates: Vec<InactiveCode>,
+}
+
+impl BestFit {
+    fn into_reasons(mut self) -> Vec<InactiveCode> {
+        keep_most_likely(&mut self.candidates);
+        self.candidates
+    }
+}
+
 impl AbsenceSearch<'_> {
     pub(super) fn explain_resource(&mut self, mut path: &[Label], type_name: &str) -> Run<()> {
         let mut field = ROOT;
@@ -59,35 +86,109 @@ impl AbsenceSearch<'_> {
     /// Explains a resource whose path ends at `field`, because that has no member `label`.
     fn explain_missing_step(&mut self, field: Node, label: Label, wanted: Wanted<'_>) -> Run<()> {
         let node = self.value_node(field)?;
-        let outline = self.outline_of_node(node)?;
-        let mut constraints = self.active_constraints(node, label);
-        constraints.extend(constraining(&outline, label));
-
-        let candidates = self.candidates(&outline, label)?;
-        let reasons = self.best_fitting(candidates, &constraints, wanted)?;
-        let is_certain = reasons.iter().any(|code| code.assumptions == 0);
         let missing = [&[label], wanted.path].concat();
-        if !is_certain && self.explain_exclusion(node, &missing, "declared") {
-            return Ok(());
-        }
-        if is_certain {
-            return self.explain_obstacles(&reasons, None);
-        }
+        let levels = self.missing_levels(node, &missing)?;
 
-        if !reasons.is_empty() {
-            self.explain_obstacles(&reasons, None)?;
-        } else if self.explain_exclusion_of_computed_name(node, label) {
-            return Ok(());
-        } else {
-            let renamed = self.other_names(node, label);
-            let renamed = self.best_fitting(renamed, &constraints, wanted)?;
-            if renamed.is_empty() {
-                self.explain_undeclared(field, label, wanted.path.is_empty())?;
-            } else {
-                self.explain_obstacles(&renamed, None)?;
+        // The deepest level has the fewest candidates, since they have to declare the most.
+        let mut best = BestFit::default();
+        for (depth, level) in levels.iter().enumerate().rev() {
+            let below = Wanted {
+                path: wanted.path.get(depth..).unwrap_or_default(),
+                ..wanted
+            };
+            self.find_best_fit(&mut best, &level.candidates, &level.constraints, below)?;
+            if best.rank == Some((0, Fit::Certain)) {
+                break;
             }
         }
+        let reasons = best.into_reasons();
+
+        if reasons.iter().any(|code| code.assumptions == 0) {
+            return self.explain_obstacles(&reasons, None);
+        }
+        if self.explain_exclusion(node, &missing, "declared") {
+            return Ok(());
+        }
+        if !reasons.is_empty() {
+            self.explain_obstacles(&reasons, None)?;
+            return self.point_to_new_name(node, label);
+        }
+        if self.explain_exclusion_of_computed_name(node, label) {
+            return Ok(());
+        }
+
+        let renamed = self.other_names(node, label);
+        let constraints = levels.first().map_or(&[][..], |level| &level.constraints);
+        let mut best = BestFit::default();
+        self.find_best_fit(&mut best, &renamed, constraints, wanted)?;
+        if best.rank.is_some() {
+            self.explain_obstacles(&best.into_reasons(), None)?;
+            return self.point_to_new_name(node, label);
+        }
+
+        self.explain_undeclared(field, label, wanted.path.is_empty())?;
         self.below(|search| search.point_to_similar(node, label, SimilarFields::NewOrStray))
+    }
+
+    /// The inactive code for each step of a path that does not exist below a node, as far as there
+    /// is any. Many deleted resources have the same first steps, so the result for each is kept.
+    fn missing_levels(&mut self, node: Node, path: &[Label]) -> Run<Vec<Rc<MissingLevel>>> {
+        let mut levels: Vec<Rc<MissingLevel>> = Vec::new();
+        for (depth, label) in path.iter().enumerate() {
+            let key = (node, path.iter().take(depth + 1).copied().collect());
+            let level = match self.missing_levels.get(&key) {
+                Some(known) => Rc::clone(known),
+                None => {
+                    let level = match levels.last() {
+                        Some(above) => self.missing_level(&above.outline, *label, Vec::new())?,
+                        None => {
+                            let outline = self.outline_of_node(node)?;
+                            let active = self.active_constraints(node, *label);
+                            self.missing_level(&outline, *label, active)?
+                        }
+                    };
+                    self.missing_levels.insert(key, Rc::clone(&level));
+                    level
+                }
+            };
+
+            let is_last = !level.is_declared;
+            levels.push(level);
+            if is_last {
+                break;
+            }
+        }
+        Ok(levels)
+    }
+
+    fn missing_level(
+        &mut self,
+        above: &Outline,
+        label: Label,
+        mut constraints: Vec<InactiveCode>,
+    ) -> Run<Rc<MissingLevel>> {
+        let (declaring, supplied): (Vec<_>, Vec<_>) = self
+            .declaring(above, label)?
+            .into_iter()
+            .partition(|code| code.obstacle.is_some());
+        constraints.extend(supplied);
+        constraints.extend(constraining(above, label));
+        constraints.truncate(MOST_CANDIDATES);
+
+        let is_declared = !declaring.is_empty();
+        let outline = if is_declared {
+            self.outline_of(&[declaring.as_slice(), &constraints].concat())?
+        } else {
+            Outline::default()
+        };
+        let mut candidates = self.plausible(declaring);
+        candidates.truncate(MOST_CANDIDATES);
+        Ok(Rc::new(MissingLevel {
+            is_declared,
+            candidates,
+            constraints,
+            outline,
+        }))
     }
 
     fn explain_undeclared(&mut self, field: Node, label: Label, is_resource: bool) -> Run<()> {
@@ -114,9 +215,24 @@ impl AbsenceSearch<'_> {
         }
         self.below(|search| {
             search.describe_field(field, &name, &interest)?;
+            search.name_definitions(node);
             search.explain_exclusion(node, &[], "extended");
             Ok(())
         })
+    }
+
+    /// Names the definitions that a struct is an instance of, since one of them may have lost a line.
+    fn name_definitions(&mut self, node: Node) {
+        let mut definitions = self.referenced_by(node);
+        definitions.retain(|target| self.eval.graph.node(*target).label.is_definition());
+        for definition in definitions.into_iter().take(MOST_REASONS) {
+            let places = self.places_of_field(definition);
+            if !places.is_empty() && self.draft.described.insert(definition) {
+                let name = self.name_of_node(definition);
+                let text = format!("it comes from {name}{}", self.in_parentheses(&places));
+                self.add(FindingKind::Value, text, &places);
+            }
+        }
     }
 
     /// Explains a path that exists, but is not that of a resource.
@@ -167,7 +283,8 @@ impl AbsenceSearch<'_> {
     ) -> Run<()> {
         let node = self.value_node(field)?;
         let outline = self.outline_of_node(node)?;
-        let mut reasons = self.candidates(&outline, label)?;
+        let declaring = self.declaring(&outline, label)?;
+        let mut reasons = self.plausible(declaring);
         keep_most_likely(&mut reasons);
 
         self.explain_obstacles(&reasons, Some("declared"))?;
@@ -184,12 +301,6 @@ impl AbsenceSearch<'_> {
             self.point_to_similar(node, label, similar)?;
         }
         Ok(())
-    }
-
-    /// The inactive code that would declare a field, the most likely first.
-    fn candidates(&mut self, outline: &Outline, label: Label) -> Run<Vec<InactiveCode>> {
-        let declaring = self.declaring(outline, label)?;
-        Ok(self.plausible(declaring))
     }
 
     /// Drops the code whose obstacle cannot be a reason, and puts the most likely first.
@@ -209,30 +320,34 @@ impl AbsenceSearch<'_> {
         found
     }
 
-    /// The candidates that would bring the resource back with the fewest assumptions.
-    fn best_fitting(
+    /// Adds the candidates that would bring the resource back, unless `best` has better ones.
+    fn find_best_fit(
         &mut self,
-        candidates: Vec<InactiveCode>,
+        best: &mut BestFit,
+        candidates: &[InactiveCode],
         constraints: &[InactiveCode],
         wanted: Wanted<'_>,
-    ) -> Run<Vec<InactiveCode>> {
-        let mut best = Vec::new();
-        let mut best_rank = None;
-        for candidate in candidates.into_iter().take(MOST_CANDIDATES) {
-            let code = [std::slice::from_ref(&candidate), constraints].concat();
-            let fit = self.fit_of(code, wanted)?;
-            let rank = (candidate.assumptions, fit);
-            if fit == Fit::Impossible || best_rank.is_some_and(|best| best < rank) {
+    ) -> Run<()> {
+        for candidate in candidates.iter().take(MOST_CANDIDATES) {
+            if best
+                .rank
+                .is_some_and(|(fewest, _)| fewest < candidate.assumptions)
+            {
                 continue;
             }
-            if best_rank != Some(rank) {
-                best.clear();
-                best_rank = Some(rank);
+            let code = [std::slice::from_ref(candidate), constraints].concat();
+            let fit = self.fit_of(code, wanted)?;
+            let rank = (candidate.assumptions, fit);
+            if fit == Fit::Impossible || best.rank.is_some_and(|best| best < rank) {
+                continue;
             }
-            best.push(candidate);
+            if best.rank != Some(rank) {
+                best.candidates.clear();
+                best.rank = Some(rank);
+            }
+            best.candidates.push(candidate.clone());
         }
-        keep_most_likely(&mut best);
-        Ok(best)
+        Ok(())
     }
 
     fn fit_of(&mut self, mut code: Vec<InactiveCode>, mut wanted: Wanted<'_>) -> Run<Fit> {

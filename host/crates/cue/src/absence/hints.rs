@@ -5,10 +5,10 @@ use pravo_diag::nearest;
 
 use super::wording::Secrecy;
 use super::{AbsenceSearch, ExcludedField, FindingKind};
-use crate::Node;
 use crate::graph::{Flags, NO_NODE, Run, paths};
 use crate::intern::Label;
-use crate::program::Presence;
+use crate::program::{Code, Expr, Presence};
+use crate::{Node, Set};
 
 /// How many of the structs around a field may have the misspelt name.
 const ENCLOSING_LEVELS: usize = 6;
@@ -28,8 +28,16 @@ const MOST_PATHS: usize = 16;
 pub(super) enum SimilarFields {
     /// Those that appear in the path of a new resource.
     New,
-    /// Also those that hold no resource.
+    /// Also those that hold no resource, and that no code refers to.
     NewOrStray,
+}
+
+pub(super) fn referenced_labels(code: &Code) -> Set<Label> {
+    let label = |expr: &Expr| match expr {
+        Expr::Field { label, .. } | Expr::Select { label, .. } => Some(*label),
+        _ => None,
+    };
+    code.expressions.iter().filter_map(label).collect()
 }
 
 impl AbsenceSearch<'_> {
@@ -38,6 +46,18 @@ impl AbsenceSearch<'_> {
         let left = self.comparisons_left.checked_sub(count);
         self.comparisons_left = left.unwrap_or(self.comparisons_left);
         left.is_some()
+    }
+
+    /// Points to a new field with a name like the missing one, unless the reason has such a hint.
+    pub(super) fn point_to_new_name(&mut self, parent: Node, missing: Label) -> Run<()> {
+        let mut findings = self.draft.findings.iter();
+        if findings.any(|finding| finding.kind == FindingKind::Similar) {
+            return Ok(());
+        }
+        self.below(|search| {
+            search.point_to_similar_sibling(parent, missing, SimilarFields::New);
+            Ok(())
+        })
     }
 
     /// Points to a field whose name resembles a missing one, or that of a struct around it.
@@ -93,6 +113,7 @@ impl AbsenceSearch<'_> {
 
             let is_stray = which != SimilarFields::New
                 && name.chars().count() >= SHORTEST_TELLING_NAME
+                && !differ_only_in_digits(&name, &other)
                 && self.is_stray(sibling, meant);
             if is_stray || self.is_new_name(&other) {
                 self.add_similar("name", &other, sibling);
@@ -102,7 +123,7 @@ impl AbsenceSearch<'_> {
         false
     }
 
-    /// Whether a field holds no resource, and comes from other code than the one that was meant.
+    /// Whether a field has no use, and comes from other code than the one that was meant.
     fn is_stray(&self, field: Node, meant: Label) -> bool {
         let graph = &self.eval.graph;
         let data = graph.node(field);
@@ -112,12 +133,7 @@ impl AbsenceSearch<'_> {
             let mut others = data.conjuncts.iter().take(ENCLOSING_LEVELS);
             others.any(|other| own.iter().any(|own| own.expr == other.expr))
         });
-
-        // A definition and its instance are often called `#Store` and `store`.
-        let is_type_of_meant = data.label.is_definition() != meant.is_definition()
-            && original.is_some()
-            || data.label.is_definition() && graph.has(field, Flags::HOSTED);
-        !shares_code && !is_type_of_meant && !self.holds_resource(field)
+        !shares_code && !self.referenced.contains(&data.label) && !self.holds_resource(field)
     }
 
     fn holds_resource(&self, field: Node) -> bool {
@@ -278,4 +294,8 @@ impl AbsenceSearch<'_> {
 
 fn are_similar(meant: &str, other: &str) -> bool {
     nearest(meant, [other]).is_some()
+}
+
+fn differ_only_in_digits(meant: &str, other: &str) -> bool {
+    meant.replace(char::is_numeric, "") == other.replace(char::is_numeric, "")
 }

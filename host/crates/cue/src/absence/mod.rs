@@ -34,6 +34,7 @@ use std::sync::Arc;
 
 use pravo_diag::{SourceMap, Span};
 
+use self::fields::MissingLevel;
 use self::obstacles::Obstacle;
 use self::outline::{InactiveCode, Outline};
 use crate::eval::Evaluator;
@@ -132,11 +133,15 @@ pub struct AbsenceSearch<'a> {
     secret_texts: Set<Text>,
     /// The comprehension of each struct literal that is the body of one.
     bodies: Map<StructId, ComprehensionId>,
+    /// The labels that some reference in the program names.
+    referenced: Set<Label>,
     obstacles: Vec<Obstacle>,
     /// The inactive iterations of the comprehensions that were run again.
     iterations: Map<(ComprehensionId, FrameId), Rc<[InactiveCode]>>,
     /// What the inactive code of a node would add to it.
     outlines: Map<Node, Rc<Outline>>,
+    /// The same for the paths below a node that do not exist.
+    missing_levels: Map<(Node, Vec<Label>), Rc<MissingLevel>>,
     comparisons_left: usize,
     nesting: usize,
     is_exhausted: bool,
@@ -165,6 +170,7 @@ impl<'a> AbsenceSearch<'a> {
         Self {
             secret_texts: wording::secret_texts(eval),
             bodies: obstacles::comprehension_bodies(&program.code),
+            referenced: hints::referenced_labels(&program.code),
             eval,
             program,
             surroundings,
@@ -172,6 +178,7 @@ impl<'a> AbsenceSearch<'a> {
             obstacles: Vec::new(),
             iterations: Map::default(),
             outlines: Map::default(),
+            missing_levels: Map::default(),
             comparisons_left: NAME_COMPARISONS,
             nesting: 0,
             is_exhausted: false,

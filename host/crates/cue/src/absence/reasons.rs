@@ -259,6 +259,10 @@ impl AbsenceSearch<'_> {
             disjunction,
             branch,
         } = variant;
+        // The field with the conflict leads back here, since the variant would set it.
+        if !self.draft.explained.insert((branch.expr, disjunction.env)) {
+            return Ok(());
+        }
         let original = versions::canonical(&self.eval.graph, node);
         let span = self.span_of_branch(variant);
         let quoted = if self.program.code.is_reference(branch.expr) {

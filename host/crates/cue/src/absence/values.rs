@@ -179,12 +179,10 @@ impl AbsenceSearch<'_> {
     /// Follows the parts of a field that are not written out.
     fn explain_sources(&mut self, parts: &[Part], value: Operand, interest: &Interest) -> Run<()> {
         let program = Arc::clone(&self.program);
-        let is_scalar = matches!(value, Operand::Scalar(_));
-        if is_scalar && parts.iter().any(|part| part.role == Role::Literal) {
-            return Ok(());
-        }
-
-        let is_computed = parts.iter().any(|part| part.role == Role::Computed);
+        let is_set = parts.iter().any(|part| match part.role {
+            Role::Literal => matches!(value, Operand::Scalar(_)),
+            role => role == Role::Computed,
+        });
         for part in parts {
             match (part.role, program.code.expr(part.expr)) {
                 (Role::Computed, _) | (Role::Literal, Expr::List(_)) => {
@@ -195,7 +193,7 @@ impl AbsenceSearch<'_> {
                         self.explain_expression(part.expr, part.env, interest)?;
                     }
                 }
-                (Role::Default, Expr::Disjunction(operands)) if !is_computed => {
+                (Role::Default, Expr::Disjunction(operands)) if !is_set => {
                     for (operand, is_default) in program.code.marked_operands(operands) {
                         if is_default && !matches!(program.code.expr(operand), Expr::Struct(_)) {
                             self.explain_expression(operand, part.env, interest)?;
