@@ -4,6 +4,7 @@ mod commands;
 mod engine;
 mod generator;
 mod maps;
+mod mutation;
 mod project;
 mod scripted;
 mod seeds;
