@@ -146,3 +146,59 @@ fn inactive_code_that_exceeds_the_limits_does_not_fail_the_plan() {
 ";
     root.prints(0, "plan --summary", expected);
 }
+
+/// Applies some code, replaces a part of it, and checks the text of the plan.
+#[track_caller]
+fn explains_after_edit(code: &str, old: &str, new: &str, expected: &str) {
+    let root = Root::new(code);
+    root.run(APPLY);
+    root.set(&code.replace(old, new));
+    root.prints(0, "plan", expected);
+}
+
+#[test]
+fn a_false_condition_is_the_reason_although_other_iterations_fill_the_group() {
+    let code = "_rows: {blog: true, shop: true}
+        for name, enabled in _rows if enabled {pets: (name): #Pet}";
+    let expected = "because the condition `enabled` at resources.cue:3 is false";
+    explains_after_edit(code, "shop: true", "shop: false", expected);
+}
+
+#[test]
+fn a_field_that_does_not_exist_leads_to_the_definition_that_has_lost_it() {
+    let code = "#Site: {logged: true}
+        site: #Site & {}
+        if site.logged != _|_ {shipper: #Pet}";
+    let expected = "it comes from `#Site` (resources.cue:2)";
+    explains_after_edit(code, "logged: true", "", expected);
+}
+
+#[test]
+fn a_setting_that_has_its_default_leads_to_the_row_that_does_not_set_it() {
+    let code = "_defaults: alerts: *false | bool
+        _stages: prod: {alerts: true}
+        _features: _defaults & _stages.prod
+        if _features.alerts {pager: #Pet}";
+    let expected = "nothing sets it in `_features` (resources.cue:4, resources.cue:3)";
+    explains_after_edit(code, "alerts: true", "", expected);
+}
+
+#[test]
+fn a_loop_is_not_the_only_suspect_if_other_names_are_written_out() {
+    let code = r#"pets: {for name in ["a"] {(name): #Pet}}
+        pets: first: #Pet
+        pets: second: #Pet"#;
+    let expected = "and because no other code declares `pets.second`";
+    explains_after_edit(code, "pets: second: #Pet", "", expected);
+}
+
+#[test]
+fn a_field_that_a_variant_refuses_leads_to_the_struct_that_should_allow_it() {
+    let code = r#"#Gateway: {pet: #Pet
+            tls: *null | {issuer: string}}
+        gateway: *#Gateway | {...}
+        gateway: tls: issuer: "acme"
+        "#;
+    let expected = "the other fields are declared at resources.cue:3";
+    explains_after_edit(code, "issuer: string", "isuer: string", expected);
+}

@@ -111,7 +111,16 @@ impl AbsenceSearch<'_> {
         }
         if !reasons.is_empty() {
             self.explain_obstacles(&reasons, None)?;
-            return self.point_to_new_name(node, label);
+            self.point_to_new_name(node, label)?;
+
+            // A loop could give any name, but the field may have been written out like its siblings.
+            let is_computed = !self.outline_of_node(node)?.named.contains_key(&label);
+            if is_computed && self.has_written_name(node) {
+                let missing = self.name_of_member(node, label);
+                let text = format!("no other code declares {missing}");
+                self.add(FindingKind::Undeclared, text, &[]);
+            }
+            return Ok(());
         }
         if self.explain_exclusion_of_computed_name(node, label) {
             return Ok(());
@@ -128,6 +137,17 @@ impl AbsenceSearch<'_> {
 
         self.explain_undeclared(field, label, wanted.path.is_empty())?;
         self.below(|search| search.point_to_similar(node, label, SimilarFields::NewOrStray))
+    }
+
+    /// Whether a struct has a regular field whose name is written out, and not computed.
+    fn has_written_name(&mut self, node: Node) -> bool {
+        if !self.may_compare(self.eval.graph.node(node).structs.len()) {
+            return false;
+        }
+        self.written_literals(node)
+            .iter()
+            .flat_map(|info| self.program.code.declarations(info.literal))
+            .any(|declared| matches!(declared, Declared::Field(field) if field.label.is_regular()))
     }
 
     /// The inactive code for each step of a path that does not exist below a node, as far as there
@@ -297,6 +317,10 @@ impl AbsenceSearch<'_> {
             };
             if field != ROOT {
                 self.describe_field(field, name, &interest)?;
+                self.below(|search| {
+                    search.name_definitions(node);
+                    Ok(())
+                })?;
             }
             self.point_to_similar(node, label, similar)?;
         }

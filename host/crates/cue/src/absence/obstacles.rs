@@ -179,15 +179,19 @@ impl AbsenceSearch<'_> {
         self.eval.graph.alias_frame(env, self.unknown, Label::NONE)
     }
 
-    /// The branches that a node has not taken, except for those that are only a scalar or a type.
-    fn lost_variants(&mut self, node: Node) -> Vec<InactiveCode> {
-        let graph = &self.eval.graph;
-        let taken: Vec<ChosenBranch> = graph
-            .state(node)
+    pub(super) fn taken_branches(&self, node: Node) -> Vec<ChosenBranch> {
+        let state = self.eval.graph.state(node);
+        state
             .into_iter()
             .flat_map(|state| state.choices.iter().chain(&state.chosen))
             .copied()
-            .collect();
+            .collect()
+    }
+
+    /// The branches that a node has not taken, except for those that are only a scalar or a type.
+    fn lost_variants(&mut self, node: Node) -> Vec<InactiveCode> {
+        let graph = &self.eval.graph;
+        let taken = self.taken_branches(node);
 
         let mut lost = Vec::new();
         for disjunction in self.decided_disjunctions(node, &taken) {

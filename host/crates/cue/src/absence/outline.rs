@@ -328,7 +328,10 @@ impl AbsenceSearch<'_> {
                 let pieces = self.pieces_of(*label, code.env)?;
                 if let [Piece::Text(name)] = pieces.as_slice() {
                     let label = self.eval.graph.scalars.texts.regular(name);
-                    let value = self.code_of_slot(code, *slot, label);
+                    let mut value = self.code_of_slot(code, *slot, label);
+
+                    // The iterations that have run compute other names than this one.
+                    value.is_also_active = false;
                     to.outline.add_field(label, *presence, value);
                 } else {
                     let value = self.code_of_slot(code, *slot, Label::NONE);

@@ -8,11 +8,12 @@ use super::hints::SimilarFields;
 use super::names::NeededText;
 use super::obstacles::{LoopObstacle, Obstacle, VariantObstacle};
 use super::outline::InactiveCode;
-use super::values::Interest;
+use super::values::{Interest, MOST_PLACES};
 use super::wording::contains;
 use super::{AbsenceSearch, FindingKind};
 use crate::graph::{
-    BottomId, Datum, DefaultMode, FrameId, NO_NODE, Operand, Run, Target, paths, spans, versions,
+    BottomId, Datum, DefaultMode, FrameId, NO_NODE, Operand, Reason, Run, Target, paths, spans,
+    versions,
 };
 use crate::intern::Label;
 use crate::program::{ComprehensionId, Expr, ExprId, LoweredClause};
@@ -285,7 +286,10 @@ impl AbsenceSearch<'_> {
                 start + " is not chosen, and nothing selects it"
             };
             self.add(FindingKind::Variant, text, &places);
-            return self.below(|search| search.explain_lack_of_selection(original, span));
+            return self.below(|search| {
+                search.name_chosen_variant(variant)?;
+                search.explain_lack_of_selection(original, span)
+            });
         };
 
         // The conflict is best fixed where the node itself is written, and not in the variant.
@@ -313,6 +317,7 @@ impl AbsenceSearch<'_> {
             let message = search.message_of(error);
             let text = format!("{message}{}", search.in_parentheses(&conflict));
             search.add(FindingKind::Error, text, &conflict);
+            search.name_refusing_struct(error, &conflict);
 
             match search.field_with_conflict(node, error)? {
                 Some(field) => {
@@ -322,6 +327,36 @@ impl AbsenceSearch<'_> {
                 None => Ok(()),
             }
         })
+    }
+
+    /// If a field is not allowed, the slip may as well be in the struct that should allow it.
+    fn name_refusing_struct(&mut self, error: BottomId, conflict: &[Span]) {
+        let graph = &self.eval.graph;
+        let reason_of = |error: BottomId| graph.bottom_data(error).map(|data| &data.reason);
+        let errors = match reason_of(error) {
+            Some(Reason::Disjunction(of_branches)) => of_branches.clone(),
+            _ => vec![error],
+        };
+        let closed = errors.into_iter().find_map(|error| match reason_of(error) {
+            Some(Reason::NotAllowed(_, closed)) => Some(*closed),
+            _ => None,
+        });
+        let Some(closed) = closed else {
+            return;
+        };
+
+        let places: Vec<Span> = self
+            .written_literals(closed)
+            .iter()
+            .filter_map(|info| self.program.code.struct_literal(info.literal))
+            .map(|literal| literal.span)
+            .filter(|span| !conflict.iter().any(|at| contains(*span, *at)))
+            .take(MOST_PLACES)
+            .collect();
+        if !places.is_empty() {
+            let text = format!("the other fields are declared at {}", self.places(&places));
+            self.add(FindingKind::Value, text, &places);
+        }
     }
 
     /// The branch of an `or` is an element of a list, which is written somewhere else.
@@ -355,6 +390,31 @@ impl AbsenceSearch<'_> {
             }
         }
         Ok(Some(field))
+    }
+
+    /// Names the definition that is taken in place of a valid variant. It may have lost the field
+    /// that used to rule it out.
+    fn name_chosen_variant(&mut self, lost: VariantObstacle) -> Run<()> {
+        let disjunction = self.written_disjunction(lost.disjunction.expr);
+        let chosen = self.taken_branches(lost.node).into_iter().find(|choice| {
+            self.written_disjunction(choice.expr) == disjunction
+                && self.program.code.is_reference(choice.branch)
+        });
+        let Some(chosen) = chosen else {
+            return Ok(());
+        };
+
+        let target = self.eval.probe_reference(chosen.branch, chosen.env)?;
+        if let Some(Target::Node(field, _)) = target.result {
+            let places = self.places_of_field(field);
+            let text = format!(
+                "{} is taken instead{}",
+                self.name_of_expression(chosen.branch),
+                self.in_parentheses(&places)
+            );
+            self.add(FindingKind::Value, text, &places);
+        }
+        Ok(())
     }
 
     /// Shows the code that could select a variant which is valid, but not the default.

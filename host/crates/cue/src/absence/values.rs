@@ -21,7 +21,7 @@ use crate::{Kinds, Node};
 const MOST_PARTS: usize = 32;
 
 /// How many places are named for one field.
-const MOST_PLACES: usize = 4;
+pub(super) const MOST_PLACES: usize = 4;
 
 /// How many enclosing scopes or structs of a value are searched.
 const ENCLOSING_LEVELS: usize = 6;
@@ -296,7 +296,8 @@ impl AbsenceSearch<'_> {
         self.point_to_similar_ancestors(field)
     }
 
-    /// The places of a struct's own values. If some are literals, the references are only types.
+    /// The places of a struct's own values, and of the data that it refers to, such as a row of a
+    /// table. If some values are literals, the references themselves are only types.
     fn places_of_instance(&self, node: Node) -> Vec<Span> {
         let parts = self.parts_of(node);
         let has_literal = parts.iter().any(|part| part.role == Role::Literal);
@@ -307,11 +308,21 @@ impl AbsenceSearch<'_> {
                 own.frame == part.env && graph.info(own.info).references != Default::default()
             })
         };
-        parts
+        let mut places: Vec<Span> = parts
             .iter()
             .filter(|part| part.role == Role::Literal || !has_literal && !is_in_definition(part))
             .map(|part| self.span(part.expr))
-            .collect()
+            .collect();
+
+        let graph = &self.eval.graph;
+        for target in self.referenced_by(node) {
+            let mut enclosing = graph.ancestors(target);
+            let is_type = enclosing.any(|above| graph.node(above).label.is_definition());
+            if !is_type {
+                places.extend(self.places_of_field(target));
+            }
+        }
+        self.on_distinct_lines(&places)
     }
 
     /// Explains the true conditions under which a field is set, unless its reader is under them too.
