@@ -170,7 +170,7 @@ const UNREAD_PLACES: [&str; 16] = [
     "#A: $local.#Resource.local_file & {_b: @}",
 ];
 
-const VALUES_TO_VET: [&str; 10] = [
+const VALUES_TO_VET: [&str; 11] = [
     "1 & 2",
     "400 & <=365",
     "close({x: 1}) & {y: 1}",
@@ -178,6 +178,7 @@ const VALUES_TO_VET: [&str; 10] = [
     r#"("x" | "y") & "z""#,
     "file.filename & int",
     "file.id & int",
+    "{x: *null | {y: int}, z: x.y}",
     "int",
     r#"{x: string, y: "\(x)-\(file.id)"}"#,
     "{x!: int, y: x + 1}",

@@ -380,11 +380,9 @@ impl Evaluator {
             (Some(default), _) if default != node => self.select(default, label, expr, at),
             (_, Some(default)) => {
                 let kinds = self.graph.kinds_of_disjunct(default);
-                // An instance of a template may choose another branch.
-                if label.is_regular()
-                    && !kinds.intersects(Kinds::STRUCT | Kinds::LIST)
-                    && !self.may_stay_incomplete(at)
-                {
+                // As in `cue`, this is an error even in a template, whose instances may choose
+                // another branch.
+                if label.is_regular() && !kinds.intersects(Kinds::STRUCT | Kinds::LIST) {
                     return Ok(Target::Bottom(self.without_fields(kinds, expr, at)));
                 }
                 self.absent(node, label, expr, at)

@@ -39,6 +39,7 @@ fn an_error_is_found_wherever_its_definition_is() {
     for (code, path) in [
         ("#A: b: c: [1 & 2]", "#A.b.c"),
         ("_#A: 1 & 2", "_#A: "),
+        ("#A: {b: *null | {c: int}, d: b.c}", "#A.d: "),
         ("#A: #B: _c: 1 & 2", "#A.#B._c: "),
         ("_a: [{#B: 1 & 2}]", ".#B: "),
         ("a: {1, #B: 1 & 2}", "a.#B: "),
