@@ -207,7 +207,7 @@ fn judge_deletions(plan: &Value, trail: &Trail) -> Verdict {
     for change in plan["changes"].as_array().unwrap() {
         let action = change["action"].as_str().unwrap();
         if action != "delete" {
-            if action.contains("delete") {
+            if action == "replace" {
                 outcome = outcome.max(Outcome::OnlyReplacements);
             }
             continue;
