@@ -77,6 +77,7 @@ impl AbsenceSearch<'_> {
                 };
                 return self.explain_missing_step(field, *label, wanted);
             };
+            self.draft.existing_path.push(child);
             field = child;
             path = rest;
         }

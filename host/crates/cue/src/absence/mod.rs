@@ -153,6 +153,8 @@ pub struct AbsenceSearch<'a> {
 struct Draft {
     findings: Vec<Finding>,
     depth: u8,
+    /// The fields on the path of the missing resource that do exist.
+    existing_path: Vec<Node>,
     described: Set<Node>,
     explained: Set<(ExprId, FrameId)>,
     /// Set for the operands of an expression that reads a secret, since they may equal that.

@@ -370,6 +370,24 @@ impl AbsenceSearch<'_> {
         }
     }
 
+    /// Whether some code is in a variant that has lost because of the value of this very field.
+    pub(super) fn is_ruled_out_by(&mut self, code: &InactiveCode, field: Node) -> Run<bool> {
+        let Some(Obstacle::Variant(variant)) = self.obstacle_of(code) else {
+            return Ok(false);
+        };
+        let original = versions::canonical(&self.eval.graph, variant.node);
+        let error = self
+            .eval
+            .probe_branch(original, variant.disjunction, variant.branch)?;
+        let Some(error) = error else {
+            return Ok(false);
+        };
+
+        let conflicting = self.field_with_conflict(variant.node, error)?;
+        let graph = &self.eval.graph;
+        Ok(conflicting.is_some_and(|other| versions::same_node(graph, graph.deref(other), field)))
+    }
+
     /// The field of the chosen value that corresponds to the one with the error in a lost variant.
     fn field_with_conflict(&mut self, chosen: Node, error: BottomId) -> Run<Option<Node>> {
         let graph = &self.eval.graph;

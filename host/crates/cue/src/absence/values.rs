@@ -23,6 +23,9 @@ const MOST_PARTS: usize = 32;
 /// How many places are named for one field.
 pub(super) const MOST_PLACES: usize = 4;
 
+/// A longer list is only described by its length.
+const MOST_SHOWN_ELEMENTS: usize = 6;
+
 /// How many enclosing scopes or structs of a value are searched.
 const ENCLOSING_LEVELS: usize = 6;
 
@@ -116,7 +119,10 @@ impl AbsenceSearch<'_> {
         let has_default = self.eval.graph.default_of(field).is_some()
             && default.is_some()
             && parts.iter().all(|part| part.role >= Role::Reference);
-        let shown = self.shown_value(value, secrecy);
+        let shown = match self.shown_elements(value, secrecy)? {
+            Some(elements) => elements,
+            None => self.shown_value(value, secrecy),
+        };
         if has_default {
             let text = format!("{name} has its default, {shown}{at}");
             self.add(FindingKind::Default, text, &places);
@@ -156,6 +162,32 @@ impl AbsenceSearch<'_> {
             self.in_parentheses(&places)
         );
         self.add(FindingKind::Error, text, &places);
+    }
+
+    /// A short list of scalars as it would be written, if all of them may be shown.
+    fn shown_elements(&mut self, value: Operand, secrecy: Secrecy) -> Run<Option<String>> {
+        let graph = &self.eval.graph;
+        let elements = match value {
+            Operand::Node(list) if graph.kinds(list) == Kinds::LIST => graph.data_arcs(list),
+            _ => return Ok(None),
+        };
+        let is_short = (1..=MOST_SHOWN_ELEMENTS).contains(&elements.len());
+        if !is_short || secrecy != Secrecy::Public || self.draft.hides_values {
+            return Ok(None);
+        }
+
+        let mut shown = Vec::new();
+        for element in elements {
+            let probe = self.eval.probe_node(element)?;
+            let own_secrecy = secrecy_of(probe.read).max(self.secrecy_of_label(element));
+            match probe.result {
+                Some(Operand::Scalar(scalar)) if own_secrecy == Secrecy::Public => {
+                    shown.push(self.shown_scalar(scalar, own_secrecy));
+                }
+                _ => return Ok(None),
+            }
+        }
+        Ok(Some(format!("[{}]", shown.join(", "))))
     }
 
     fn shown_value(&self, value: Operand, secrecy: Secrecy) -> String {
@@ -257,8 +289,15 @@ impl AbsenceSearch<'_> {
             }
         }
 
-        let mut setters = self.plausible(found);
-        keep_most_likely(&mut setters);
+        let mut likely = self.plausible(found);
+        keep_most_likely(&mut likely);
+        let mut setters = Vec::new();
+        for code in likely {
+            if !self.is_ruled_out_by(&code, field)? {
+                setters.push(code);
+            }
+        }
+
         self.explain_obstacles(&setters, Some("set"))?;
         let is_excluded = self.explain_exclusion(field, &[], "set");
         Ok(is_excluded || !setters.is_empty())
@@ -333,7 +372,10 @@ impl AbsenceSearch<'_> {
                 let Some(comprehension) = program.code.comprehension(id) else {
                     continue;
                 };
-                if contains(comprehension.span, reader) || !self.is_written(comprehension.span) {
+                if contains(comprehension.span, reader)
+                    || !self.is_written(comprehension.span)
+                    || self.alone_declares_path(id, env)
+                {
                     continue;
                 }
                 for clause in comprehension.clauses.iter().rev() {
@@ -351,6 +393,19 @@ impl AbsenceSearch<'_> {
             }
         }
         Ok(())
+    }
+
+    /// Whether an iteration is all that declares a struct around the missing resource. The resource
+    /// needs the conditions of that iteration to be true, so they are no reason for its absence.
+    fn alone_declares_path(&self, id: ComprehensionId, env: FrameId) -> bool {
+        let is_in_iteration = |conjunct: &Conjunct| {
+            self.enclosing_comprehensions(conjunct.env)
+                .contains(&(id, env))
+        };
+        self.draft.existing_path.iter().any(|field| {
+            let conjuncts = &self.eval.graph.node(*field).conjuncts;
+            (1..=MOST_PARTS).contains(&conjuncts.len()) && conjuncts.iter().all(is_in_iteration)
+        })
     }
 
     /// The comprehensions around a frame, each with the frame after its last clause.

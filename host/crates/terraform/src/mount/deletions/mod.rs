@@ -3,6 +3,7 @@
 //! Nothing is evaluated here. The instances of each block and the values that they were computed
 //! from are still in the mount once a plan has ended.
 
+mod operands;
 mod values;
 
 use pravo_diag::{SourceMap, Span};
@@ -11,7 +12,7 @@ use pravo_model::Segment;
 use pravo_model::deletion_reasons::{DeletedResource, ReasonChain, StepKind, TerraformReason};
 use pravo_model::specification::Kind;
 
-use self::values::ChainWriter;
+use self::values::{ChainWriter, Scope};
 use super::Mount;
 use super::graph::Item;
 use super::modules::ModuleId;
@@ -197,7 +198,7 @@ impl Mount {
             (Repetition::Single, None) => return None,
             _ => return Some(wrong_repetition(block, key, writer)),
         };
-        writer.explain_expression(block.module, expression);
+        writer.explain_expression(Scope::of(block.module), expression);
         Some(reason)
     }
 

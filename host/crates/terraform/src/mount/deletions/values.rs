@@ -8,7 +8,9 @@ use pravo_hcl::syntax::{Expression, Reference};
 use pravo_hcl::value::{Name, Value};
 use pravo_model::deletion_reasons::{CodePlace, ReasonChain, ReasonStep, StepKind};
 
+use super::operands::{deciding_references, loop_of};
 use crate::address::Quoted;
+use crate::config::Repetition;
 use crate::mount::Mount;
 use crate::mount::graph::Item;
 use crate::mount::modules::ModuleId;
@@ -17,7 +19,7 @@ use crate::mount::references::item;
 const MOST_STEPS: usize = 24;
 const MAXIMUM_DEPTH: u8 = 12;
 
-/// Longer strings are only called a string.
+/// Longer strings are only called a string, and longer code is only named by its place.
 const LONGEST_STRING: usize = 80;
 
 pub(super) struct ChainWriter<'a> {
@@ -31,11 +33,29 @@ pub(super) struct ChainWriter<'a> {
     hides_values: bool,
 }
 
+/// Where an expression is evaluated.
+#[derive(Clone, Copy)]
+pub(super) struct Scope {
+    module: ModuleId,
+    /// For an argument of a call, the instance that it is passed to. That decides `each` and `count`.
+    called: Option<ModuleId>,
+}
+
+impl Scope {
+    pub(super) fn of(module: ModuleId) -> Self {
+        Self {
+            module,
+            called: None,
+        }
+    }
+}
+
 /// What a reference has read.
 struct Read<'a> {
     /// The reference as far as it consists of names: `var.config.backups`.
     name: String,
-    item: Item,
+    /// `None` for `each` and `count`.
+    item: Option<Item>,
     value: Option<&'a Value>,
     is_secret: bool,
     /// A provider does not mark every secret that it reads.
@@ -47,7 +67,7 @@ struct Read<'a> {
 struct Definition<'a> {
     spans: Vec<Span>,
     is_default: bool,
-    expression: Option<(ModuleId, &'a Expression)>,
+    expression: Option<(Scope, &'a Expression)>,
 }
 
 impl<'a> ChainWriter<'a> {
@@ -97,41 +117,106 @@ impl<'a> ChainWriter<'a> {
         self.chain.push(step, Some(key));
     }
 
-    /// Adds steps for the references of an expression, below the last step.
-    pub(super) fn explain_expression(&mut self, module: ModuleId, expression: &Expression) {
+    /// Adds steps for the references that decide an expression, below the last step.
+    pub(super) fn explain_expression(&mut self, scope: Scope, expression: &Expression) {
         if self.depth >= MAXIMUM_DEPTH {
             return;
         }
-        let reads: Vec<Read<'a>> = expression
+        let hid_values = self.hides_values;
+        let reads_secret = expression
             .references()
             .iter()
-            .filter_map(|reference| self.read(module, reference))
+            .filter_map(|reference| self.read(scope, reference))
+            .any(|read| read.is_secret);
+        self.hides_values |= reads_secret;
+
+        let lookup = |reference: &Reference<'_>| self.public_value(scope, reference);
+        let reads: Vec<Read<'a>> = deciding_references(expression, &lookup, 0)
+            .iter()
+            .filter_map(|reference| self.read(scope, reference))
             .collect();
 
-        let hid_values = self.hides_values;
-        self.hides_values |= reads.iter().any(|read| read.is_secret);
         self.depth += 1;
         for read in reads {
-            if self.chain.len() < MOST_STEPS && self.described.insert((module, read.name.clone())) {
-                self.describe(module, &read);
+            if self.chain.len() < MOST_STEPS
+                && self.described.insert((scope.module, read.name.clone()))
+            {
+                self.describe(scope, &read);
             }
         }
+        self.describe_filter(scope, expression);
         self.depth -= 1;
         self.hides_values = hid_values;
     }
 
-    fn read(&self, module: ModuleId, reference: &Reference<'_>) -> Option<Read<'a>> {
+    /// Names the `if` of a `for`. Its outcome for each element is no longer known.
+    fn describe_filter(&mut self, scope: Scope, expression: &Expression) {
+        let Some(condition) = loop_of(expression).and_then(|found| found.condition.as_ref()) else {
+            return;
+        };
+        if self.chain.len() >= MOST_STEPS {
+            return;
+        }
+
+        let has_secret_part = expression
+            .references()
+            .iter()
+            .filter_map(|reference| self.read(scope, reference)?.value)
+            .any(|value| value.all_marks().any());
+        let place = self.place(condition.span);
+        let text = match self.quote(condition.span) {
+            Some(quoted) if !has_secret_part => {
+                format!("the `if` at {place} keeps only the elements for which {quoted} is true")
+            }
+            _ => format!("the `if` at {place} decides which elements are kept"),
+        };
+        self.add(StepKind::Condition, text, &[condition.span]);
+    }
+
+    /// Code in backticks, if it is short and has no secret in it.
+    fn quote(&self, span: Span) -> Option<String> {
+        let source = self.sources.get(span.file)?;
+        let text = source.text().get(span.start as usize..span.end as usize)?;
+        let mut strings = text.split(['"', '\\']).skip(1);
+        if self.hides_values
+            || text.len() > LONGEST_STRING
+            || text.contains('\n')
+            || strings.any(|piece| !piece.is_empty() && (self.is_secret)(piece))
+        {
+            return None;
+        }
+        Some(format!("`{text}`"))
+    }
+
+    /// The value of a reference that consists of names. There is none near a secret, since the
+    /// choice of the operands that are shown would give that away.
+    fn public_value(&self, scope: Scope, reference: &Reference<'_>) -> Option<Value> {
+        if self.hides_values || reference.steps.iter().any(|step| step.name().is_none()) {
+            return None;
+        }
+        self.read(scope, reference)?.value.cloned()
+    }
+
+    fn read(&self, scope: Scope, reference: &Reference<'_>) -> Option<Read<'a>> {
         let mount = self.mount;
-        let (item, own_steps) = item(&mount.modules.get(module).tree.module, reference).ok()?;
-        let node = mount.graph.find(module, item.clone())?;
-        let result = mount.graph.result(node)?;
+        let (item, own_steps, whole, trace) = if matches!(reference.root, "each" | "count") {
+            let instance = mount.modules.get(scope.called?);
+            let (_, bound) = instance.caller.as_ref()?.repeat.binding.as_ref()?;
+            (None, 0, bound, &instance.trace)
+        } else {
+            let declarations = &mount.modules.get(scope.module).tree.module;
+            let (item, own_steps) = item(declarations, reference).ok()?;
+            let node = mount.graph.find(scope.module, item.clone())?;
+            let result = mount.graph.result(node)?;
+            (Some(item), own_steps, &result.value, &result.trace)
+        };
 
         let names: Vec<&str> = reference
             .steps
             .iter()
             .map_while(|step| step.name())
             .collect();
-        let mut value = Some(&result.value);
+        let mut value = Some(whole);
         let mut is_secret = false;
         for name in names.iter().skip(own_steps) {
             is_secret |= value.is_some_and(|whole| whole.marks().any());
@@ -144,12 +229,16 @@ impl<'a> ChainWriter<'a> {
             item,
             value,
             is_secret,
-            is_from_provider: !result.trace.resources.is_empty(),
+            is_from_provider: !trace.resources.is_empty(),
         })
     }
 
-    fn describe(&mut self, module: ModuleId, read: &Read<'_>) {
-        let definition = self.definition_of(module, &read.item).unwrap_or_default();
+    fn describe(&mut self, scope: Scope, read: &Read<'_>) {
+        let definition = match &read.item {
+            Some(item) => self.definition_of(scope.module, item),
+            None => self.repetition_of_call(scope),
+        };
+        let definition = definition.unwrap_or_default();
         let places: Vec<String> = definition
             .spans
             .iter()
@@ -173,12 +262,27 @@ impl<'a> ChainWriter<'a> {
 
         // The operands of a secret would give it away.
         let has_secret_part = read.value.is_some_and(|value| value.all_marks().any());
-        if let Some((module, expression)) = definition.expression
+        if let Some((scope, expression)) = definition.expression
             && !read.is_secret
             && !has_secret_part
         {
-            self.explain_expression(module, expression);
+            self.explain_expression(scope, expression);
         }
+    }
+
+    /// The `for_each` or the `count` that gives an argument of a call its `each` or its `count`.
+    fn repetition_of_call(&self, scope: Scope) -> Option<Definition<'a>> {
+        let mount = self.mount;
+        let caller = mount.modules.get(scope.called?).caller.as_ref()?;
+        let (Repetition::ForEach(source) | Repetition::Count(source)) = &caller.call.repetition
+        else {
+            return None;
+        };
+        Some(Definition {
+            spans: vec![source.span],
+            is_default: false,
+            expression: Some((Scope::of(caller.module), &**source)),
+        })
     }
 
     fn definition_of(&self, module: ModuleId, item: &Item) -> Option<Definition<'a>> {
@@ -189,7 +293,7 @@ impl<'a> ChainWriter<'a> {
             ..Definition::default()
         };
         let computed = |module, expression: &'a Expression| Definition {
-            expression: Some((module, expression)),
+            expression: Some((Scope::of(module), expression)),
             ..at(expression.span)
         };
 
@@ -227,11 +331,15 @@ impl<'a> ChainWriter<'a> {
                 expression: None,
             });
         };
+        let scope = Scope {
+            module: caller.module,
+            called: Some(module),
+        };
         Some(match caller.call.arguments.get(name) {
             Some(argument) => Definition {
                 spans: vec![argument.value.span],
                 is_default: false,
-                expression: Some((caller.module, &argument.value)),
+                expression: Some((scope, &argument.value)),
             },
             None => Definition {
                 spans: vec![declared, caller.call.span],
