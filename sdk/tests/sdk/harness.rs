@@ -86,7 +86,7 @@ fn every_fault_fails_its_step() {
         ("unknown", "id is still unknown"),
         ("large", "limit of 100"),
         ("slow", "wall-clock limit"),
-        ("outside", "not in any directory that is granted"),
+        ("outside", "not in any directory that is allowed"),
         ("files", "files limit of 1;"),
         ("written", "written limit of 10 bytes"),
         ("memory", "memory limit of 256MiB"),

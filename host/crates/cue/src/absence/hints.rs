@@ -101,7 +101,8 @@ impl AbsenceSearch<'_> {
         }
 
         let name = paths::label_name(&self.eval.graph, meant);
-        for sibling in self.eval.graph.node(parent).arcs.to_vec() {
+        let siblings = self.eval.graph.node(parent).arcs.to_vec();
+        for sibling in siblings {
             let data = self.eval.graph.node(sibling);
             if data.label == meant || data.label.is_index() || data.presence != Presence::Member {
                 continue;

@@ -221,7 +221,8 @@ impl AbsenceSearch<'_> {
                     self.explain_expression(part.expr, part.env, interest)?;
                 }
                 (Role::Reference, _) => {
-                    if parts.len() == 1 || self.supplies_value(*part, value)? {
+                    let is_source = parts.len() == 1 || self.supplies_value(*part, value)?;
+                    if is_source {
                         self.explain_expression(part.expr, part.env, interest)?;
                     }
                 }
