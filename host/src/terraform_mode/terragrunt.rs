@@ -15,12 +15,17 @@ use crate::exit::Failure;
 
 const OPT_OUT_FLAG: &str = "no-dependency-fetch-output-from-state";
 const OPT_OUT_VARIABLE: &str = "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE";
+const OPT_IN_VARIABLE: &str = "TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE";
 const MAX_COMMAND_LINE: u64 = 16 << 20;
 
 pub(super) fn check(startup: &Startup) -> Result<(), Failure> {
-    // The callers are hidden on macOS and in a container, but the directory still shows a unit.
+    // The callers are hidden on macOS and in a container, but the directory or the environment
+    // still shows a unit.
     let arguments = caller_arguments();
-    if arguments.is_none() && terragrunt_unit_of(&startup.directory).is_none() {
+    let is_below_terragrunt = arguments.is_some()
+        || terragrunt_unit_of(&startup.directory).is_some()
+        || options::variable(&startup.environment, OPT_IN_VARIABLE)?;
+    if !is_below_terragrunt {
         return Ok(());
     }
 
