@@ -94,7 +94,7 @@ fn hashicorps_manifests_have_identities_and_contents() {
     root.pravo("state rm map").exits(0);
     root.pravo("plan --destroy")
         .exits(0)
-        .says(&["even objects of other projects"]);
+        .says(&["even objects of other roots"]);
     root.declare(&providers, &declare(&[NAMESPACE, gone]));
     root.apply();
     cluster.kubectl("delete -n shop configmap gone");
