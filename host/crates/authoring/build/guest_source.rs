@@ -51,7 +51,8 @@ fn sections(source: &str) -> Vec<String> {
     let is_complete = |text: &str| {
         syn::parse_file(text).is_ok_and(|file| !(file.items.is_empty() && file.attrs.is_empty()))
     };
-    let (mut sections, mut current) = (Vec::new(), String::new());
+    let mut sections = Vec::new();
+    let mut current = String::new();
     for line in source.split_inclusive('\n') {
         if !line.starts_with(char::is_whitespace) && is_complete(&current) {
             sections.push(mem::take(&mut current));

@@ -62,7 +62,9 @@ fn without_manifest(component: &[u8]) -> Result<Component, ManifestError> {
             ManifestError::Foreign
         });
     }
-    let (mut copy, mut parser, mut offset) = (Component::new(), Parser::new(0), 0);
+    let mut copy = Component::new();
+    let mut parser = Parser::new(0);
+    let mut offset = 0;
     loop {
         let cut_off = || ManifestError::Broken {
             offset,

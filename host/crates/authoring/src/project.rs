@@ -84,7 +84,6 @@ impl Project {
         let directory = directory
             .canonicalize()
             .map_err(|error| file_error("open", directory, &error))?;
-        let project_file = |language: &Language| language.toolchain().project_file();
         let here = Language::ALL
             .iter()
             .find(|language| language.toolchain().is_project(&directory))
@@ -103,7 +102,10 @@ impl Project {
                 language,
             }),
             None => {
-                let files: Vec<&str> = Language::ALL.iter().map(project_file).collect();
+                let files: Vec<&str> = Language::ALL
+                    .iter()
+                    .map(|language| language.toolchain().project_file())
+                    .collect();
                 Err(Diagnostic::error(
                     "provider.project",
                     format!("{} is not a provider's project", directory.display()),
@@ -182,10 +184,8 @@ impl Project {
         manifest: &Declaration,
         component: &[u8],
     ) -> Result<PathBuf, Diagnostic> {
-        let (path, bytes) = (
-            self.directory.join("build/provider.wasm"),
-            manifest.attach_to(component)?,
-        );
+        let path = self.directory.join("build/provider.wasm");
+        let bytes = manifest.attach_to(component)?;
         let written = path
             .parent()
             .map_or(Ok(()), fs::create_dir_all)

@@ -79,7 +79,8 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         .with_help("update what it points to, or remove the link and run this command again"));
     }
     let is_new = !directory.exists();
-    let (recorded, files) = (recorded(&directory)?, completed(sdk));
+    let recorded = recorded(&directory)?;
+    let files = completed(sdk);
     let wanted: BTreeMap<&str, String> = files
         .iter()
         .map(|file| (file.path.as_str(), hash(&file.contents)))
@@ -90,7 +91,9 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         .copied()
         .chain(recorded.keys().map(String::as_str))
     {
-        present.extend(read(&directory.join(path))?.map(|contents| (path, hash(&contents))));
+        if let Some(contents) = read(&directory.join(path))? {
+            present.insert(path, hash(&contents));
+        }
     }
     let is_edited = |(path, hash): &(&&str, &String)| {
         recorded.get(**path) != Some(hash) && wanted.get(*path) != Some(hash)
@@ -125,10 +128,12 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         .try_for_each(|path| remove(&directory, path))?;
     // The list is written last, so that an interrupted update can be repeated.
     write_files(&directory, [&checksums(&files)])?;
-    Ok(match changes {
-        _ if is_new => SdkUpdate::Created,
-        0 => SdkUpdate::Unchanged,
-        _ => SdkUpdate::Updated(changes),
+    Ok(if is_new {
+        SdkUpdate::Created
+    } else if changes == 0 {
+        SdkUpdate::Unchanged
+    } else {
+        SdkUpdate::Updated(changes)
     })
 }
 

@@ -15,7 +15,8 @@ use crate::wit;
 const RELEASES: [&str; 3] = ["v0_1", "v0_2", "v0_2_1"];
 
 pub(super) fn from_module(mut module: Vec<u8>) -> Result<Vec<u8>, Diagnostic> {
-    let (mut resolve, mut package) = (Resolve::default(), None);
+    let mut resolve = Resolve::default();
+    let mut package = None;
     for release in RELEASES {
         let mut sources = wit_parser::SourceMap::default();
         for file in wit::package(release) {

@@ -89,32 +89,33 @@ fn check<'p>(packages: &'p [GoPackage], settings: &Settings) -> Result<&'p GoPac
             .with_help(help))
     };
     let uses = |module: &str| packages.iter().any(|package| package.module.path == module);
-    match packages.iter().find(|package| package.name == "main") {
-        None => refusal(
+    let Some(main) = packages.iter().find(|package| package.name == "main") else {
+        return refusal(
             format!(
                 "there is no package main for WebAssembly in {}",
                 settings.main_package()
             ),
             "name its directory in the settings file, as in main = \"cmd/provider\"",
-        ),
-        Some(_)
-            if !packages
-                .iter()
-                .any(|package| server_protocol(package).is_some()) =>
-        {
-            refusal(
-                "this program does not serve a provider with terraform-plugin-go".to_owned(),
-                "only providers on terraform-plugin-framework or terraform-plugin-sdk/v2 can be \
-                 built. If this is one, run go mod tidy",
-            )
-        }
-        Some(_) if !uses(MESSAGEPACK) => refusal(
+        );
+    };
+    if !packages
+        .iter()
+        .any(|package| server_protocol(package).is_some())
+    {
+        return refusal(
+            "this program does not serve a provider with terraform-plugin-go".to_owned(),
+            "only providers on terraform-plugin-framework or terraform-plugin-sdk/v2 can be \
+             built. If this is one, run go mod tidy",
+        );
+    }
+    if !uses(MESSAGEPACK) {
+        return refusal(
             "the provider's version of terraform-plugin-go is older than 0.15".to_owned(),
             "update its SDK, for example with go get \
              github.com/hashicorp/terraform-plugin-sdk/v2@latest",
-        ),
-        Some(main) => Ok(main),
+        );
     }
+    Ok(main)
 }
 
 /// The protocol version, if this is the package that serves it over gRPC.

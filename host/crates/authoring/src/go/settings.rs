@@ -88,7 +88,7 @@ impl Settings {
                 .iter()
                 .map(move |former| format!("{former}:{current}"))
         });
-        Vec::from_iter(pairs).join(",")
+        pairs.collect::<Vec<_>>().join(",")
     }
 
     /// The main package as an argument for `go`, which would otherwise take it for an import path

@@ -36,22 +36,20 @@ pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagn
 }
 
 fn rename_originals(source: &str, shim: &str) -> String {
-    shim.lines()
-        .filter_map(declaration)
-        .filter(|(_, name)| *name != "init")
-        .fold(source.to_owned(), |source, (start, name)| {
-            let mut letters = name.chars();
-            let capitalised: String = letters
-                .next()
-                .map(|first| first.to_ascii_uppercase())
-                .into_iter()
-                .chain(letters)
-                .collect();
-            source.replace(
-                &format!("\n{start}{name}("),
-                &format!("\n{start}original{capitalised}("),
-            )
-        })
+    let mut source = source.to_owned();
+    for (start, name) in shim.lines().filter_map(declaration) {
+        if name == "init" {
+            continue;
+        }
+        let mut letters = name.chars();
+        let first = letters.next().map(|first| first.to_ascii_uppercase());
+        let capitalised: String = first.into_iter().chain(letters).collect();
+        source = source.replace(
+            &format!("\n{start}{name}("),
+            &format!("\n{start}original{capitalised}("),
+        );
+    }
+    source
 }
 
 /// Splits the first line of a function into what precedes its name, including a receiver, and the

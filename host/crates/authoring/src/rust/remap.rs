@@ -51,7 +51,8 @@ pub(super) fn arguments(
 /// not installed.
 fn standard_library(rustc: impl Fn() -> Command) -> Option<(PathBuf, String)> {
     let ask = |argument| String::from_utf8(rustc().arg(argument).output().ok()?.stdout).ok();
-    let (sysroot, version) = (ask("--print=sysroot")?, ask("-vV")?);
+    let sysroot = ask("--print=sysroot")?;
+    let version = ask("-vV")?;
     let commit = version
         .lines()
         .find_map(|line| line.strip_prefix("commit-hash: "))?;

@@ -28,10 +28,8 @@ pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
         .map(|file| file.moved_into("sdk/wit"))
         .collect();
     for directory in CRATES {
-        let (path, source) = (
-            format!("{directory}/Cargo.toml"),
-            format!("{directory}/src"),
-        );
+        let path = format!("{directory}/Cargo.toml");
+        let source = format!("{directory}/src");
         let standalone = manifest(&path)
             .and_then(|manifest| standalone(manifest, &workspace, directory))
             .ok_or_else(|| broken(&path))?;
