@@ -67,6 +67,7 @@ fn attributed_item(input: ParseStream<'_>) -> syn::Result<(Vec<Attribute>, Item)
     Ok((input.call(Attribute::parse_outer)?, input.parse()?))
 }
 
+/// Whether `attribute` is a `cfg` with one of the [`DISABLED`] conditions.
 fn disables(attribute: &Attribute) -> bool {
     attribute.meta.require_list().is_ok_and(|list| {
         list.path.is_ident("cfg") && DISABLED.contains(&list.tokens.to_string().as_str())

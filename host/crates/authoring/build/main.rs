@@ -39,6 +39,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .ancestors()
         .nth(3)
         .ok_or("the crate is not in pravo's repository")?;
+
     let mut files = Files::new();
     for path in EMBEDDED {
         embed(repository.join(path), &mut files)?;
@@ -47,6 +48,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         embed(directory.join("Cargo.toml"), &mut files)?;
         embed(directory.join("src"), &mut files)?;
     }
+
     let mut list = String::from("&[\n");
     for (path, contents) in guest_source::select(files)? {
         let path = path.strip_prefix(repository)?;
@@ -58,12 +60,14 @@ fn main() -> Result<(), Box<dyn Error>> {
     )?)
 }
 
+/// Adds the file or directory at `path` to `files`, and tells cargo to watch it for changes.
 fn embed(path: PathBuf, files: &mut Files) -> io::Result<()> {
     println!("cargo::rerun-if-changed={}", path.display());
     collect(path, files)
 }
 
-/// Follows symbolic links, so that a project gets plain files.
+/// Reads the file at `path`, or the files below it, into `files`. Follows symbolic links, so that a
+/// project gets plain files.
 fn collect(path: PathBuf, files: &mut Files) -> io::Result<()> {
     if !path.is_dir() {
         let contents = fs::read(&path)?;

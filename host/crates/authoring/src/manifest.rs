@@ -31,6 +31,8 @@ pub fn attach_manifest(component: &[u8], json: &str) -> Result<Vec<u8>, Diagnost
 }
 
 impl Declaration {
+    /// Returns a copy of `component` with this manifest in a custom section, in place of any
+    /// earlier one.
     pub(crate) fn attach_to(&self, component: &[u8]) -> Result<Vec<u8>, Diagnostic> {
         let mut attached = without_manifest(component).map_err(|error| unsuitable(&error))?;
         let json = serde_json::to_vec(self).map_err(|error| invalid(&error))?;
@@ -39,6 +41,8 @@ impl Declaration {
             data: json.into(),
         });
         let bytes = attached.finish();
+
+        // Validate the result with the same reader that the host uses.
         match Manifest::read_within(&bytes, usize::MAX) {
             Ok(_) => Ok(bytes),
             Err(ManifestError::Unreadable(reason)) => Err(invalid(&reason)),
@@ -78,6 +82,7 @@ fn without_manifest(component: &[u8]) -> Result<Component, ManifestError> {
         let Chunk::Parsed { payload, consumed } = parsed else {
             return Err(cut_off());
         };
+
         match (&payload, payload.as_section()) {
             (Payload::End(_), _) => return Ok(copy),
             (_, None) => offset += consumed,

@@ -84,6 +84,7 @@ impl Project {
         let directory = directory
             .canonicalize()
             .map_err(|error| file_error("open", directory, &error))?;
+
         let here = Language::ALL
             .iter()
             .find(|language| language.toolchain().is_project(&directory))
@@ -95,6 +96,7 @@ impl Project {
                 .find(|above| Language::Rust.toolchain().is_project(above))
                 .map(|above| (Language::Rust, above))
         };
+
         match here.or_else(above) {
             Some((language, found)) => Ok(Self {
                 directory: found.to_owned(),
@@ -233,6 +235,8 @@ impl Tool {
     }
 }
 
+/// Creates `directory`, which must not exist yet, with `files` in it. Removes the directory again
+/// if a file cannot be written.
 pub(crate) fn create_directory(directory: &Path, files: &[File]) -> Result<(), Diagnostic> {
     fs::create_dir(directory).map_err(|error| file_error("create", directory, &error))?;
     // The directory did not exist before, so nothing of the user's is removed.

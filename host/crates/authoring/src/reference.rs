@@ -58,6 +58,8 @@ pub(crate) fn readme(package: &Package, pages: &[Page]) -> File {
     File::new("README.md", text)
 }
 
+/// Replaces each relative Markdown link in `text` with its label and the target's path, unless the
+/// target is among the `copied` pages. `page` is the path of `text` in the repository.
 fn without_dead_links(text: &str, page: &str, copied: &[Page]) -> String {
     // Each piece has at most one link, at its end.
     let unlinked = |piece: &str| {

@@ -57,7 +57,8 @@ pub(crate) fn exists(project: &Path) -> bool {
     project.join(DIRECTORY).join(CHECKSUMS).is_file()
 }
 
-/// Whether the project has a copy that was written with other files than these. Edits do not count.
+/// Whether the project has a copy whose recorded hashes differ from those of the files in `sdk`.
+/// The author's edits do not count.
 pub(crate) fn is_outdated(project: &Path, sdk: &[File]) -> bool {
     exists(project)
         && recorded(&project.join(DIRECTORY)).is_ok_and(|recorded| {
@@ -66,6 +67,8 @@ pub(crate) fn is_outdated(project: &Path, sdk: &[File]) -> bool {
         })
 }
 
+/// Makes the project's copy equal to `sdk`. Changes nothing if the author has edited the copy,
+/// unless `force` is set.
 pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkUpdate, Diagnostic> {
     let directory = project.join(DIRECTORY);
     if directory.is_symlink() {
@@ -78,6 +81,8 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         )
         .with_help("update what it points to, or remove the link and run this command again"));
     }
+
+    // Compare three hashes for each file: as pravo wrote it, as it should be, and as it is now.
     let is_new = !directory.exists();
     let recorded = recorded(&directory)?;
     let files = completed(sdk);
@@ -95,6 +100,8 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
             present.insert(path, hash(&contents));
         }
     }
+
+    // A file that is already as it should be loses nothing, so it does not count as edited.
     let is_edited = |(path, hash): &(&&str, &String)| {
         recorded.get(**path) != Some(hash) && wanted.get(*path) != Some(hash)
     };
@@ -122,12 +129,14 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         .map(|path| directory.join(path))
         .collect();
     let changes = outdated.len() + obsolete.len();
+
     write_files(&directory, outdated)?;
     obsolete
         .iter()
         .try_for_each(|path| remove(&directory, path))?;
     // The list is written last, so that an interrupted update can be repeated.
     write_files(&directory, [&checksums(&files)])?;
+
     Ok(if is_new {
         SdkUpdate::Created
     } else if changes == 0 {
@@ -166,7 +175,8 @@ fn checksums(files: &[File]) -> File {
     )
 }
 
-/// Line endings do not count, because Git may convert them.
+/// Returns the SHA-256 of a text file in hex. Line endings do not count, because Git may convert
+/// them.
 fn hash(contents: &[u8]) -> String {
     ContentHash::of(
         String::from_utf8_lossy(contents)
@@ -176,7 +186,7 @@ fn hash(contents: &[u8]) -> String {
     .hex()
 }
 
-/// The hash that each file had when pravo wrote it.
+/// Reads the hash that each file had when pravo wrote it, by the file's path within `directory`.
 fn recorded(directory: &Path) -> Result<BTreeMap<String, String>, Diagnostic> {
     let path = directory.join(CHECKSUMS);
     let text = pravo_files::decode_text(read(&path)?.unwrap_or_default())
@@ -203,6 +213,8 @@ fn recorded(directory: &Path) -> Result<BTreeMap<String, String>, Diagnostic> {
         .collect()
 }
 
+/// Whether the path `file` stays below `directory`: it is relative, has no `..`, and passes through
+/// no symbolic link.
 fn stays_inside(directory: &Path, file: &Path) -> bool {
     file.components()
         .all(|step| matches!(step, Component::Normal(_)))

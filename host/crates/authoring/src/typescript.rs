@@ -101,6 +101,8 @@ fn run_tests(project: &Project) -> Result<(), Diagnostic> {
     NPM.run(project.command("npm").arg("test")).map(drop)
 }
 
+/// Runs the SDK's build script, attaches the manifest to its output, and returns the component's
+/// path.
 fn compile(
     project: &Project,
     declaration: &Declaration,
@@ -119,8 +121,8 @@ fn compile(
     )
 }
 
-/// The script of the SDK that the project depends on. npm links a copy to the place of the package,
-/// unless the project is in a workspace.
+/// Finds the build script of the SDK that the project depends on. npm links the project's copy into
+/// `node_modules`, unless the project is in a workspace.
 fn build_script(project: &Project) -> Result<PathBuf, Diagnostic> {
     [PACKAGE, sdk_copy::DIRECTORY]
         .into_iter()
@@ -153,6 +155,7 @@ fn prepare(project: &Project) -> Result<(Declaration, PathBuf), Diagnostic> {
     Ok((declaration, build_script(project)?))
 }
 
+/// Reads the provider's manifest from the `package.json` at `path`.
 fn declaration(path: &Path) -> Result<Declaration, Diagnostic> {
     #[derive(Deserialize)]
     struct PackageJson {

@@ -14,6 +14,8 @@ use crate::wit;
 /// The release of the world that `sdk/go` is written against, after those that it includes.
 const RELEASES: [&str; 3] = ["v0_1", "v0_2", "v0_2_1"];
 
+/// Wraps a core module in a component that implements the provider world, with an adapter for WASI
+/// preview 1.
 pub(super) fn from_module(mut module: Vec<u8>) -> Result<Vec<u8>, Diagnostic> {
     let mut resolve = Resolve::default();
     let mut package = None;
@@ -31,6 +33,7 @@ pub(super) fn from_module(mut module: Vec<u8>) -> Result<Vec<u8>, Diagnostic> {
     let world = resolve
         .select_world(package.as_slice(), Some("provider-world"))
         .map_err(failure)?;
+
     wit_component::embed_component_metadata(&mut module, &resolve, world, StringEncoding::UTF8)
         .map_err(failure)?;
     let encoder = ComponentEncoder::default()

@@ -65,6 +65,8 @@ pub(super) struct Module {
 }
 
 impl<'p> Installation<'p> {
+    /// Asks `go env` for the project's toolchain and module, and checks that they can build a
+    /// component. May create a link to the toolchain in `scratch`.
     pub(super) fn find(project: &'p Project, scratch: &Path) -> Result<Self, Diagnostic> {
         let mut command = project.command("go");
         command
@@ -73,6 +75,7 @@ impl<'p> Installation<'p> {
         let found: Variables = json_output(&mut command)?
             .pop()
             .ok_or_else(|| unreadable(&"it is empty"))?;
+
         if minor_version(&found.goversion).is_some_and(|minor| minor < OLDEST) {
             return Err(Diagnostic::error(
                 "provider.go",
@@ -87,6 +90,7 @@ impl<'p> Installation<'p> {
             )
             .with_help("put the settings file into the provider's module, next to go.mod"));
         }
+
         let mut root = found.goroot;
         // Go refuses overlays in its module cache, which is where it keeps a toolchain that it has
         // downloaded.
@@ -141,6 +145,7 @@ impl<'p> Installation<'p> {
     }
 }
 
+/// Runs a `go` command that prints a sequence of JSON values, and parses them.
 fn json_output<T: DeserializeOwned>(command: &mut Command) -> Result<Vec<T>, Diagnostic> {
     let output = GO.run(command.stdout(Stdio::piped()))?;
     serde_json::Deserializer::from_slice(&output)
@@ -157,7 +162,7 @@ fn unreadable(reason: &dyn std::fmt::Display) -> Diagnostic {
     .with_help(GO.if_missing)
 }
 
-/// 24 for `go1.24.3` and `go1.24rc1`.
+/// Extracts the minor version: 24 for `go1.24.3` and `go1.24rc1`.
 fn minor_version(version: &str) -> Option<u32> {
     version
         .split_once("go1.")?

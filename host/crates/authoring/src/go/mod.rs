@@ -107,6 +107,7 @@ fn compile(project: &Project, settings: &Settings, scratch: &Path) -> Result<Vec
          {ADAPTER}/component.concurrent={concurrent} -X {ADAPTER}/component.formerNames={}",
         settings.former_names()
     );
+
     let mut command = go.command("build", settings);
     command.args(overlay::prepare(&go, settings, scratch)?);
     command.args([

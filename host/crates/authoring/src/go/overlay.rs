@@ -29,7 +29,8 @@ const MESSAGEPACK: &str = "github.com/vmihailenco/msgpack/v5";
 /// The directory of the replacements, in the project's module.
 const MODULES: &str = ".pravo-modules";
 
-/// Prepares the build in `scratch`, and returns the flags for `go build`.
+/// Writes the overlay and a modified `go.mod` to `scratch`, and returns the flags that make `go
+/// build` use them.
 pub(super) fn prepare(
     go: &Installation<'_>,
     settings: &Settings,
@@ -55,6 +56,8 @@ pub(super) fn prepare(
     overlay.add_module(ADAPTER, adapter())?;
     overlay.add_module(GO_PLUGIN, embedded::below("sdk/go/_overlay/go-plugin"))?;
     overlay.add_plugin_go(&packages)?;
+
+    // Patch the standard packages that have a shim.
     for package in &packages {
         if let Some((_, shim)) = standard
             .iter()
@@ -65,6 +68,7 @@ pub(super) fn prepare(
                 .try_for_each(|file| overlay.write(package.dir.join(&file.path), file))?;
         }
     }
+
     // The adapter's module names no version of Go, which the provider's module would have to match.
     let language = format!("-gcflags={ADAPTER}/...=-lang=go1.24");
     Ok(vec![
@@ -83,12 +87,14 @@ fn check<'p>(packages: &'p [GoPackage], settings: &Settings) -> Result<&'p GoPac
         .iter()
         .find_map(|package| package.error.as_ref())
         .map_or("", |error| &error.message);
+
     let refusal = |summary: String, help: &str| {
         Err(Diagnostic::error("provider.go", summary)
             .with_detail(cause)
             .with_help(help))
     };
     let uses = |module: &str| packages.iter().any(|package| package.module.path == module);
+
     let Some(main) = packages.iter().find(|package| package.name == "main") else {
         return refusal(
             format!(
@@ -118,19 +124,21 @@ fn check<'p>(packages: &'p [GoPackage], settings: &Settings) -> Result<&'p GoPac
     Ok(main)
 }
 
-/// The protocol version, if this is the package that serves it over gRPC.
+/// Returns 5 or 6 if `package` is terraform-plugin-go's gRPC server for that protocol version.
 fn server_protocol(package: &GoPackage) -> Option<u8> {
     [5, 6].into_iter().find(|version| {
         package.import_path == format!("{PLUGIN_GO}/tfprotov{version}/tf{version}server")
     })
 }
 
+/// The source files of the Go module [`ADAPTER`].
 fn adapter() -> impl Iterator<Item = File> {
     let is_compiled =
         |file: &File| file.path.starts_with("component/") || file.path.starts_with("internal/");
     embedded::below("sdk/go").filter(is_compiled)
 }
 
+/// The contents of the file that `go build -overlay` reads.
 struct Overlay<'s> {
     modules: PathBuf,
     scratch: &'s Path,
@@ -139,6 +147,7 @@ struct Overlay<'s> {
 }
 
 impl Overlay<'_> {
+    /// Stores `file` in the scratch directory, and makes the compiler see it at `path`.
     fn write(&mut self, path: PathBuf, file: &File) -> Result<(), Diagnostic> {
         let directory = self.scratch.join(self.files.len().to_string());
         write_files(&directory, [file])?;
@@ -189,6 +198,7 @@ impl Overlay<'_> {
         Ok(())
     }
 
+    /// Writes the overlay as JSON, and returns the path of that file.
     fn save(self) -> Result<PathBuf, Diagnostic> {
         let path = self.scratch.join("overlay.json");
         let json = serde_json::to_vec(&BTreeMap::from([("Replace", self.files)]))

@@ -60,8 +60,8 @@ impl Settings {
         }
     }
 
-    /// The manifest is checked again when it is attached, but a mistake should not have to wait for
-    /// the compiler.
+    /// Parses and validates the settings. The manifest is checked again when it is attached, but a
+    /// mistake should not have to wait for the compiler.
     fn parse(text: &str) -> Result<Self, String> {
         let settings: Self =
             toml::from_str(text).map_err(|error| error.to_string().trim_end().to_owned())?;
@@ -97,7 +97,8 @@ impl Settings {
         format!("./{}", self.main)
     }
 
-    /// Go's runtime seeds itself and schedules by the clock, so every provider needs both.
+    /// Converts the settings to a manifest. Go's runtime seeds itself and schedules by the clock,
+    /// so every provider needs randomness and the clock.
     pub(super) fn declaration(self) -> Declaration {
         let needs = Needs {
             clock: true,

@@ -35,6 +35,8 @@ pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagn
     Ok(files)
 }
 
+/// Renames each function of `source` that `shim` also declares: `open` becomes `originalOpen`. Go
+/// allows several `init` functions, so those keep their name.
 fn rename_originals(source: &str, shim: &str) -> String {
     let mut source = source.to_owned();
     for (start, name) in shim.lines().filter_map(declaration) {

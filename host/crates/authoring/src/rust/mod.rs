@@ -79,24 +79,29 @@ impl Toolchain for Rust {
     }
 }
 
+/// Builds the project with a cargo profile, and returns the path of the component. The machine's
+/// own paths are kept out of the component.
 fn build(project: &Project, profile: &str) -> Result<PathBuf, Diagnostic> {
     let environment = &project.environment;
     let cargo_home = environment
         .path("CARGO_HOME")
         .map(Path::to_owned)
         .or_else(|| Some(environment.home()?.join(".cargo")));
+
     // The directories of the dependencies have to exist before they can be renamed.
     CARGO.run(
         project
             .command("cargo")
             .args(["fetch", "--target", "wasm32-wasip2"]),
     )?;
+
     // cargo already gives the compiler relative paths for the project's own files.
     let remapping = remap::arguments(
         &[(&target_directory(project)?, "/target")],
         cargo_home,
         || project.command("rustc"),
     );
+
     // The variable selects a different cargo, for systems on which rustup cannot install the
     // target.
     let mut command = project.command(
@@ -119,6 +124,7 @@ fn build(project: &Project, profile: &str) -> Result<PathBuf, Diagnostic> {
         // The variable overrides the profile, and an incremental build is not reproducible.
         command.env("CARGO_INCREMENTAL", "0");
     }
+
     artifact(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
         Diagnostic::error("provider.build", "the crate does not produce a component")
             .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
@@ -151,6 +157,7 @@ fn token_variable(provider: &str) -> String {
     format!("{}_TOKEN", name.to_uppercase().replace('-', "_"))
 }
 
+/// Asks cargo where the project's build output goes.
 fn target_directory(project: &Project) -> Result<PathBuf, Diagnostic> {
     #[derive(Deserialize)]
     struct Metadata {

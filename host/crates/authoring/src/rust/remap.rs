@@ -62,7 +62,7 @@ fn standard_library(rustc: impl Fn() -> Command) -> Option<(PathBuf, String)> {
     ))
 }
 
-/// A TOML string.
+/// Quotes `text` as a TOML string.
 fn quoted(text: &str) -> String {
     format!("\"{}\"", text.replace('\\', "\\\\").replace('"', "\\\""))
 }

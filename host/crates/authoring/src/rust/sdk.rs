@@ -12,6 +12,7 @@ use crate::wit;
 /// The SDK and the crates that it is built from.
 const CRATES: [&str; 3] = ["sdk", "sdk/macros", "host/crates/model"];
 
+/// Returns the files of the Rust SDK's copy: the WIT files, and each crate's manifest and sources.
 pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
     let broken = |path: &str| {
         Diagnostic::error(
@@ -69,7 +70,8 @@ fn standalone(mut manifest: Table, workspace: &Value, directory: &str) -> Option
     Some(manifest)
 }
 
-/// Only the host's code uses them. The features stay declared, because `cfg` attributes name them.
+/// Removes the optional dependencies, which only the host's code uses, and empties the features.
+/// The features stay declared, because `cfg` attributes name them.
 fn remove_optional_dependencies(manifest: &mut Table) -> Option<()> {
     let features = manifest.get_mut("features").and_then(Value::as_table_mut);
     for (_, enabled) in features.into_iter().flatten() {
@@ -82,6 +84,8 @@ fn remove_optional_dependencies(manifest: &mut Table) -> Option<()> {
     Some(())
 }
 
+/// Replaces `workspace = true` in the dependencies of `section` with the workspace's entry. Paths
+/// become relative to `directory`, which is the crate's place in the repository.
 fn inherit_dependencies(section: &mut Table, workspace: &Value, directory: &str) -> Option<()> {
     let dependencies = section
         .get_mut("dependencies")
