@@ -6,13 +6,13 @@ static FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/embedded.rs
 
 /// A file to be written into a project.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(crate) struct File {
+pub(crate) struct ProjectFile {
     /// A relative path, separated by `/`.
     pub(crate) path: String,
     pub(crate) contents: Cow<'static, [u8]>,
 }
 
-impl File {
+impl ProjectFile {
     pub(crate) fn new(path: impl Into<String>, text: impl Into<String>) -> Self {
         Self {
             path: path.into(),
@@ -34,10 +34,10 @@ impl File {
 }
 
 /// The files below a directory of the repository, with paths relative to that directory.
-pub(crate) fn below(directory: &str) -> impl Iterator<Item = File> {
+pub(crate) fn below(directory: &str) -> impl Iterator<Item = ProjectFile> {
     FILES.iter().filter_map(move |(path, contents)| {
         let path = path.strip_prefix(directory)?.strip_prefix('/')?;
-        Some(File {
+        Some(ProjectFile {
             path: path.to_owned(),
             contents: Cow::Borrowed(contents),
         })
@@ -45,11 +45,11 @@ pub(crate) fn below(directory: &str) -> impl Iterator<Item = File> {
 }
 
 /// One file, with its path in the repository.
-pub(crate) fn file(path: &str) -> Option<File> {
+pub(crate) fn file(path: &str) -> Option<ProjectFile> {
     FILES
         .iter()
         .find(|(found, _)| *found == path)
-        .map(|(_, contents)| File {
+        .map(|(_, contents)| ProjectFile {
             path: path.to_owned(),
             contents: Cow::Borrowed(contents),
         })

@@ -9,9 +9,9 @@ use pravo_diag::Diagnostic;
 use pravo_registry::Package;
 
 use crate::Project;
-use crate::embedded::File;
+use crate::embedded::ProjectFile;
 use crate::go::Go;
-use crate::reference::Page;
+use crate::reference::ReferencePage;
 use crate::rust::Rust;
 use crate::typescript::TypeScript;
 
@@ -25,14 +25,14 @@ pub(crate) trait Toolchain {
     }
 
     /// The files of a new project. They belong to its author from then on.
-    fn template(&self, package: &Package) -> Vec<File>;
+    fn template(&self, package: &Package) -> Vec<ProjectFile>;
 
     /// The files of the SDK, relative to the project's copy of it. There are none if projects need
     /// no copy.
-    fn sdk(&self) -> Result<Vec<File>, Diagnostic>;
+    fn sdk(&self) -> Result<Vec<ProjectFile>, Diagnostic>;
 
     /// The SDK's reference, followed by the pages outside the manual that it links to.
-    fn reference(&self) -> &'static [Page];
+    fn reference(&self) -> &'static [ReferencePage];
 
     /// Runs the project's own tests.
     fn test(&self, project: &Project) -> Result<(), Diagnostic>;

@@ -9,7 +9,7 @@ use pravo_diag::{Diagnostic, reason};
 use pravo_files::Environment;
 use pravo_registry::Package;
 
-use crate::embedded::File;
+use crate::embedded::ProjectFile;
 use crate::language::Language;
 use crate::manifest::Declaration;
 use crate::reference;
@@ -205,7 +205,7 @@ impl Project {
 }
 
 /// A program that builds or tests a project.
-pub(crate) struct Tool {
+pub(crate) struct BuildTool {
     pub(crate) name: &'static str,
     /// What to do if it cannot be started.
     pub(crate) if_missing: &'static str,
@@ -213,7 +213,7 @@ pub(crate) struct Tool {
     pub(crate) if_failed: &'static str,
 }
 
-impl Tool {
+impl BuildTool {
     /// Runs a command of this tool, and returns its standard output if that is piped.
     pub(crate) fn run(&self, command: &mut Command) -> Result<Vec<u8>, Diagnostic> {
         let Self {
@@ -237,7 +237,7 @@ impl Tool {
 
 /// Creates `directory`, which must not exist yet, with `files` in it. Removes the directory again
 /// if a file cannot be written.
-pub(crate) fn create_directory(directory: &Path, files: &[File]) -> Result<(), Diagnostic> {
+pub(crate) fn create_directory(directory: &Path, files: &[ProjectFile]) -> Result<(), Diagnostic> {
     fs::create_dir(directory).map_err(|error| file_error("create", directory, &error))?;
     // The directory did not exist before, so nothing of the user's is removed.
     write_files(directory, files).inspect_err(|_| drop(fs::remove_dir_all(directory)))
@@ -245,7 +245,7 @@ pub(crate) fn create_directory(directory: &Path, files: &[File]) -> Result<(), D
 
 pub(crate) fn write_files<'f>(
     directory: &Path,
-    files: impl IntoIterator<Item = &'f File>,
+    files: impl IntoIterator<Item = &'f ProjectFile>,
 ) -> Result<(), Diagnostic> {
     for file in files {
         let path = directory.join(&file.path);

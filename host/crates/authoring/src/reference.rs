@@ -6,28 +6,28 @@
 
 use pravo_registry::Package;
 
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::sdk_copy::DIRECTORY;
 
 /// A page of the repository that the binary carries.
-pub(crate) struct Page {
+pub(crate) struct ReferencePage {
     title: &'static str,
     path: &'static str,
 }
 
-pub(crate) const RUST: Page = Page {
+pub(crate) const RUST: ReferencePage = ReferencePage {
     title: "The Rust SDK",
     path: "sdk/README.md",
 };
-pub(crate) const GO: Page = Page {
+pub(crate) const GO: ReferencePage = ReferencePage {
     title: "Providers in Go",
     path: "sdk/go/README.md",
 };
-pub(crate) const TYPESCRIPT: Page = Page {
+pub(crate) const TYPESCRIPT: ReferencePage = ReferencePage {
     title: "Providers in TypeScript",
     path: "sdk/typescript/README.md",
 };
-pub(crate) const PROTOCOL: Page = Page {
+pub(crate) const PROTOCOL: ReferencePage = ReferencePage {
     title: "The manifest and the component protocol",
     path: "wit/README.md",
 };
@@ -36,31 +36,34 @@ const NOTE: &str = "> Paths in parentheses name files of pravo's source code. Th
                     its manual,\n> which pravo's packages install in `share/doc/pravo`.";
 
 /// The pages, relative to the project's copy of the SDK.
-pub(crate) fn files(pages: &[Page]) -> impl Iterator<Item = File> {
+pub(crate) fn files(pages: &[ReferencePage]) -> impl Iterator<Item = ProjectFile> {
     pages.iter().filter_map(|page| {
         let text = without_dead_links(&embedded::file(page.path)?.text(), page.path, pages);
         let (title, body) = text.split_once('\n')?;
-        Some(File::new(page.path, format!("{title}\n\n{NOTE}\n{body}")))
+        Some(ProjectFile::new(
+            page.path,
+            format!("{title}\n\n{NOTE}\n{body}"),
+        ))
     })
 }
 
 /// The README of a new project, which leads to the pages.
-pub(crate) fn readme(package: &Package, pages: &[Page]) -> File {
+pub(crate) fn readme(package: &Package, pages: &[ReferencePage]) -> ProjectFile {
     let links: String = pages
         .iter()
-        .map(|Page { title, path }| format!("- [{title}]({DIRECTORY}/{path})\n"))
+        .map(|ReferencePage { title, path }| format!("- [{title}]({DIRECTORY}/{path})\n"))
         .collect();
     let text = format!(
         "# {}\n\nA provider for pravo. Test it with `pravo provider test`, and build it with \
          `pravo provider build`.\n\n## Reference\n\n{links}",
         package.short()
     );
-    File::new("README.md", text)
+    ProjectFile::new("README.md", text)
 }
 
 /// Replaces each relative Markdown link in `text` with its label and the target's path, unless the
 /// target is among the `copied` pages. `page` is the path of `text` in the repository.
-fn without_dead_links(text: &str, page: &str, copied: &[Page]) -> String {
+fn without_dead_links(text: &str, page: &str, copied: &[ReferencePage]) -> String {
     // Each piece has at most one link, at its end.
     let unlinked = |piece: &str| {
         let (start, target) = piece.strip_suffix(')')?.rsplit_once("](")?;

@@ -11,7 +11,7 @@ use std::{fs, io};
 use pravo_diag::Diagnostic;
 use pravo_registry::ContentHash;
 
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::project::{file_error, write_files};
 
 /// The directory of the copy, in the project.
@@ -43,8 +43,8 @@ pub enum SdkUpdate {
 }
 
 /// The files of a new copy, relative to the project.
-pub(crate) fn files(sdk: Vec<File>) -> Vec<File> {
-    let files = completed(sdk);
+pub(crate) fn files(sdk: Vec<ProjectFile>) -> Vec<ProjectFile> {
+    let files = with_common_files(sdk);
     let checksums = checksums(&files);
     files
         .into_iter()
@@ -59,9 +59,9 @@ pub(crate) fn exists(project: &Path) -> bool {
 
 /// Whether the project has a copy whose recorded hashes differ from those of the files in `sdk`.
 /// The author's edits do not count.
-pub(crate) fn is_outdated(project: &Path, sdk: &[File]) -> bool {
+pub(crate) fn is_outdated(project: &Path, sdk: &[ProjectFile]) -> bool {
     exists(project)
-        && recorded(&project.join(DIRECTORY)).is_ok_and(|recorded| {
+        && recorded_hashes(&project.join(DIRECTORY)).is_ok_and(|recorded| {
             sdk.iter()
                 .any(|file| recorded.get(&file.path) != Some(&hash(&file.contents)))
         })
@@ -69,7 +69,11 @@ pub(crate) fn is_outdated(project: &Path, sdk: &[File]) -> bool {
 
 /// Makes the project's copy equal to `sdk`. Changes nothing if the author has edited the copy,
 /// unless `force` is set.
-pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkUpdate, Diagnostic> {
+pub(crate) fn update(
+    project: &Path,
+    sdk: Vec<ProjectFile>,
+    force: bool,
+) -> Result<SdkUpdate, Diagnostic> {
     let directory = project.join(DIRECTORY);
     if directory.is_symlink() {
         return Err(Diagnostic::error(
@@ -84,8 +88,8 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
 
     // Compare three hashes for each file: as pravo wrote it, as it should be, and as it is now.
     let is_new = !directory.exists();
-    let recorded = recorded(&directory)?;
-    let files = completed(sdk);
+    let recorded = recorded_hashes(&directory)?;
+    let files = with_common_files(sdk);
     let wanted: BTreeMap<&str, String> = files
         .iter()
         .map(|file| (file.path.as_str(), hash(&file.contents)))
@@ -119,7 +123,7 @@ pub(crate) fn update(project: &Path, sdk: Vec<File>, force: bool) -> Result<SdkU
         .with_help("nothing was changed; --force discards these edits"));
     }
 
-    let outdated: Vec<&File> = files
+    let outdated: Vec<&ProjectFile> = files
         .iter()
         .filter(|file| present.get(file.path.as_str()) != wanted.get(file.path.as_str()))
         .collect();
@@ -158,15 +162,15 @@ fn remove(copy: &Path, file: &Path) -> Result<(), Diagnostic> {
 }
 
 /// Adds the files that every copy has.
-fn completed(mut files: Vec<File>) -> Vec<File> {
+fn with_common_files(mut files: Vec<ProjectFile>) -> Vec<ProjectFile> {
     files.extend(embedded::file("LICENSE"));
-    files.push(File::new("README.txt", README));
+    files.push(ProjectFile::new("README.txt", README));
     files.sort_by(|one, other| one.path.cmp(&other.path));
     files
 }
 
-fn checksums(files: &[File]) -> File {
-    File::new(
+fn checksums(files: &[ProjectFile]) -> ProjectFile {
+    ProjectFile::new(
         CHECKSUMS,
         files
             .iter()
@@ -187,7 +191,7 @@ fn hash(contents: &[u8]) -> String {
 }
 
 /// Reads the hash that each file had when pravo wrote it, by the file's path within `directory`.
-fn recorded(directory: &Path) -> Result<BTreeMap<String, String>, Diagnostic> {
+fn recorded_hashes(directory: &Path) -> Result<BTreeMap<String, String>, Diagnostic> {
     let path = directory.join(CHECKSUMS);
     let text = pravo_files::decode_text(read(&path)?.unwrap_or_default())
         .map_err(|error| file_error("read", &path, &error))?;
@@ -235,10 +239,10 @@ fn read(path: &Path) -> Result<Option<Vec<u8>>, Diagnostic> {
 mod tests {
     use super::*;
 
-    fn sdk(files: &[(&str, &str)]) -> Vec<File> {
+    fn sdk(files: &[(&str, &str)]) -> Vec<ProjectFile> {
         files
             .iter()
-            .map(|(path, text)| File::new(*path, *text))
+            .map(|(path, text)| ProjectFile::new(*path, *text))
             .collect()
     }
 
@@ -256,7 +260,7 @@ mod tests {
         project
     }
 
-    fn newer() -> Vec<File> {
+    fn newer() -> Vec<ProjectFile> {
         sdk(&[
             ("src/kept", "a\n"),
             ("src/changed", "B\n"),

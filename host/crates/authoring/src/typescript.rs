@@ -9,11 +9,11 @@ use pravo_model::capability::Needs;
 use pravo_registry::Package;
 use serde::Deserialize;
 
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::language::Toolchain;
 use crate::manifest::Declaration;
-use crate::project::{Project, Tool, file_error};
-use crate::reference::{self, Page};
+use crate::project::{BuildTool, Project, file_error};
+use crate::reference::{self, ReferencePage};
 use crate::{sdk_copy, wit};
 
 const PROJECT_FILE: &str = "package.json";
@@ -30,12 +30,12 @@ const SNAPSHOT: &str = "build/snapshot.wasm";
 const PACKAGE: &str = "node_modules/@pravo/sdk";
 
 const INSTALL_NODE: &str = "install Node.js 20 or later, with npm, from https://nodejs.org";
-const NPM: Tool = Tool {
+const NPM: BuildTool = BuildTool {
     name: "npm",
     if_missing: INSTALL_NODE,
     if_failed: "see the output above",
 };
-const NODE: Tool = Tool {
+const NODE: BuildTool = BuildTool {
     name: "node",
     if_missing: INSTALL_NODE,
     if_failed: "see the output above",
@@ -48,25 +48,25 @@ impl Toolchain for TypeScript {
         PROJECT_FILE
     }
 
-    fn template(&self, package: &Package) -> Vec<File> {
+    fn template(&self, package: &Package) -> Vec<ProjectFile> {
         let name = package.name();
-        let renamed = |file: File| {
+        let renamed = |file: ProjectFile| {
             let text = file
                 .text()
                 .replace("\"greeting\"", &format!("\"{name}\""))
                 .replace("example/greeting", &package.short());
-            File::new(
+            ProjectFile::new(
                 &file.path,
                 text.replace("greeting_card", &format!("{}_card", name.replace('-', "_"))),
             )
         };
         embedded::below("sdk/typescript/template")
             .map(renamed)
-            .chain([File::new(".gitignore", "node_modules/\n/build\n")])
+            .chain([ProjectFile::new(".gitignore", "node_modules/\n/build\n")])
             .collect()
     }
 
-    fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
+    fn sdk(&self) -> Result<Vec<ProjectFile>, Diagnostic> {
         let interfaces = RELEASES
             .into_iter()
             .flat_map(wit::dependency)
@@ -76,7 +76,7 @@ impl Toolchain for TypeScript {
             .collect())
     }
 
-    fn reference(&self) -> &'static [Page] {
+    fn reference(&self) -> &'static [ReferencePage] {
         &[reference::TYPESCRIPT, reference::RUST, reference::PROTOCOL]
     }
 

@@ -5,7 +5,7 @@ use std::path::Path;
 
 use pravo_diag::Diagnostic;
 
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::project::create_directory;
 
 const WORLDS: &str = "wit/provider";
@@ -36,11 +36,11 @@ pub fn write_wit(directory: &Path, world: Option<&str>) -> Result<String, Diagno
 }
 
 /// The files of the newest world and its dependencies.
-pub(crate) fn newest() -> Option<Vec<File>> {
+pub(crate) fn newest() -> Option<Vec<ProjectFile>> {
     Some(with_dependencies(releases().last()?))
 }
 
-fn with_dependencies(release: &str) -> Vec<File> {
+fn with_dependencies(release: &str) -> Vec<ProjectFile> {
     let earlier = releases()
         .into_iter()
         .take_while(|other| other != release)
@@ -50,14 +50,14 @@ fn with_dependencies(release: &str) -> Vec<File> {
 
 /// The files of one release of the package `pravo:provider`, such as `v0_2`, as a dependency of
 /// another WIT package.
-pub(crate) fn dependency(release: &str) -> Vec<File> {
+pub(crate) fn dependency(release: &str) -> Vec<ProjectFile> {
     package(release)
         .into_iter()
         .map(|file| file.moved_into(&format!("deps/{release}")))
         .collect()
 }
 
-pub(crate) fn package(release: &str) -> Vec<File> {
+pub(crate) fn package(release: &str) -> Vec<ProjectFile> {
     embedded::below(&format!("{WORLDS}/{release}"))
         .filter(|file| !file.path.contains('/'))
         .collect()

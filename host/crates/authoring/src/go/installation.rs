@@ -8,11 +8,11 @@ use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use super::GO;
-use super::settings::Settings;
+use super::settings::GoSettings;
 use crate::project::{Project, file_error};
 
 /// The first minor version of Go that can export functions from WebAssembly.
-const OLDEST: u32 = 24;
+const OLDEST_MINOR_VERSION: u32 = 24;
 
 /// Everything that selects the target, so that the user's own settings do not change the result.
 const TARGET: [(&str, &str); 5] = [
@@ -23,7 +23,7 @@ const TARGET: [(&str, &str); 5] = [
     ("GOTOOLCHAIN", "local"),
 ];
 
-pub(super) struct Installation<'p> {
+pub(super) struct GoInstallation<'p> {
     project: &'p Project,
     root: PathBuf,
     /// The `go.mod` of the project's module.
@@ -64,7 +64,7 @@ pub(super) struct Module {
     pub(super) go_mod: PathBuf,
 }
 
-impl<'p> Installation<'p> {
+impl<'p> GoInstallation<'p> {
     /// Asks `go env` for the project's toolchain and module, and checks that they can build a
     /// component. May create a link to the toolchain in `scratch`.
     pub(super) fn find(project: &'p Project, scratch: &Path) -> Result<Self, Diagnostic> {
@@ -76,7 +76,7 @@ impl<'p> Installation<'p> {
             .pop()
             .ok_or_else(|| unreadable(&"it is empty"))?;
 
-        if minor_version(&found.goversion).is_some_and(|minor| minor < OLDEST) {
+        if minor_version(&found.goversion).is_some_and(|minor| minor < OLDEST_MINOR_VERSION) {
             return Err(Diagnostic::error(
                 "provider.go",
                 format!("{} cannot build components", found.goversion),
@@ -116,7 +116,7 @@ impl<'p> Installation<'p> {
 
     /// `go build` or `go list`. Both take the modules from the module cache, even if the project
     /// has a `vendor` directory.
-    pub(super) fn command(&self, verb: &str, settings: &Settings) -> Command {
+    pub(super) fn command(&self, verb: &str, settings: &GoSettings) -> Command {
         let mut command = self.tool();
         command.args([
             verb,
@@ -130,7 +130,7 @@ impl<'p> Installation<'p> {
     /// left to the build, which may not have them.
     pub(super) fn list(
         &self,
-        settings: &Settings,
+        settings: &GoSettings,
         packages: &[String],
     ) -> Result<Vec<GoPackage>, Diagnostic> {
         json_output(

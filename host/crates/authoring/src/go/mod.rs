@@ -13,21 +13,21 @@ use std::path::{Path, PathBuf};
 use pravo_diag::Diagnostic;
 use pravo_registry::Package;
 
-use self::installation::Installation;
+use self::installation::GoInstallation;
 use self::overlay::ADAPTER;
-use self::settings::Settings;
-use crate::embedded::{self, File};
+use self::settings::GoSettings;
+use crate::embedded::{self, ProjectFile};
 use crate::language::Toolchain;
-use crate::project::{Project, Tool, file_error};
-use crate::reference::{self, Page};
+use crate::project::{BuildTool, Project, file_error};
+use crate::reference::{self, ReferencePage};
 
-const GO: Tool = Tool {
+const GO: BuildTool = BuildTool {
     name: "go",
     if_missing: "install Go 1.24 or later from https://go.dev/dl",
     if_failed: "see the output above",
 };
 
-const COMPILER: Tool = Tool {
+const COMPILER: BuildTool = BuildTool {
     if_failed: "see the output above. If the provider builds as a binary, it uses code that does \
                 not exist for WebAssembly (GOOS=wasip1), such as cgo, golang.org/x/sys/unix or \
                 parts of package syscall. Exclude that code with a build tag, or run the provider \
@@ -49,10 +49,10 @@ impl Toolchain for Go {
             .any(|name| directory.join(name).is_file())
     }
 
-    fn template(&self, package: &Package) -> Vec<File> {
-        let renamed = |file: File| {
+    fn template(&self, package: &Package) -> Vec<ProjectFile> {
+        let renamed = |file: ProjectFile| {
             let text = file.text().replace("example/greeting", &package.short());
-            File::new(
+            ProjectFile::new(
                 &file.path,
                 text.replace(
                     "\"greeting\"",
@@ -62,20 +62,20 @@ impl Toolchain for Go {
         };
         embedded::below("sdk/go/template")
             .map(renamed)
-            .chain([File::new(".gitignore", "/build\n")])
+            .chain([ProjectFile::new(".gitignore", "/build\n")])
             .collect()
     }
 
-    fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
+    fn sdk(&self) -> Result<Vec<ProjectFile>, Diagnostic> {
         Ok(Vec::new())
     }
 
-    fn reference(&self) -> &'static [Page] {
+    fn reference(&self) -> &'static [ReferencePage] {
         &[reference::GO, reference::PROTOCOL]
     }
 
     fn test(&self, project: &Project) -> Result<(), Diagnostic> {
-        let tags = Settings::read(&project.directory)?.tags.join(",");
+        let tags = GoSettings::read(&project.directory)?.tags.join(",");
         GO.run(
             project
                 .command("go")
@@ -85,7 +85,7 @@ impl Toolchain for Go {
     }
 
     fn build(&self, project: &Project) -> Result<PathBuf, Diagnostic> {
-        let settings = Settings::read(&project.directory)?;
+        let settings = GoSettings::read(&project.directory)?;
         let scratch = tempfile::tempdir()
             .map_err(|error| file_error("create", Path::new("a temporary directory"), &error))?;
         let module = compile(project, &settings, scratch.path())?;
@@ -94,10 +94,14 @@ impl Toolchain for Go {
 }
 
 /// Compiles the provider and the adapter to a core module.
-fn compile(project: &Project, settings: &Settings, scratch: &Path) -> Result<Vec<u8>, Diagnostic> {
-    let go = Installation::find(project, scratch)?;
+fn compile(
+    project: &Project,
+    settings: &GoSettings,
+    scratch: &Path,
+) -> Result<Vec<u8>, Diagnostic> {
+    let go = GoInstallation::find(project, scratch)?;
     let output = scratch.join("module.wasm");
-    let Settings {
+    let GoSettings {
         version,
         concurrent,
         ..

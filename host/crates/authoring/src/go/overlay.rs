@@ -12,10 +12,10 @@ use std::path::{Path, PathBuf};
 
 use pravo_diag::Diagnostic;
 
-use super::installation::{GoPackage, Installation};
-use super::settings::Settings;
+use super::installation::{GoInstallation, GoPackage};
+use super::settings::GoSettings;
 use super::{GO, shims};
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::project::{file_error, write_files};
 
 pub(super) const ADAPTER: &str = "pravo.dev/sdk/go";
@@ -32,18 +32,18 @@ const MODULES: &str = ".pravo-modules";
 /// Writes the overlay and a modified `go.mod` to `scratch`, and returns the flags that make `go
 /// build` use them.
 pub(super) fn prepare(
-    go: &Installation<'_>,
-    settings: &Settings,
+    go: &GoInstallation<'_>,
+    settings: &GoSettings,
     scratch: &Path,
 ) -> Result<Vec<OsString>, Diagnostic> {
-    let standard: Vec<(String, File)> = shims::all().collect();
+    let standard: Vec<(String, ProjectFile)> = shims::all().collect();
     let wanted: Vec<String> = standard
         .iter()
         .map(|(package, _)| package.clone())
         .chain([settings.main_package()])
         .collect();
     let packages = go.list(settings, &wanted)?;
-    let main = check(&packages, settings)?;
+    let main = check_provider_packages(&packages, settings)?;
 
     let mut overlay = Overlay {
         modules: go.module_file.with_file_name(MODULES),
@@ -53,7 +53,7 @@ pub(super) fn prepare(
     for file in embedded::below("sdk/go/_overlay/main") {
         overlay.write(main.dir.join(&file.path), &file)?;
     }
-    overlay.add_module(ADAPTER, adapter())?;
+    overlay.add_module(ADAPTER, adapter_files())?;
     overlay.add_module(GO_PLUGIN, embedded::below("sdk/go/_overlay/go-plugin"))?;
     overlay.add_plugin_go(&packages)?;
 
@@ -75,13 +75,16 @@ pub(super) fn prepare(
         "-overlay".into(),
         overlay.save()?.into(),
         "-modfile".into(),
-        module_file(go, scratch)?.into(),
+        write_module_file(go, scratch)?.into(),
         language.into(),
     ])
 }
 
 /// Checks that the packages are those of a provider, and returns its main package.
-fn check<'p>(packages: &'p [GoPackage], settings: &Settings) -> Result<&'p GoPackage, Diagnostic> {
+fn check<'p>(
+    packages: &'p [GoPackage],
+    settings: &GoSettings,
+) -> Result<&'p GoPackage, Diagnostic> {
     // A module that could not be downloaded would look like one that is not used.
     let cause = packages
         .iter()
@@ -132,9 +135,10 @@ fn server_protocol(package: &GoPackage) -> Option<u8> {
 }
 
 /// The source files of the Go module [`ADAPTER`].
-fn adapter() -> impl Iterator<Item = File> {
-    let is_compiled =
-        |file: &File| file.path.starts_with("component/") || file.path.starts_with("internal/");
+fn adapter_files() -> impl Iterator<Item = ProjectFile> {
+    let is_compiled = |file: &ProjectFile| {
+        file.path.starts_with("component/") || file.path.starts_with("internal/")
+    };
     embedded::below("sdk/go").filter(is_compiled)
 }
 
@@ -148,7 +152,7 @@ struct Overlay<'s> {
 
 impl Overlay<'_> {
     /// Stores `file` in the scratch directory, and makes the compiler see it at `path`.
-    fn write(&mut self, path: PathBuf, file: &File) -> Result<(), Diagnostic> {
+    fn write(&mut self, path: PathBuf, file: &ProjectFile) -> Result<(), Diagnostic> {
         let directory = self.scratch.join(self.files.len().to_string());
         write_files(&directory, [file])?;
         self.files.insert(path, directory.join(&file.path));
@@ -160,9 +164,12 @@ impl Overlay<'_> {
     fn add_module(
         &mut self,
         module: &str,
-        files: impl Iterator<Item = File>,
+        files: impl Iterator<Item = ProjectFile>,
     ) -> Result<(), Diagnostic> {
-        let mut files = files.chain([File::new("go.mod", format!("module {module}\n\ngo 1.17\n"))]);
+        let mut files = files.chain([ProjectFile::new(
+            "go.mod",
+            format!("module {module}\n\ngo 1.17\n"),
+        )]);
         files.try_for_each(|file| self.write(self.modules.join(module).join(&file.path), &file))
     }
 
@@ -192,7 +199,10 @@ impl Overlay<'_> {
                     .text()
                     .replace("tf6", &format!("tf{version}"))
                     .replace("tfprotov6", &format!("tfprotov{version}"));
-                self.write(directory.join(&file.path), &File::new(&file.path, text))?;
+                self.write(
+                    directory.join(&file.path),
+                    &ProjectFile::new(&file.path, text),
+                )?;
             }
         }
         Ok(())
@@ -210,7 +220,7 @@ impl Overlay<'_> {
 }
 
 /// Writes a copy of the project's `go.mod` that uses the modules of the overlay.
-fn module_file(go: &Installation<'_>, scratch: &Path) -> Result<PathBuf, Diagnostic> {
+fn write_module_file(go: &GoInstallation<'_>, scratch: &Path) -> Result<PathBuf, Diagnostic> {
     for name in ["go.mod", "go.sum"] {
         let original = go.module_file.with_file_name(name);
         let copied = fs::read(&original).and_then(|bytes| fs::write(scratch.join(name), bytes));

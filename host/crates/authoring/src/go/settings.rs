@@ -26,7 +26,7 @@ net = ["api.acme.example"]"#;
 
 #[derive(Debug, Deserialize)]
 #[serde(deny_unknown_fields)]
-pub(super) struct Settings {
+pub(super) struct GoSettings {
     name: String,
     pub(super) version: String,
     #[serde(default)]
@@ -45,7 +45,7 @@ pub(super) struct Settings {
     former_names: BTreeMap<String, Vec<String>>,
 }
 
-impl Settings {
+impl GoSettings {
     pub(super) fn read(directory: &Path) -> Result<Self, Diagnostic> {
         let path = directory.join(FILE);
         match pravo_files::read_text(&path, MAX_FILE) {
@@ -126,7 +126,7 @@ mod tests {
 
     #[test]
     fn the_example_is_valid_and_also_needs_what_the_runtime_does() {
-        let Declaration { name, needs, .. } = Settings::parse(EXAMPLE).unwrap().declaration();
+        let Declaration { name, needs, .. } = GoSettings::parse(EXAMPLE).unwrap().declaration();
         assert_eq!(
             (name.as_str(), needs.net.len(), needs.clock, needs.random),
             ("acme/dns", 1, true, true)
@@ -151,7 +151,7 @@ mod tests {
             ),
             ("version = \"1.0.0\"", "", "missing field `version`"),
         ] {
-            let refusal = Settings::parse(&EXAMPLE.replace(from, to)).unwrap_err();
+            let refusal = GoSettings::parse(&EXAMPLE.replace(from, to)).unwrap_err();
             assert!(refusal.contains(reason), "{refusal}");
         }
     }

@@ -7,21 +7,24 @@
 use pravo_diag::Diagnostic;
 
 use super::installation::GoPackage;
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::project::file_error;
 
 const MAX_SOURCE: u64 = 16 << 20;
 
 /// Each shim with the import path of its package.
-pub(super) fn all() -> impl Iterator<Item = (String, File)> {
+pub(super) fn all() -> impl Iterator<Item = (String, ProjectFile)> {
     embedded::below("sdk/go/_overlay/std").filter_map(|file| {
         let (package, name) = file.path.rsplit_once('/')?;
-        Some((package.to_owned(), File::new(name, file.text())))
+        Some((package.to_owned(), ProjectFile::new(name, file.text())))
     })
 }
 
 /// The files of a package that a shim adds or changes.
-pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagnostic> {
+pub(super) fn apply(
+    shim: &ProjectFile,
+    package: &GoPackage,
+) -> Result<Vec<ProjectFile>, Diagnostic> {
     let mut files = vec![shim.clone()];
     for name in &package.go_files {
         let path = package.dir.join(name);
@@ -29,7 +32,7 @@ pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagn
             .map_err(|error| file_error("read", &path, &error))?;
         let renamed = rename_originals(&source, &shim.text());
         if renamed != source {
-            files.push(File::new(name, renamed));
+            files.push(ProjectFile::new(name, renamed));
         }
     }
     Ok(files)
@@ -39,7 +42,7 @@ pub(super) fn apply(shim: &File, package: &GoPackage) -> Result<Vec<File>, Diagn
 /// allows several `init` functions, so those keep their name.
 fn rename_originals(source: &str, shim: &str) -> String {
     let mut source = source.to_owned();
-    for (start, name) in shim.lines().filter_map(declaration) {
+    for (start, name) in shim.lines().filter_map(split_function_header) {
         if name == "init" {
             continue;
         }
@@ -56,7 +59,7 @@ fn rename_originals(source: &str, shim: &str) -> String {
 
 /// Splits the first line of a function into what precedes its name, including a receiver, and the
 /// name.
-fn declaration(line: &str) -> Option<(&str, &str)> {
+fn split_function_header(line: &str) -> Option<(&str, &str)> {
     let rest = line.strip_prefix("func ")?;
     let rest = if rest.starts_with('(') {
         rest.split_once(") ")?.1

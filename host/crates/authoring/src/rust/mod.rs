@@ -11,10 +11,10 @@ use pravo_diag::Diagnostic;
 use pravo_registry::Package;
 use serde::Deserialize;
 
-use crate::embedded::File;
+use crate::embedded::ProjectFile;
 use crate::language::Toolchain;
-use crate::project::{Project, Tool};
-use crate::reference::{self, Page};
+use crate::project::{BuildTool, Project};
+use crate::reference::{self, ReferencePage};
 
 /// The source of the template provider, which the guide explains and the tests run.
 const SOURCE: &str = include_str!("../../../../../sdk/template/lib.rs");
@@ -29,7 +29,7 @@ const SDK: &str = "pravo-sdk/sdk";
 /// The template's profile with all optimisations.
 const PUBLISHED: &str = "published";
 
-const CARGO: Tool = Tool {
+const CARGO: BuildTool = BuildTool {
     name: "cargo",
     if_missing: "install Rust from https://rustup.rs",
     if_failed: "see cargo's output above; `rustup target add wasm32-wasip2` installs the target \
@@ -43,15 +43,15 @@ impl Toolchain for Rust {
         "Cargo.toml"
     }
 
-    fn template(&self, package: &Package) -> Vec<File> {
+    fn template(&self, package: &Package) -> Vec<ProjectFile> {
         template(package, SDK)
     }
 
-    fn sdk(&self) -> Result<Vec<File>, Diagnostic> {
+    fn sdk(&self) -> Result<Vec<ProjectFile>, Diagnostic> {
         sdk::files()
     }
 
-    fn reference(&self) -> &'static [Page] {
+    fn reference(&self) -> &'static [ReferencePage] {
         &[reference::RUST, reference::PROTOCOL]
     }
 
@@ -125,14 +125,14 @@ fn build(project: &Project, profile: &str) -> Result<PathBuf, Diagnostic> {
         command.env("CARGO_INCREMENTAL", "0");
     }
 
-    artifact(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
+    last_built_component(&CARGO.run(command.stdout(Stdio::piped()))?).ok_or_else(|| {
         Diagnostic::error("provider.build", "the crate does not produce a component")
             .with_help("Cargo.toml needs a [lib] with crate-type = [\"cdylib\"]")
     })
 }
 
 /// The files of a new crate that depends on the SDK at the path `sdk`.
-pub(crate) fn template(package: &Package, sdk: &str) -> Vec<File> {
+pub(crate) fn template(package: &Package, sdk: &str) -> Vec<ProjectFile> {
     let name = package.name();
     let type_name = format!("{}_card", name.replace('-', "_"));
     let source = SOURCE
@@ -144,10 +144,10 @@ pub(crate) fn template(package: &Package, sdk: &str) -> Vec<File> {
         .replacen(&quoted(NAME), &quoted(name), 1)
         .replace(&quoted(SDK), &quoted(sdk));
     vec![
-        File::new("Cargo.toml", manifest),
-        File::new("src/lib.rs", source),
-        File::new("service.py", SERVICE),
-        File::new(".gitignore", "/target\n"),
+        ProjectFile::new("Cargo.toml", manifest),
+        ProjectFile::new("src/lib.rs", source),
+        ProjectFile::new("service.py", SERVICE),
+        ProjectFile::new(".gitignore", "/target\n"),
     ]
 }
 
@@ -179,7 +179,7 @@ fn target_directory(project: &Project) -> Result<PathBuf, Diagnostic> {
 }
 
 /// Returns the last component that cargo built, because dependencies come first.
-fn artifact(messages: &[u8]) -> Option<PathBuf> {
+fn last_built_component(messages: &[u8]) -> Option<PathBuf> {
     #[derive(Deserialize)]
     struct Message {
         #[serde(default)]
@@ -226,7 +226,13 @@ mod tests {
 {"reason":"compiler-artifact","filenames":["/t/greeting.wasm","/t/libgreeting.rlib"]}
 {"reason":"build-finished","success":true}
 "#;
-        assert_eq!(artifact(messages), Some("/t/greeting.wasm".into()));
-        assert_eq!(artifact(b"{\"reason\":\"build-finished\"}"), None);
+        assert_eq!(
+            last_built_component(messages),
+            Some("/t/greeting.wasm".into())
+        );
+        assert_eq!(
+            last_built_component(b"{\"reason\":\"build-finished\"}"),
+            None
+        );
     }
 }

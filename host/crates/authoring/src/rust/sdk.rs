@@ -6,14 +6,14 @@
 use pravo_diag::Diagnostic;
 use toml::{Table, Value};
 
-use crate::embedded::{self, File};
+use crate::embedded::{self, ProjectFile};
 use crate::wit;
 
 /// The SDK and the crates that it is built from.
 const CRATES: [&str; 3] = ["sdk", "sdk/macros", "host/crates/model"];
 
 /// Returns the files of the Rust SDK's copy: the WIT files, and each crate's manifest and sources.
-pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
+pub(super) fn files() -> Result<Vec<ProjectFile>, Diagnostic> {
     let broken = |path: &str| {
         Diagnostic::error(
             "provider.sdk",
@@ -23,7 +23,7 @@ pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
     let workspace = manifest("Cargo.toml")
         .and_then(|mut root| root.remove("workspace"))
         .ok_or_else(|| broken("Cargo.toml"))?;
-    let mut files: Vec<File> = wit::newest()
+    let mut files: Vec<ProjectFile> = wit::newest()
         .ok_or_else(|| broken("wit"))?
         .into_iter()
         .map(|file| file.moved_into("sdk/wit"))
@@ -34,7 +34,7 @@ pub(super) fn files() -> Result<Vec<File>, Diagnostic> {
         let standalone = manifest(&path)
             .and_then(|manifest| standalone(manifest, &workspace, directory))
             .ok_or_else(|| broken(&path))?;
-        files.push(File::new(path, standalone.to_string()));
+        files.push(ProjectFile::new(path, standalone.to_string()));
         files.extend(embedded::below(&source).map(|file| file.moved_into(&source)));
     }
     Ok(files)
@@ -117,7 +117,7 @@ mod tests {
     #[test]
     fn the_copy_does_not_refer_to_the_workspace() {
         let files = files().unwrap();
-        let manifests: Vec<&File> = files
+        let manifests: Vec<&ProjectFile> = files
             .iter()
             .filter(|file| file.path.ends_with("Cargo.toml"))
             .collect();
