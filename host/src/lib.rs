@@ -52,7 +52,7 @@ use crate::context::Startup;
 use crate::exit::{Failure, Outcome};
 use crate::invocation::Invocation;
 use crate::terminal::Terminal;
-use crate::terraform::addresses::{self, Meanings};
+use crate::terraform::addresses::{self, AddressMeanings};
 
 /// Runs the command line of this process.
 pub fn main() -> ExitCode {
@@ -207,7 +207,7 @@ async fn run_command(invocation: &Invocation, startup: &Startup) -> Outcome {
 fn command_in_root(
     invocation: &Invocation,
     startup: &Startup,
-    meanings: &Meanings,
+    meanings: &AddressMeanings,
 ) -> Result<Command, clap::Error> {
     let is_reviewed = context::trust(&startup.environment).is_reviewed();
     if is_reviewed && meanings.is_empty() {

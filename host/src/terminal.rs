@@ -18,7 +18,7 @@ use crate::render::logins;
 use crate::render::paint::Paint;
 use crate::render::plan::Wording;
 use crate::render::repeated::advise_once;
-use crate::render::warnings::{Remark, fold};
+use crate::render::warnings::{ProviderWarning, fold};
 
 /// Erases the line that the cursor is on.
 const ERASE: &str = "\r\u{1b}[2K";
@@ -49,7 +49,7 @@ pub struct Terminal {
     mode: Mutex<Option<Termios>>,
     drawn: Mutex<String>,
     /// The warnings of providers that have been shown.
-    remarks: Mutex<HashSet<Remark>>,
+    remarks: Mutex<HashSet<ProviderWarning>>,
     /// The warnings that wait for [`Terminal::report_postponed`].
     postponed: Mutex<Vec<Diagnostic>>,
     /// The first error that caused output on stdout to be lost.
@@ -158,7 +158,7 @@ impl Terminal {
     pub fn report(&self, diagnostics: &[Diagnostic], sources: &SourceMap) {
         if !diagnostics.is_empty() {
             self.refusals.note_shown(diagnostics);
-            locked(&self.remarks).extend(diagnostics.iter().filter_map(Remark::of));
+            locked(&self.remarks).extend(diagnostics.iter().filter_map(ProviderWarning::of));
             let diagnostics = logins::once(fold(diagnostics));
             let diagnostics: Vec<Diagnostic> = advise_once(&diagnostics, sources)
                 .iter()
@@ -180,7 +180,7 @@ impl Terminal {
     /// Keeps a provider's warning until the end of an apply, when it can be folded with others.
     /// One that the plan has shown is dropped, and any other warning is written now.
     pub(crate) fn postpone(&self, warning: &Diagnostic) {
-        match Remark::of(warning) {
+        match ProviderWarning::of(warning) {
             Some(remark) if locked(&self.remarks).contains(&remark) => {}
             Some(_) => locked(&self.postponed).push(warning.clone()),
             None => self.report(std::slice::from_ref(warning), &SourceMap::new()),

@@ -39,7 +39,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
         begun,
         ended,
         ..
-    } = select(&*view, arguments.transaction)?;
+    } = select_transaction(&*view, arguments.transaction)?;
     let report = stored(&*view, TransactionId(id))?;
     if arguments.json {
         let mut document = head("activity");
@@ -72,7 +72,10 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
     Ok(Done::Success)
 }
 
-fn select(view: &dyn StateView, wanted: Option<u64>) -> Result<TransactionRecord, Failure> {
+fn select_transaction(
+    view: &dyn StateView,
+    wanted: Option<u64>,
+) -> Result<TransactionRecord, Failure> {
     wanted.map(|id| existing(view, id)).transpose()?;
     let is_wanted = |one: &TransactionRecord| match wanted {
         Some(id) => one.id == id,

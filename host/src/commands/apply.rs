@@ -23,7 +23,7 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::observer::{JsonObserver, LineObserver};
 use crate::render::document::{Phase, applied_json, write_diagnostics};
 use crate::render::paint::{Color, Paint};
-use crate::render::plan::Format;
+use crate::render::plan::PlanFormat;
 use crate::render::text::some_of;
 use crate::render::value::members_text;
 use crate::terminal::Terminal;
@@ -101,7 +101,7 @@ pub struct Import {
 }
 
 /// The arguments that `apply`, `destroy`, `import` and `undo` have in common.
-pub(super) struct Arguments {
+pub(super) struct ApplyOptions {
     file: Option<PathBuf>,
     planning: Planning,
     detail: Detail,
@@ -111,16 +111,16 @@ pub(super) struct Arguments {
     operation: Operation,
 }
 
-impl Arguments {
-    fn format(&self, terminal: &Terminal) -> Format {
-        Format {
+impl ApplyOptions {
+    fn format(&self, terminal: &Terminal) -> PlanFormat {
+        PlanFormat {
             is_undo: matches!(self.operation, Operation::Undo(_)),
             ..self.detail.format(terminal, self.planning.show_sensitive)
         }
     }
 }
 
-impl From<Apply> for Arguments {
+impl From<Apply> for ApplyOptions {
     fn from(apply: Apply) -> Self {
         let Apply {
             file,
@@ -142,7 +142,7 @@ impl From<Apply> for Arguments {
     }
 }
 
-impl From<Destroy> for Arguments {
+impl From<Destroy> for ApplyOptions {
     fn from(destroy: Destroy) -> Self {
         let Destroy {
             planning,
@@ -162,7 +162,7 @@ impl From<Destroy> for Arguments {
     }
 }
 
-impl From<Import> for Arguments {
+impl From<Import> for ApplyOptions {
     fn from(import: Import) -> Self {
         let Import {
             address,
@@ -193,7 +193,7 @@ impl From<Import> for Arguments {
     }
 }
 
-pub(super) async fn run(context: &CommandContext, arguments: &Arguments) -> Outcome {
+pub(super) async fn run(context: &CommandContext, arguments: &ApplyOptions) -> Outcome {
     let outcome = Box::pin(plan_and_apply(context, arguments)).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         for diagnostic in write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Apply) {
@@ -209,12 +209,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Arguments) -> Outc
     outcome
 }
 
-async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outcome {
+async fn plan_and_apply(context: &CommandContext, arguments: &ApplyOptions) -> Outcome {
     let loader = loader(context, arguments);
     if let Some(file) = &arguments.file {
         let mut plan = loader.read_plan(file)?;
         let workspace = loader.open_for_plan(&mut plan).await?;
-        return carry_out_in(
+        return carry_out_and_print_values(
             &workspace,
             context,
             arguments,
@@ -232,15 +232,15 @@ async fn plan_and_apply(context: &CommandContext, arguments: &Arguments) -> Outc
     if let (Err(failure), true) = (&pending, arguments.json) {
         context.terminal.json(&failed_document(failure));
     }
-    carry_out_in(&workspace, context, arguments, pending?).await
+    carry_out_and_print_values(&workspace, context, arguments, pending?).await
 }
 
 /// Carries out a plan, and prints the values that result: on a terminal those that the root
 /// publishes, and the outputs of a Terraform project.
-async fn carry_out_in(
+async fn carry_out_and_print_values(
     workspace: &Workspace,
     context: &CommandContext,
-    arguments: &Arguments,
+    arguments: &ApplyOptions,
     pending: PendingApply<'_>,
 ) -> Outcome {
     let (plan, terminal) = (pending.plan().inner(), &context.terminal);
@@ -271,7 +271,7 @@ async fn carry_out_in(
 /// warning.
 fn values_text(
     terminal: &Terminal,
-    arguments: &Arguments,
+    arguments: &ApplyOptions,
     values: Result<Option<Output>, Error>,
 ) -> Option<String> {
     let values = values.unwrap_or_else(|error| {
@@ -286,7 +286,7 @@ fn values_text(
     Some(members_text(&values.value, &hidden, terminal.out))
 }
 
-fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
+fn loader(context: &CommandContext, arguments: &ApplyOptions) -> Loader {
     let observer: Arc<dyn Observer> = if arguments.json {
         Arc::new(JsonObserver::new(context.terminal.clone()))
     } else {
@@ -301,7 +301,7 @@ fn loader(context: &CommandContext, arguments: &Arguments) -> Loader {
 /// Shows a plan, asks for approval, and applies it. `on_success` runs before the summary.
 async fn carry_out(
     context: &CommandContext,
-    arguments: &Arguments,
+    arguments: &ApplyOptions,
     pending: PendingApply<'_>,
     on_success: impl FnOnce(),
 ) -> Outcome {
@@ -310,7 +310,7 @@ async fn carry_out(
     if plan.is_refused() {
         return Ok(Done::Failed);
     }
-    if !approved(context, arguments, plan).await {
+    if !ask_for_approval(context, arguments, plan).await {
         if arguments.json {
             let skipped = plan
                 .document()
@@ -336,7 +336,7 @@ async fn carry_out(
         Operation::Undo(_) => undo::left_out(plan),
         _ => Vec::new(),
     };
-    let applied = pending.apply(&Prompt { context, arguments }).await;
+    let applied = pending.apply(&FollowUpPrompt { context, arguments }).await;
     context.terminal.live("");
     context.terminal.report_postponed();
     let mut applied = applied?;
@@ -346,10 +346,10 @@ async fn carry_out(
     if applied.is_complete() {
         on_success();
     }
-    finish(context, arguments, is_destroy, &applied)
+    report_result(context, arguments, is_destroy, &applied)
 }
 
-fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
+fn show(context: &CommandContext, arguments: &ApplyOptions, plan: &CheckedPlan) {
     if arguments.json {
         context
             .terminal
@@ -372,7 +372,11 @@ fn show(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) {
 
 /// Asks for approval, unless `--auto-approve` was given, or the plan is a saved one or changes
 /// nothing.
-async fn approved(context: &CommandContext, arguments: &Arguments, plan: &CheckedPlan) -> bool {
+async fn ask_for_approval(
+    context: &CommandContext,
+    arguments: &ApplyOptions,
+    plan: &CheckedPlan,
+) -> bool {
     if arguments.auto_approve || arguments.file.is_some() || plan.is_empty() {
         return true;
     }
@@ -402,13 +406,13 @@ async fn approved(context: &CommandContext, arguments: &Arguments, plan: &Checke
 }
 
 /// Shows the follow-up plans of an apply, and asks about each.
-struct Prompt<'a> {
+struct FollowUpPrompt<'a> {
     context: &'a CommandContext,
-    arguments: &'a Arguments,
+    arguments: &'a ApplyOptions,
 }
 
 #[async_trait]
-impl Reviewer for Prompt<'_> {
+impl Reviewer for FollowUpPrompt<'_> {
     fn show(&self, reason: FollowUp, plan: &CheckedPlan) {
         let (terminal, arguments) = (&self.context.terminal, self.arguments);
         let round = if let FollowUp::Round(round) = reason {
@@ -440,14 +444,14 @@ impl Reviewer for Prompt<'_> {
     }
 
     async fn approve(&self, plan: &CheckedPlan) -> bool {
-        approved(self.context, self.arguments, plan).await
+        ask_for_approval(self.context, self.arguments, plan).await
     }
 }
 
 /// Prints the errors and the summary of an apply.
-fn finish(
+fn report_result(
     context: &CommandContext,
-    arguments: &Arguments,
+    arguments: &ApplyOptions,
     is_destroy: bool,
     applied: &Applied,
 ) -> Outcome {

@@ -10,7 +10,7 @@ use crate::evaluation::Evaluation;
 use crate::exit::{Done, Outcome};
 use crate::observer::QuietObserver;
 use crate::render::document::{Phase, drift_document, write_diagnostics};
-use crate::render::plan::{Format, View, drift_text};
+use crate::render::plan::{PlanFormat, View, drift_text};
 
 /// `pravo drift`
 #[derive(Clone, Debug, Args)]
@@ -35,7 +35,7 @@ pub struct Drift {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome {
-    let outcome = drift(context, arguments).await;
+    let outcome = check_drift(context, arguments).await;
     if let (Err(failure), true) = (&outcome, arguments.json) {
         let diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
         context
@@ -45,7 +45,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome 
     outcome
 }
 
-async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
+async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
     let workspace = context
         .loader(&arguments.evaluation)
@@ -74,7 +74,7 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         terminal.print(&drift_text(&outside, format));
         terminal.print(&drift_text(
             &own,
-            Format {
+            PlanFormat {
                 may_be_own_drift: true,
                 ..format
             },
@@ -92,7 +92,7 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         return Ok(Done::Failed);
     }
     if !arguments.json {
-        terminal.line(&last_line(
+        terminal.line(&summary_line(
             report.drift.len(),
             report.read,
             report
@@ -108,7 +108,7 @@ async fn drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     })
 }
 
-fn last_line(differing: usize, read: u64, accepted: Option<u64>) -> String {
+fn summary_line(differing: usize, read: u64, accepted: Option<u64>) -> String {
     let records = |count: u64| {
         if count == 1 {
             "1 record".to_owned()
@@ -141,19 +141,19 @@ mod tests {
     #[test]
     fn the_last_line_counts() {
         assert_eq!(
-            last_line(0, 2, None),
+            summary_line(0, 2, None),
             "No drift. 2 records match the infrastructure."
         );
         assert_eq!(
-            last_line(0, 1, None),
+            summary_line(0, 1, None),
             "No drift. 1 record matches the infrastructure."
         );
         assert_eq!(
-            last_line(1, 2, None),
+            summary_line(1, 2, None),
             "Drift: 1 of 2 records differs from the infrastructure."
         );
         assert_eq!(
-            last_line(2, 2, Some(4)),
+            summary_line(2, 2, Some(4)),
             "Drift of 2 records was recorded. [txn 4]"
         );
     }

@@ -115,7 +115,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
         .as_deref()
         .filter(|path| *path != Path::new("-"));
     let written = file.is_some().then(String::new);
-    let mut printed = Printer {
+    let mut printed = ValuePrinter {
         context,
         arguments,
         form,
@@ -126,7 +126,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
     // Nothing is printed if any package has an error.
     let packages = loaded
         .into_iter()
-        .map(|loaded| Package::evaluate(loaded, form, arguments));
+        .map(|loaded| EvaluatedPackage::evaluate(loaded, form, arguments));
     for package in packages.collect::<Result<Vec<_>, _>>()? {
         let found = &package.found;
         context
@@ -168,7 +168,7 @@ fn write(path: &Path, text: &str, force: bool) -> Result<(), Failure> {
 }
 
 /// An evaluated package.
-struct Package {
+struct EvaluatedPackage {
     found: Evaluated,
     files: Arc<Vec<File>>,
     has_data: bool,
@@ -178,7 +178,7 @@ struct Package {
     is_whole: bool,
 }
 
-impl Package {
+impl EvaluatedPackage {
     fn evaluate(mut loaded: Loaded, form: EvalForm, arguments: &Eval) -> Result<Self, Failure> {
         let (has_data, is_whole) = (loaded.has_data(), loaded.is_whole());
         let expressions = loaded.asked(&arguments.expressions)?;
@@ -190,7 +190,7 @@ impl Package {
         };
         let found = loaded.evaluate(&expressions)?;
         if !(arguments.ignore && form == EvalForm::Cue) {
-            refuse(&found)?;
+            fail_on_errors(&found)?;
         }
         Ok(Self {
             found,
@@ -218,7 +218,7 @@ impl Package {
 }
 
 /// Prints values one after the other.
-struct Printer<'a> {
+struct ValuePrinter<'a> {
     context: &'a CommandContext,
     arguments: &'a Eval,
     form: EvalForm,
@@ -228,7 +228,7 @@ struct Printer<'a> {
     written: Option<String>,
 }
 
-impl Printer<'_> {
+impl ValuePrinter<'_> {
     /// Prints a value, with the package clause or the escapes that the options ask for.
     fn document(&mut self, text: &str) {
         match (self.form, &self.arguments.placing.package) {
@@ -275,7 +275,7 @@ impl Printer<'_> {
         }
     }
 
-    fn package(&mut self, mut package: Package) -> Result<(), Failure> {
+    fn package(&mut self, mut package: EvaluatedPackage) -> Result<(), Failure> {
         if self.form == EvalForm::Def && package.is_whole && package.expressions.is_empty() {
             let tree = package.found.package()?;
             self.separate();
@@ -313,7 +313,7 @@ impl Printer<'_> {
             self.select(&package.found, &mut tree)?;
             let expression = expressions.get(index);
             let text = match self.form {
-                EvalForm::Cue => answer(
+                EvalForm::Cue => text_or_problem(
                     expression,
                     &tree,
                     evaluated(&tree, Options { all: true }, &package.files),
@@ -382,7 +382,7 @@ impl Printer<'_> {
 
 /// Returns the formatted value. If that would only repeat the expression, returns the reason why it
 /// has no value yet.
-fn answer(expression: Option<&Expression>, tree: &Tree, text: String) -> String {
+fn text_or_problem(expression: Option<&Expression>, tree: &Tree, text: String) -> String {
     match (expression, tree.problem()) {
         (Some(expression), Some(problem)) if text.trim_end() == laid_out(expression) => {
             format!("_|_ // {}\n", problem.message)
@@ -397,7 +397,7 @@ fn laid_out(expression: &Expression) -> String {
 }
 
 /// Fails if there are errors that more information could not resolve.
-fn refuse(evaluated: &Evaluated) -> Result<(), Failure> {
+fn fail_on_errors(evaluated: &Evaluated) -> Result<(), Failure> {
     let wrong: Vec<Diagnostic> = evaluated.wrong();
     if wrong.is_empty() {
         Ok(())

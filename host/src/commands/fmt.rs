@@ -45,9 +45,9 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let mut files = Vec::new();
     for path in named {
         if path.as_os_str() == "-" {
-            return stdin(terminal, arguments);
+            return format_stdin(terminal, arguments);
         }
-        collect(path, &mut files)?;
+        collect_files(path, &mut files)?;
     }
     let (files, skipped): (Vec<_>, Vec<_>) = files
         .into_iter()
@@ -62,7 +62,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
             "fmt.terraform",
             format!(
                 "there is no CUE to format, only Terraform's files such as {}",
-                shown(first).display()
+                display_path(first).display()
             ),
         );
         return Err(Failure::of(
@@ -70,7 +70,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
         ));
     }
     for file in files {
-        match one(arguments, &file) {
+        match format_in_place(arguments, &file) {
             Ok(true) => differing.push(file),
             Ok(false) => {}
             // Report every file that cannot be read, not only the first.
@@ -80,17 +80,17 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     if !failure.diagnostics.is_empty() {
         return Err(failure);
     }
-    Ok(checked(terminal, arguments, &differing))
+    Ok(report_unformatted(terminal, arguments, &differing))
 }
 
 /// With `--check`, lists the files that need formatting.
-fn checked(terminal: &Terminal, arguments: &Fmt, differing: &[PathBuf]) -> Done {
+fn report_unformatted(terminal: &Terminal, arguments: &Fmt, differing: &[PathBuf]) -> Done {
     if !arguments.check || differing.is_empty() {
         return Done::Success;
     }
     differing
         .iter()
-        .for_each(|file| terminal.line(&shown(file).display().to_string()));
+        .for_each(|file| terminal.line(&display_path(file).display().to_string()));
     terminal.note(
         "The files listed are not formatted. Run the same pravo fmt command without --check to \
          format them.",
@@ -123,11 +123,11 @@ fn merge(all: &mut Failure, more: Failure) {
 }
 
 /// Formats a file in place, as UTF-8. Returns whether it needed formatting.
-fn one(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
-    let unreadable = |error| Failure::file("read", shown(file), &error);
+fn format_in_place(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
+    let unreadable = |error| Failure::file("read", display_path(file), &error);
     let bytes = pravo_files::read_bytes(file, MAXIMUM_BYTES).map_err(unreadable)?;
     let formatted = if is_hcl(file) {
-        hcl::formatted(shown(file), &bytes)?
+        hcl::formatted(display_path(file), &bytes)?
     } else {
         let text = pravo_files::decode_text(bytes.clone()).map_err(unreadable)?;
         formatted(file, &text, arguments.simplify)?
@@ -137,7 +137,7 @@ fn one(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
     }
     if !arguments.check {
         pravo_files::replace(file, formatted.as_bytes())
-            .map_err(|error| Failure::file("write", shown(file), &error))?;
+            .map_err(|error| Failure::file("write", display_path(file), &error))?;
     }
     Ok(true)
 }
@@ -146,11 +146,11 @@ fn is_hcl(file: &Path) -> bool {
     has_suffix(file, TERRAFORM_SUFFIXES) || has_suffix(file, OPENTOFU_SUFFIXES)
 }
 
-fn shown(file: &Path) -> &Path {
+fn display_path(file: &Path) -> &Path {
     file.strip_prefix(".").unwrap_or(file)
 }
 
-fn stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
+fn format_stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let path = Path::new("-");
     let text = crate::cue::standard_input()?;
     let formatted = if arguments.terraform {
@@ -165,13 +165,13 @@ fn stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
         .then(|| path.to_owned())
         .into_iter()
         .collect();
-    Ok(checked(terminal, arguments, &differing))
+    Ok(report_unformatted(terminal, arguments, &differing))
 }
 
 /// Formats CUE in the language version that a file at `path` has.
 pub(super) fn formatted(path: &Path, text: &str, simplify: bool) -> Result<String, Failure> {
     let mut sources = SourceMap::new();
-    let id = sources.add(shown(path), text);
+    let id = sources.add(display_path(path), text);
     let version = Path::new(".")
         .join(path)
         .parent()
@@ -190,7 +190,7 @@ pub(super) fn formatted(path: &Path, text: &str, simplify: bool) -> Result<Strin
 
 /// Collects the files of CUE and of Terraform at a path, sorted. Within a directory, anything
 /// that cannot be part of a package is skipped.
-fn collect(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
+fn collect_files(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
     // `dir/...` means the same as `dir` here.
     let path = match path.file_name() {
         Some(name) if name == "..." => path

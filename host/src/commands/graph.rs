@@ -13,7 +13,7 @@ use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::head;
-use crate::render::groups::{Nested, nested};
+use crate::render::groups::{NestedLine, nested};
 use crate::render::text::quote;
 
 /// `pravo graph` and `pravo state graph`
@@ -45,7 +45,7 @@ pub enum GraphForm {
 
 /// The dependencies between addresses.
 #[derive(Clone, Debug, Default)]
-pub struct Edges {
+pub struct DependencyGraph {
     /// Every address.
     pub nodes: BTreeSet<Address>,
     /// In each pair, the first address depends on the second.
@@ -61,8 +61,8 @@ pub(super) fn run(context: &CommandContext, arguments: &Graph) -> Outcome {
 }
 
 /// Computes the graph of a specification, without reading the state or starting a provider.
-pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
-    let mut graph = Edges::default();
+pub(super) fn edges(workspace: &Workspace) -> Result<DependencyGraph, Failure> {
+    let mut graph = DependencyGraph::default();
     pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
         if body.kind != Kind::Ephemeral {
             let dependencies = body.references.into_iter().chain(body.depends_on);
@@ -76,16 +76,16 @@ pub(super) fn edges(workspace: &Workspace) -> Result<Edges, Failure> {
 }
 
 /// Formats a graph, with its lines sorted.
-pub(super) fn text(graph: &Edges, form: GraphForm) -> String {
+pub(super) fn text(graph: &DependencyGraph, form: GraphForm) -> String {
     match form {
-        GraphForm::Text => lines(graph),
+        GraphForm::Text => edge_lines(graph),
         GraphForm::Dot => dot(graph),
         GraphForm::Mermaid => mermaid(graph),
         GraphForm::Json => format!("{}\n", document(graph)),
     }
 }
 
-fn lines(graph: &Edges) -> String {
+fn edge_lines(graph: &DependencyGraph) -> String {
     let mut lines: Vec<String> = graph
         .edges
         .iter()
@@ -95,16 +95,16 @@ fn lines(graph: &Edges) -> String {
     lines.concat()
 }
 
-fn dot(graph: &Edges) -> String {
+fn dot(graph: &DependencyGraph) -> String {
     let mut out = String::from("digraph {\n  rankdir = \"LR\"\n");
     out.push_str(&nested(&graph.nodes, |line| match line {
-        Nested::Open(group) => format!(
+        NestedLine::Open(group) => format!(
             "subgraph {} {{ label = {}",
             quote(&format!("cluster_{group}")),
             quote(group.as_str())
         ),
-        Nested::Node(node) => quote(node.as_str()),
-        Nested::Close => "}".to_owned(),
+        NestedLine::Node(node) => quote(node.as_str()),
+        NestedLine::Close => "}".to_owned(),
     }));
     for (from, to) in &graph.edges {
         let _ = writeln!(out, "  {} -> {}", quote(from.as_str()), quote(to.as_str()));
@@ -113,7 +113,7 @@ fn dot(graph: &Edges) -> String {
     out
 }
 
-fn mermaid(graph: &Edges) -> String {
+fn mermaid(graph: &DependencyGraph) -> String {
     let mut out = String::from("flowchart LR\n");
     let nodes: BTreeSet<&Address> = graph
         .nodes
@@ -128,12 +128,12 @@ fn mermaid(graph: &Edges) -> String {
     let label = |address: &Address| address.as_str().replace('"', "#quot;");
     let mut groups = 0;
     out.push_str(&nested(numbers.keys().copied(), |line| match line {
-        Nested::Open(group) => {
+        NestedLine::Open(group) => {
             groups += 1;
             format!("subgraph g{groups}[\"{}\"]", label(&group))
         }
-        Nested::Node(node) => format!("n{}[\"{}\"]", numbers[node], label(node)),
-        Nested::Close => "end".to_owned(),
+        NestedLine::Node(node) => format!("n{}[\"{}\"]", numbers[node], label(node)),
+        NestedLine::Close => "end".to_owned(),
     }));
     for (from, to) in &graph.edges {
         if let (Some(from), Some(to)) = (numbers.get(from), numbers.get(to)) {
@@ -143,7 +143,7 @@ fn mermaid(graph: &Edges) -> String {
     out
 }
 
-fn document(graph: &Edges) -> Json {
+fn document(graph: &DependencyGraph) -> Json {
     let mut document = head("graph");
     document.insert("nodes".into(), json!(graph.nodes));
     let edges: Vec<Json> = graph
@@ -159,7 +159,7 @@ fn document(graph: &Edges) -> Json {
 mod tests {
     use super::*;
 
-    fn graph() -> Edges {
+    fn graph() -> DependencyGraph {
         let address = |text: &str| text.parse::<Address>().unwrap();
         let edges =
             [("b", "a"), ("web.\"x-y\"", "b")].map(|(from, to)| (address(from), address(to)));
@@ -168,7 +168,7 @@ mod tests {
             .flat_map(|(from, to)| [from.clone(), to.clone()])
             .chain([address("z")])
             .collect();
-        Edges {
+        DependencyGraph {
             nodes,
             edges: edges.into_iter().collect(),
         }
@@ -177,9 +177,9 @@ mod tests {
     #[test]
     fn groups_nest_by_segment() {
         let nodes = ["a.b[0]", "a.b[1]", "a.c", "ab.\"x.y\""].map(|text| text.parse().unwrap());
-        let graph = Edges {
+        let graph = DependencyGraph {
             nodes: nodes.into(),
-            ..Edges::default()
+            ..DependencyGraph::default()
         };
         assert_eq!(
             text(&graph, GraphForm::Mermaid),

@@ -75,12 +75,12 @@ pub(super) fn run(context: &CommandContext, command: &Mod) -> Outcome {
                 .terminal
                 .line(&format!("Created cue.mod/module.cue for {module}."));
         }
-        Mod::Tidy { check: true } => check(&open()?.tidy()?)?,
+        Mod::Tidy { check: true } => require_tidy(&open()?.tidy()?)?,
         Mod::Tidy { check: false } => {
-            open().and_then(|module| write(context, &module, &module.tidy()?))?
+            open().and_then(|module| write_change(context, &module, &module.tidy()?))?
         }
         Mod::Get { modules } => {
-            open().and_then(|module| write(context, &module, &module.get(modules)?))?
+            open().and_then(|module| write_change(context, &module, &module.get(modules)?))?
         }
         Mod::Gen { check } => generate(context, &open()?, *check)?,
         Mod::Publish { version, dry_run } => publish(context, &open()?, version, *dry_run)?,
@@ -88,7 +88,7 @@ pub(super) fn run(context: &CommandContext, command: &Mod) -> Outcome {
     Ok(Done::Success)
 }
 
-fn check(change: &DependencyChange) -> Result<(), Failure> {
+fn require_tidy(change: &DependencyChange) -> Result<(), Failure> {
     if change.before == change.after {
         return Ok(());
     }
@@ -99,7 +99,7 @@ fn check(change: &DependencyChange) -> Result<(), Failure> {
     ))
 }
 
-fn write(
+fn write_change(
     context: &CommandContext,
     module: &MainModule,
     change: &DependencyChange,

@@ -59,18 +59,18 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
             Ok(true) => {}
             Ok(false) if arguments.detailed_exitcode => return Ok(Done::Difference),
             Ok(false) => return Ok(Done::Success),
-            Err(failure) => return Err(failed(context, arguments, failure, None)),
+            Err(failure) => return Err(print_failure(context, arguments, failure, None)),
         }
     }
     let workspace = match open(context, arguments) {
         Ok(workspace) => workspace,
-        Err(failure) => return Err(failed(context, arguments, failure, None)),
+        Err(failure) => return Err(print_failure(context, arguments, failure, None)),
     };
     let checked = workspace.plan(&arguments.planning.options()).await;
     context.terminal.live("");
     let report = arguments.activity.then(|| workspace.activity());
-    let checked =
-        checked.map_err(|error| failed(context, arguments, error.into(), report.as_ref()))?;
+    let checked = checked
+        .map_err(|error| print_failure(context, arguments, error.into(), report.as_ref()))?;
     if arguments.json {
         let document = planning::document(&checked, arguments.planning.show_sensitive);
         context
@@ -134,7 +134,7 @@ fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, Failure
 }
 
 /// Prints what belongs on stdout for a plan that has failed.
-fn failed(
+fn print_failure(
     context: &CommandContext,
     arguments: &Plan,
     failure: Failure,

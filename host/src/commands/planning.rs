@@ -12,7 +12,7 @@ use serde_json::Value as Json;
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 use crate::render::document::{Phase, plan_document, write_diagnostics};
-use crate::render::plan::{Format, View, changes_text, heading};
+use crate::render::plan::{PlanFormat, View, changes_text, heading};
 use crate::render::published::{self, ValueChanges};
 use crate::terminal::Terminal;
 
@@ -81,8 +81,8 @@ pub struct Detail {
 }
 
 impl Detail {
-    pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> Format {
-        Format {
+    pub(super) fn format(self, terminal: &Terminal, show_sensitive: bool) -> PlanFormat {
+        PlanFormat {
             view: View {
                 paint: terminal.out,
                 show_sensitive,
@@ -135,7 +135,7 @@ impl Planning {
 }
 
 /// Prints a plan on stdout, and its warnings, errors and violations on stderr.
-pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: Format) {
+pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: PlanFormat) {
     let plan = checked.inner();
     match plan.provenance().and_then(heading) {
         // Scripts look for "No changes" in the first line.

@@ -83,7 +83,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
     let terminal = &context.terminal;
     terminal.report(&listing.warnings, workspace.loaded().sources());
     if arguments.import {
-        terminal.print(&as_cue(&workspace, &listing, &arguments.type_name)?);
+        terminal.print(&import_code(&workspace, &listing, &arguments.type_name)?);
     } else if arguments.json {
         let objects = listing.objects.iter().map(|(object, address)| {
             json!({"name": object.name, "identity": value_to_json(&object.identity), "address": address.as_ref().map(Address::as_str)})
@@ -112,7 +112,11 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
     Ok(Done::Success)
 }
 
-fn as_cue(workspace: &Workspace, listing: &Listing, type_name: &str) -> Result<String, Failure> {
+fn import_code(
+    workspace: &Workspace,
+    listing: &Listing,
+    type_name: &str,
+) -> Result<String, Failure> {
     let Some(schema) = listing.schema.get(Kind::Resource, type_name) else {
         return Ok(String::new());
     };

@@ -49,12 +49,12 @@ pub struct Show {
 
 pub(super) fn run(context: &CommandContext, arguments: &Show) -> Outcome {
     match &arguments.file {
-        Some(file) => plan(context, arguments, file),
-        None => state(context, arguments),
+        Some(file) => show_plan(context, arguments, file),
+        None => show_state(context, arguments),
     }
 }
 
-fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
+fn show_plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
     let plan = CheckedPlan::without_policies(loader.read_plan(file)?);
     // The plan can be shown without its code.
@@ -85,7 +85,7 @@ fn plan(context: &CommandContext, arguments: &Show, file: &std::path::Path) -> O
     Ok(Done::Success)
 }
 
-fn state(context: &CommandContext, arguments: &Show) -> Outcome {
+fn show_state(context: &CommandContext, arguments: &Show) -> Outcome {
     let view = context
         .loader(&arguments.evaluation)
         .open_state()?

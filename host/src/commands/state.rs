@@ -22,7 +22,7 @@ use pravo_workspace::state::history::record;
 use serde_json::{Value as Json, json};
 
 use super::graph::GraphForm;
-use super::graph::{Edges, text};
+use super::graph::{DependencyGraph, text};
 use super::show::record_text;
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
@@ -421,7 +421,7 @@ fn show(
 }
 
 fn graph(context: &CommandContext, view: &dyn StateView, format: GraphForm) -> Outcome {
-    let mut edges = Edges::default();
+    let mut edges = DependencyGraph::default();
     for (address, head) in view.heads()? {
         for dependency in head.dependencies {
             edges.edges.insert((address.clone(), dependency));

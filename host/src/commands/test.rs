@@ -17,7 +17,7 @@ use crate::cue::arguments::{Inputs, Pattern};
 use crate::exit::{Done, Failure, Outcome};
 use crate::observer::LiveLine;
 use crate::render::junit;
-use crate::render::test::{self as render, Totals};
+use crate::render::test::{self as render, TestTotals};
 
 /// `pravo test`
 #[derive(Clone, Debug, Args)]
@@ -107,7 +107,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     });
     terminal.live("");
     terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
-    let totals = Totals::of(&reports);
+    let totals = TestTotals::of(&reports);
     terminal.line(&if arguments.json {
         crate::render::text::plain_json(&render::to_json(&reports).to_string())
     } else {

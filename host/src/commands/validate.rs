@@ -74,7 +74,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
                 diagnostics,
                 sources,
             })
-            | Ok(Checked::Specification(diagnostics, sources)) => {
+            | Ok(ValidationResult::Specification(diagnostics, sources)) => {
                 write_diagnostics(diagnostics, sources, Phase::Plan)
             }
             Ok(_) => Vec::new(),
@@ -83,12 +83,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
     }
     let what = checked?;
     if !arguments.json
-        && let Checked::Specification(warnings, sources) = &what
+        && let ValidationResult::Specification(warnings, sources) = &what
     {
         context.terminal.report(warnings, sources);
         context.terminal.line("The specification is valid.");
     }
-    Ok(if matches!(what, Checked::Open) {
+    Ok(if matches!(what, ValidationResult::Open) {
         Done::Failed
     } else {
         Done::Success
@@ -96,7 +96,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
 }
 
 /// What was checked.
-enum Checked {
+enum ValidationResult {
     /// A specification, with the warnings of its providers.
     Specification(Vec<Diagnostic>, SourceMap),
     /// Plain CUE.
@@ -133,7 +133,7 @@ async fn root(
     context: &CommandContext,
     loader: &Loader,
     arguments: &Validate,
-) -> Result<Checked, Failure> {
+) -> Result<ValidationResult, Failure> {
     // If the files cannot be read as plain CUE, `pravo init` may be needed, and opening them as a
     // root gives the better message.
     match Loaded::from_arguments(loader, &[], Data::Apart, &arguments.placing) {
@@ -145,10 +145,10 @@ async fn root(
 }
 
 /// Validates a root with its providers.
-async fn specification(loader: &Loader, arguments: &Validate) -> Result<Checked, Failure> {
+async fn specification(loader: &Loader, arguments: &Validate) -> Result<ValidationResult, Failure> {
     let (warnings, sources) = loader.validate(arguments.concrete == Some(true)).await?;
     loader.validate_terraform_tests(pravo_terraform::test_run::DEFAULT_DIRECTORY.as_ref())?;
-    Ok(Checked::Specification(warnings, sources))
+    Ok(ValidationResult::Specification(warnings, sources))
 }
 
 /// Validates packages and files as plain CUE. Without `--concrete`, incomplete values fail the
@@ -157,7 +157,7 @@ fn plain(
     context: &CommandContext,
     arguments: &Validate,
     loaded: Vec<Loaded>,
-) -> Result<Checked, Failure> {
+) -> Result<ValidationResult, Failure> {
     let mut open = false;
     for package in loaded {
         let has_data = package.has_data();
@@ -186,5 +186,9 @@ fn plain(
              them.",
         );
     }
-    Ok(if open { Checked::Open } else { Checked::Plain })
+    Ok(if open {
+        ValidationResult::Open
+    } else {
+        ValidationResult::Plain
+    })
 }

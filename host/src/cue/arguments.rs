@@ -85,7 +85,7 @@ impl Inputs {
         for argument in arguments {
             let text = argument.to_str().unwrap_or("");
             let (scope, name) = match text.split_once(':') {
-                Some((scope, name)) if is_form(scope) => (Some(scope), name),
+                Some((scope, name)) if is_format_prefix(scope) => (Some(scope), name),
                 _ => (None, text),
             };
             if let Some(scope) = scope {
@@ -165,7 +165,7 @@ impl Inputs {
 }
 
 /// Whether the word before a colon is a format rather than a path.
-fn is_form(word: &str) -> bool {
+fn is_format_prefix(word: &str) -> bool {
     word.split(['+', '.'])
         .next()
         .is_some_and(|first| first == JSON_SCHEMA || Encoding::named(first).is_some())
@@ -186,7 +186,7 @@ fn packages(
     let imported = if place.starts_with(['.', '/']) {
         None
     } else {
-        of_module(directory, place, scope)
+        resolve_import_path(directory, place, scope)
     };
     let last = imported
         .as_ref()
@@ -196,7 +196,7 @@ fn packages(
         let directory = directory.join(place);
         // If the directory has several packages, an import path selects the one with the same name.
         let name = name.or_else(|| {
-            last.filter(|last| holds(&directory, last))
+            last.filter(|last| contains_package(&directory, last))
                 .map(str::to_owned)
         });
         return Ok(vec![Named { directory, name }]);
@@ -206,7 +206,7 @@ fn packages(
         .filter(|parent| !parent.as_os_str().is_empty())
         .unwrap_or(Path::new("."));
     let mut found = Vec::new();
-    below(&directory.join(top), pattern, &mut found)?;
+    collect_package_directories(&directory.join(top), pattern, &mut found)?;
     if found.is_empty() {
         let help = "a pattern matches directories with .cue files that start with a package clause";
         return Err(Failure::of(
@@ -224,7 +224,7 @@ fn packages(
 }
 
 /// Resolves an import path to a directory in the CUE module.
-fn of_module(directory: &Path, path: &str, scope: &Scope) -> Option<PathBuf> {
+fn resolve_import_path(directory: &Path, path: &str, scope: &Scope) -> Option<PathBuf> {
     Reader::within(directory, Tags::default(), scope.clone())
         .ok()?
         .module()?
@@ -238,7 +238,11 @@ pub fn is_left_out(name: &str) -> bool {
 
 /// Collects the directories that contain packages, starting at `directory`, in order of their
 /// names.
-fn below(directory: &Path, pattern: Pattern, found: &mut Vec<PathBuf>) -> Result<(), Failure> {
+fn collect_package_directories(
+    directory: &Path,
+    pattern: Pattern,
+    found: &mut Vec<PathBuf>,
+) -> Result<(), Failure> {
     let mut open = vec![(directory.to_owned(), false)];
     let wants_roots = pattern == Pattern::PackagesAndRoots;
     while let Some((directory, is_foreign)) = open.pop() {
@@ -286,7 +290,7 @@ fn below(directory: &Path, pattern: Pattern, found: &mut Vec<PathBuf>) -> Result
 }
 
 /// Whether a directory contains a package with this name.
-fn holds(directory: &Path, package: &str) -> bool {
+fn contains_package(directory: &Path, package: &str) -> bool {
     let files = std::fs::read_dir(directory).into_iter().flatten().flatten();
     files
         .map(|entry| entry.path())

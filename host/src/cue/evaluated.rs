@@ -12,7 +12,7 @@ use crate::exit::Failure;
 
 /// The parts that are checked for errors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Checked {
+pub(super) enum CheckScope {
     /// The package and the expressions.
     All,
     /// Only the expressions and the values that they depend on.
@@ -25,7 +25,7 @@ pub struct Evaluated {
     root: Node,
     /// The struct that holds the expressions, if there are any.
     asked: Option<Node>,
-    checked: Checked,
+    checked: CheckScope,
     /// Whether the value is a schema that was selected on the command line. If that schema is
     /// incomplete, nothing can be checked against it.
     has_schema: bool,
@@ -33,7 +33,7 @@ pub struct Evaluated {
 }
 
 /// A diagnostic for a value that is not concrete.
-fn open(found: Unfinished) -> Diagnostic {
+fn incomplete_diagnostic(found: Unfinished) -> Diagnostic {
     let Unfinished {
         code,
         path,
@@ -76,7 +76,7 @@ impl Evaluated {
     /// If there are static errors, or if a limit is exceeded.
     pub(super) fn of(
         mut session: Session,
-        checked: Checked,
+        checked: CheckScope,
         has_schema: bool,
         sources: SourceMap,
         wrong: Vec<Diagnostic>,
@@ -104,7 +104,7 @@ impl Evaluated {
             self.session.want(asked, Want::Final);
         }
         // What is wanted last is evaluated first, so the expressions can reuse the package.
-        if self.checked == Checked::All {
+        if self.checked == CheckScope::All {
             self.session.want(self.root, Want::Final);
         }
         self.settle()
@@ -260,7 +260,7 @@ impl Evaluated {
                 .into_iter()
                 .any(|(_, code)| code.is_final())
         });
-        let root = (self.checked == Checked::All || !is_told).then_some(self.root);
+        let root = (self.checked == CheckScope::All || !is_told).then_some(self.root);
         let errors = [root, self.asked]
             .into_iter()
             .flatten()
@@ -293,13 +293,21 @@ impl Evaluated {
             return Ok(Vec::new());
         }
         let tree = self.package()?;
-        Ok(unfinished(&tree).into_iter().map(open).map(told).collect())
+        Ok(unfinished(&tree)
+            .into_iter()
+            .map(incomplete_diagnostic)
+            .map(told)
+            .collect())
     }
 
     /// Returns a failure for the values in a tree that are not concrete, or `None` if there are
     /// none.
     pub fn open_failure(&self, tree: &Tree) -> Option<Failure> {
-        let found: Vec<Diagnostic> = unfinished(tree).into_iter().map(open).map(told).collect();
+        let found: Vec<Diagnostic> = unfinished(tree)
+            .into_iter()
+            .map(incomplete_diagnostic)
+            .map(told)
+            .collect();
         (!found.is_empty()).then(|| Failure::new(found, self.sources.clone()))
     }
 

@@ -22,7 +22,7 @@ use pravo_specification::{Options, Root};
 use pravo_workspace::{Loader, ProviderSet};
 
 use self::arguments::{Inputs, Named, Pattern};
-use self::evaluated::Checked;
+use self::evaluated::CheckScope;
 pub use self::evaluated::{Evaluated, told};
 pub use self::placing::Placing;
 pub use self::reading::standard_input;
@@ -296,9 +296,9 @@ impl Loaded {
         let program = build_main(&main, &mut Packages(self.imported), &mut self.sources);
         let wrong = program.diagnostics.clone();
         let checked = if self.by_files && self.data.is_empty() && !expressions.is_empty() {
-            Checked::Asked
+            CheckScope::Asked
         } else {
-            Checked::All
+            CheckScope::All
         };
         drop((self.files, self.data));
         Evaluated::of(

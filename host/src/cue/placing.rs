@@ -131,11 +131,11 @@ impl Placing {
         }
         let placed = groups.into_iter().filter_map(|(labels, mut documents)| {
             let value = if self.list {
-                list(documents)
+                list_of_documents(documents)
             } else {
                 documents.pop()
             };
-            Some(labels.into_iter().rev().fold(value?, below))
+            Some(labels.into_iter().rev().fold(value?, nest_under))
         });
         Ok(placed.collect())
     }
@@ -144,9 +144,9 @@ impl Placing {
         let mut labels = Vec::new();
         for text in &self.path {
             if text.trim_end().ends_with(':') {
-                labels.extend(written(text)?);
+                labels.extend(parse_static_labels(text)?);
             } else {
-                labels.push(computed(package, scope, text)?);
+                labels.push(compute_label(package, scope, text)?);
             }
         }
         Ok(labels)
@@ -166,14 +166,14 @@ fn context(package: &Loaded, document: &File, index: usize, count: usize) -> Fil
         text: number.to_string(),
         ..string(span, "")
     };
-    let mut context = below(document.clone(), Label::Literal(string(span, "data")));
+    let mut context = nest_under(document.clone(), Label::Literal(string(span, "data")));
     for (name, value) in [
         ("filename", string(span, &path.to_string_lossy())),
         ("index", integer(index)),
         ("recordCount", integer(count)),
     ] {
         context.declarations.extend(
-            below(
+            nest_under(
                 file_of(Expression::Literal(Box::new(value))),
                 Label::Literal(string(span, name)),
             )
@@ -183,7 +183,7 @@ fn context(package: &Loaded, document: &File, index: usize, count: usize) -> Fil
     context
 }
 
-fn list(documents: Vec<File>) -> Option<File> {
+fn list_of_documents(documents: Vec<File>) -> Option<File> {
     let span = documents.first()?.span;
     let (open, close, comments) = Default::default();
     let elements = documents.into_iter().map(value_of).collect();
@@ -231,7 +231,7 @@ fn value_of(file: File) -> Expression {
 }
 
 /// Wraps the value of a file in a single field with this label.
-fn below(file: File, label: Label) -> File {
+fn nest_under(file: File, label: Label) -> File {
     let (span, value) = (file.span, value_of(file));
     let (colon, comments) = (Default::default(), Default::default());
     let field = Field {
@@ -264,7 +264,7 @@ fn structure(span: pravo_diag::Span, declarations: Vec<Declaration>) -> Expressi
 }
 
 /// Parses static labels, such as `a: b:`.
-fn written(text: &str) -> Result<Vec<Label>, Failure> {
+fn parse_static_labels(text: &str) -> Result<Vec<Label>, Failure> {
     let mut sources = SourceMap::new();
     let id = sources.add("--path", format!("{text} _"));
     let parsed = parse_file(&sources, id, &Options::default());
@@ -283,7 +283,7 @@ fn written(text: &str) -> Result<Vec<Label>, Failure> {
 }
 
 /// Evaluates an expression in the scope of the data to get a label.
-fn computed(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure> {
+fn compute_label(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure> {
     let (files, schemas) = (Default::default(), Default::default());
     let mut data = Loaded {
         files,

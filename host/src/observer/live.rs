@@ -15,11 +15,11 @@ use crate::terminal::Terminal;
 #[derive(Debug)]
 pub(crate) struct LiveLine {
     terminal: Arc<Terminal>,
-    flight: Mutex<Flight>,
+    progress: Mutex<RunProgress>,
 }
 
 #[derive(Debug, Default)]
-struct Flight {
+struct RunProgress {
     title: Option<String>,
     /// The operations in progress, each with its provider's latest message.
     running: BTreeMap<Address, String>,
@@ -32,28 +32,28 @@ impl LiveLine {
     pub(crate) fn new(terminal: Arc<Terminal>) -> Self {
         Self {
             terminal,
-            flight: Mutex::default(),
+            progress: Mutex::default(),
         }
     }
 
     /// A line that starts with a title, and is drawn at once.
     pub(crate) fn titled(terminal: Arc<Terminal>, title: String) -> Self {
         let line = Self::new(terminal);
-        line.update(|flight| flight.title = Some(title));
+        line.update(|progress| progress.title = Some(title));
         line
     }
 
     pub(super) fn message(&self, address: &Address) -> Option<String> {
-        let flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
-        let message = flight.running.get(address)?;
+        let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let message = progress.running.get(address)?;
         (!message.is_empty()).then(|| message.clone())
     }
 
-    fn update(&self, change: impl FnOnce(&mut Flight)) {
-        let mut flight = self.flight.lock().unwrap_or_else(PoisonError::into_inner);
-        change(&mut flight);
+    fn update(&self, change: impl FnOnce(&mut RunProgress)) {
+        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        change(&mut progress);
         if self.terminal.is_live() {
-            let text = within(&plain_line(&flight.text()), self.terminal.columns());
+            let text = truncate_to_columns(&plain_line(&progress.text()), self.terminal.columns());
             self.terminal
                 .live(&self.terminal.err.paint(Color::Dim, &text));
         }
@@ -62,18 +62,18 @@ impl LiveLine {
 
 impl Observer for LiveLine {
     fn event(&self, event: RunEvent) {
-        self.update(|flight| match event {
+        self.update(|progress| match event {
             RunEvent::Started { address, .. } => {
-                flight.running.insert(address, String::new());
+                progress.running.insert(address, String::new());
             }
             RunEvent::Progress { address, message } => {
                 let message = plain_line(message.lines().next().unwrap_or_default());
-                flight.running.insert(address, message);
+                progress.running.insert(address, message);
             }
             RunEvent::Completed { address, .. } | RunEvent::Failed { address, .. } => {
-                flight.running.remove(&address);
+                progress.running.remove(&address);
             }
-            RunEvent::Refreshing { .. } | RunEvent::Reading { .. } => flight.reads += 1,
+            RunEvent::Refreshing { .. } | RunEvent::Reading { .. } => progress.reads += 1,
             RunEvent::Still { .. }
             | RunEvent::Skipped { .. }
             | RunEvent::Warning { .. }
@@ -82,7 +82,7 @@ impl Observer for LiveLine {
     }
 
     fn steps(&self, done: usize, total: usize) {
-        self.update(|flight| (flight.done, flight.total, flight.reads) = (done, total, 0));
+        self.update(|progress| (progress.done, progress.total, progress.reads) = (done, total, 0));
     }
 
     fn stopping(&self, running: &[Address]) {
@@ -94,7 +94,7 @@ impl Observer for LiveLine {
     }
 }
 
-impl Flight {
+impl RunProgress {
     fn text(&self) -> String {
         let parts = [self.title.clone(), self.count(), self.activity()];
         Vec::from_iter(parts.into_iter().flatten()).join(", ")
@@ -122,7 +122,7 @@ impl Flight {
 
 /// Truncates a string to a number of columns. Characters that might be two columns wide are counted
 /// as two.
-fn within(text: &str, columns: usize) -> String {
+fn truncate_to_columns(text: &str, columns: usize) -> String {
     let mut left = columns;
     let fits = |c: &char| {
         let width = if *c < '\u{1100}' { 1 } else { 2 };
@@ -135,7 +135,7 @@ fn within(text: &str, columns: usize) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::within;
+    use super::truncate_to_columns;
 
     #[test]
     fn a_live_line_never_wraps() {
@@ -145,7 +145,7 @@ mod tests {
             ("日本語", 5, "日本"),
             ("a", 0, ""),
         ] {
-            assert_eq!(within(text, columns), expected);
+            assert_eq!(truncate_to_columns(text, columns), expected);
         }
     }
 }

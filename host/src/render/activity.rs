@@ -32,10 +32,10 @@ pub(crate) fn to_text(report: &Report) -> String {
     if report.providers.is_empty() {
         return "No provider used the network or a file.\n".to_owned();
     }
-    Vec::from_iter(report.providers.iter().map(paragraph)).join("\n")
+    Vec::from_iter(report.providers.iter().map(describe_provider)).join("\n")
 }
 
-fn paragraph(activity: &ProviderActivity) -> String {
+fn describe_provider(activity: &ProviderActivity) -> String {
     let ProviderActivity {
         provider,
         instances,
@@ -70,7 +70,7 @@ fn paragraph(activity: &ProviderActivity) -> String {
             .map(|event| event.count)
             .fold(0, u64::saturating_add);
         lines.extend((total > 0).then(|| format!("  {title}: {total}")));
-        lines.extend(events.into_iter().map(line));
+        lines.extend(events.into_iter().map(event_line));
     }
     let unobserved = Vec::from_iter(activity.unobserved().into_iter().map(|kind| match kind {
         "tcp" => "what it sent over TCP".to_owned(),
@@ -82,7 +82,7 @@ fn paragraph(activity: &ProviderActivity) -> String {
     lines.iter().map(|line| plain_line(line) + "\n").collect()
 }
 
-fn line(event: &Event) -> String {
+fn event_line(event: &Event) -> String {
     let Event {
         operation,
         target,

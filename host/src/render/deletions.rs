@@ -15,7 +15,7 @@ const STEPS_IN_A_PLAN: usize = 10;
 
 /// How much of an explanation is shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Extent {
+pub(super) enum ExplanationExtent {
     /// The first deletion with a cause has the most important steps, and the others refer to it.
     Brief,
     /// The same, with all steps.
@@ -39,11 +39,11 @@ pub(super) struct ShownReason {
 pub(super) struct ReasonIndex<'a> {
     reasons: &'a DeletionReasons,
     positions: HashMap<&'a Address, usize>,
-    extent: Extent,
+    extent: ExplanationExtent,
 }
 
 impl<'a> ReasonIndex<'a> {
-    pub fn new(reasons: &'a DeletionReasons, extent: Extent) -> Self {
+    pub fn new(reasons: &'a DeletionReasons, extent: ExplanationExtent) -> Self {
         Self {
             reasons,
             positions: reasons.positions(),
@@ -63,7 +63,8 @@ impl<'a> ReasonIndex<'a> {
         let is_trivial = matches!(explanation.steps.as_slice(), [only] if only.places.is_empty());
         let first = explanation.addresses.first()?;
         let (summary, mut lines) =
-            if *first == change.address || is_trivial || self.extent == Extent::Repeated {
+            if *first == change.address || is_trivial || self.extent == ExplanationExtent::Repeated
+            {
                 (explanation.summary(), self.lines(explanation, first))
             } else {
                 let spelled = wording.addresses.and_then(|known| known.of(first));
@@ -89,8 +90,10 @@ impl<'a> ReasonIndex<'a> {
 
     fn lines(&self, explanation: &Explanation, address: &Address) -> Vec<String> {
         let steps = match self.extent {
-            Extent::Brief => shallowest(&explanation.steps),
-            Extent::Whole | Extent::Repeated => explanation.steps.iter().collect(),
+            ExplanationExtent::Brief => shallowest(&explanation.steps),
+            ExplanationExtent::Whole | ExplanationExtent::Repeated => {
+                explanation.steps.iter().collect()
+            }
         };
 
         // Terraform's own line has already said "because".

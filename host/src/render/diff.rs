@@ -27,7 +27,7 @@ mod whole;
 
 use pravo_model::Value;
 
-use self::item::Item;
+use self::item::DiffValue;
 pub(super) use self::tree::Diff;
 use super::line::{Sign, write_lines};
 use super::marks::Marks;
@@ -48,7 +48,7 @@ pub struct Body<'a> {
 
 /// How much of a value is shown.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Style {
+pub(super) enum DiffStyle {
     /// Leaves out empty attributes, and shortens very long strings.
     Brief,
     /// Like `Brief`, for data without a schema, in which an empty or null field differs from a
@@ -60,14 +60,14 @@ pub(super) enum Style {
     Plain,
 }
 
-impl Style {
+impl DiffStyle {
     fn shortens(self) -> bool {
-        matches!(self, Style::Brief | Style::Schemaless)
+        matches!(self, DiffStyle::Brief | DiffStyle::Schemaless)
     }
 
     fn for_document(self) -> Self {
-        if self == Style::Brief {
-            Style::Schemaless
+        if self == DiffStyle::Brief {
+            DiffStyle::Schemaless
         } else {
             self
         }
@@ -77,43 +77,52 @@ impl Style {
 impl Diff {
     /// Compares the attributes of two objects. Those that identify an object are shown even if they
     /// are unchanged.
-    pub fn between(body: Body<'_>, style: Style) -> Self {
+    pub fn between(body: Body<'_>, style: DiffStyle) -> Self {
         Self::with_context(body, &["id", "name"], &Value::Null, style)
     }
 
     /// Like [`Diff::between`], with a choice of the unchanged attributes to show. `outcome` has the
     /// shape of `body.after`, and holds the values that removed members get instead. It must
     /// contain no secrets.
-    pub fn with_context(body: Body<'_>, context: &[&str], outcome: &Value, style: Style) -> Self {
+    pub fn with_context(
+        body: Body<'_>,
+        context: &[&str],
+        outcome: &Value,
+        style: DiffStyle,
+    ) -> Self {
         let [before, mut after] =
-            [body.before, body.after].map(|value| Item::new(value, body.hidden, body.forces));
+            [body.before, body.after].map(|value| DiffValue::new(value, body.hidden, body.forces));
         after.set_outcome(outcome);
         let diff = compare::attributes(&before, &after, context, style);
         // If only empty values differ, they are the change.
         let is_update = !body.before.is_null() && !body.after.is_null();
-        if style == Style::Brief && is_update && diff.changes().next().is_none() {
-            compare::attributes(&before, &after, context, Style::Full)
+        if style == DiffStyle::Brief && is_update && diff.changes().next().is_none() {
+            compare::attributes(&before, &after, context, DiffStyle::Full)
         } else {
             diff
         }
     }
 
     /// Lists the attributes of an object that does not change.
-    pub fn unchanged(object: &Value, hidden: &Marks, style: Style) -> Self {
-        whole::attributes(&Item::new(object, hidden, &Marks::default()), style)
+    pub fn unchanged(object: &Value, hidden: &Marks, style: DiffStyle) -> Self {
+        whole::attributes(&DiffValue::new(object, hidden, &Marks::default()), style)
     }
 }
 
 /// Writes the members of a resource, with `indent` spaces before the sign on each line.
 pub fn write_body(out: &mut String, body: Body<'_>, indent: usize, paint: Paint) {
-    write_lines(out, &Diff::between(body, Style::Full).lines(indent), paint);
+    write_lines(
+        out,
+        &Diff::between(body, DiffStyle::Full).lines(indent),
+        paint,
+    );
 }
 
 /// Writes the members of an object as they are, without signs.
 pub fn write_plain(out: &mut String, object: &Value, hidden: &Marks, indent: usize, paint: Paint) {
     write_lines(
         out,
-        &Diff::unchanged(object, hidden, Style::Plain).lines(indent),
+        &Diff::unchanged(object, hidden, DiffStyle::Plain).lines(indent),
         paint,
     );
 }
@@ -121,9 +130,9 @@ pub fn write_plain(out: &mut String, object: &Value, hidden: &Marks, indent: usi
 /// Writes one value as it is, without signs.
 pub fn write_value(out: &mut String, value: &Value, hidden: &Marks, paint: Paint) {
     let node = whole::node(
-        &Item::new(value, hidden, &Marks::default()),
+        &DiffValue::new(value, hidden, &Marks::default()),
         Sign::Keep,
-        Style::Plain,
+        DiffStyle::Plain,
     );
     write_lines(
         out,

@@ -6,12 +6,12 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path, PathStep, Value};
 
 use super::deletions::ShownReason;
-use super::diff::{Body, Diff, Style};
+use super::diff::{Body, Diff, DiffStyle};
 use super::kubernetes;
 use super::line::{Line, Sign};
 use super::marks::Marks;
 use super::paint::Color;
-use super::plan::{Format, Wording};
+use super::plan::{PlanFormat, Wording};
 use super::text::{label, plain_line, quote, some_of};
 
 /// Addresses are wrapped at this column.
@@ -19,7 +19,7 @@ const WIDTH: usize = 120;
 
 /// All text is already escaped.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Entry {
+pub(super) struct PlanEntry {
     pub sign: Sign,
     /// What happens, such as `create`.
     pub verb: &'static str,
@@ -47,8 +47,8 @@ pub(super) struct Entry {
     pub is_compact: bool,
 }
 
-impl Entry {
-    pub fn of_change(change: &ResourceChange, format: Format) -> Self {
+impl PlanEntry {
+    pub fn of_change(change: &ResourceChange, format: PlanFormat) -> Self {
         Self::with_reason(change, None, format)
     }
 
@@ -56,7 +56,7 @@ impl Entry {
     pub fn with_reason(
         change: &ResourceChange,
         reason: Option<ShownReason>,
-        format: Format,
+        format: PlanFormat,
     ) -> Self {
         let (hidden, forces) = (
             format.view.hidden(&change.sensitive),
@@ -161,7 +161,7 @@ impl Entry {
         entry
     }
 
-    pub fn of_drift(drift: &Drift, format: Format) -> Self {
+    pub fn of_drift(drift: &Drift, format: PlanFormat) -> Self {
         let Drift {
             address,
             type_name,
@@ -183,7 +183,7 @@ impl Entry {
         };
         let mut diff = diff(type_name, body, None, format);
         if !after.is_null() && diff.changes().next().is_none() {
-            diff = Diff::between(body, Style::Schemaless);
+            diff = Diff::between(body, DiffStyle::Schemaless);
         }
         let (name, label) = format.wording.names(address, drift.kind, type_name);
         let subject = format.wording.subject(address, drift.kind, type_name);
@@ -220,7 +220,7 @@ impl Entry {
         }
     }
 
-    pub fn of_invocation(invocation: &Invocation, format: Format) -> Self {
+    pub fn of_invocation(invocation: &Invocation, format: PlanFormat) -> Self {
         let Invocation {
             address,
             type_name,
@@ -387,12 +387,12 @@ impl Entry {
 pub(super) const DRIFT: &str = "drift";
 
 /// Whether an undo writes an earlier record back, without a provider.
-fn is_restored(change: &ResourceChange, format: Format) -> bool {
+fn is_restored(change: &ResourceChange, format: PlanFormat) -> bool {
     format.is_undo && change.reason == Reason::Requested
 }
 
 /// Whether this imports a Kubernetes object as it is, which takes one line.
-pub(super) fn is_brief_import(change: &ResourceChange, format: Format) -> bool {
+pub(super) fn is_brief_import(change: &ResourceChange, format: PlanFormat) -> bool {
     let body = Body {
         before: &change.before,
         after: &change.after,
@@ -406,7 +406,12 @@ pub(super) fn is_brief_import(change: &ResourceChange, format: Format) -> bool {
 }
 
 /// Compares the attributes of a resource. `change` is `None` for drift.
-fn diff(type_name: &str, body: Body<'_>, change: Option<&ResourceChange>, format: Format) -> Diff {
+fn diff(
+    type_name: &str,
+    body: Body<'_>,
+    change: Option<&ResourceChange>,
+    format: PlanFormat,
+) -> Diff {
     if format.full || !kubernetes::is_object(type_name, body) {
         return Diff::between(body, format.style());
     }
@@ -427,18 +432,18 @@ fn diff(type_name: &str, body: Body<'_>, change: Option<&ResourceChange>, format
         },
         context,
         &outcome,
-        Style::Schemaless,
+        DiffStyle::Schemaless,
     )
 }
 
-fn unchanged(type_name: &str, body: Body<'_>, format: Format) -> Diff {
+fn unchanged(type_name: &str, body: Body<'_>, format: PlanFormat) -> Diff {
     if format.full || !kubernetes::is_object(type_name, body) {
         return Diff::unchanged(latest(body), body.hidden, format.style());
     }
     Diff::unchanged(
         &kubernetes::essentials(latest(body)),
         body.hidden,
-        Style::Schemaless,
+        DiffStyle::Schemaless,
     )
 }
 
@@ -543,7 +548,7 @@ fn cause(
     change: &ResourceChange,
     diff: &Diff,
     hidden: &Marks,
-    format: Format,
+    format: PlanFormat,
 ) -> (&'static str, String) {
     let reason = match change.action {
         _ if is_restored(change, format) => "it is restored from the history",

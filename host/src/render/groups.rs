@@ -11,7 +11,7 @@ pub(super) fn enclosing(address: &Address) -> Vec<Address> {
 }
 
 /// A line in a nested list of addresses.
-pub(crate) enum Nested<'a> {
+pub(crate) enum NestedLine<'a> {
     Open(Address),
     Node(&'a Address),
     Close,
@@ -20,7 +20,7 @@ pub(crate) enum Nested<'a> {
 /// Nests sorted addresses in their groups. `spell` provides each line, which is then indented.
 pub(crate) fn nested<'a>(
     addresses: impl IntoIterator<Item = &'a Address>,
-    mut spell: impl FnMut(Nested<'a>) -> String,
+    mut spell: impl FnMut(NestedLine<'a>) -> String,
 ) -> String {
     let (mut out, mut open) = (String::new(), Vec::new());
     let mut write = |depth: usize, line| out.extend([&"  ".repeat(depth + 1), &spell(line), "\n"]);
@@ -28,14 +28,14 @@ pub(crate) fn nested<'a>(
         let groups = address.map(enclosing).unwrap_or_default();
         while !groups.starts_with(&open) {
             open.pop();
-            write(open.len(), Nested::Close);
+            write(open.len(), NestedLine::Close);
         }
         for (depth, group) in groups.iter().enumerate().skip(open.len()) {
-            write(depth, Nested::Open(group.clone()));
+            write(depth, NestedLine::Open(group.clone()));
         }
         open = groups;
         if let Some(address) = address {
-            write(open.len(), Nested::Node(address));
+            write(open.len(), NestedLine::Node(address));
         }
     }
     out

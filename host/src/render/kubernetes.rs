@@ -53,7 +53,7 @@ pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value
     }
     let side =
         |attributes: &Value, manifest: Option<&Value>, object: Option<&Value>, is_planned: bool| {
-            rewritten(attributes, |name, value| match name {
+            filter_map_members(attributes, |name, value| match name {
                 "manifest" => manifest.cloned(),
                 "object" => object.cloned(),
                 _ if INTERNAL.contains(&name) => None,
@@ -177,7 +177,7 @@ fn is_unknown_where_changed(object: &Value, old: &Value, new: &Value) -> bool {
 /// The new object with the old values for its unknown fields. A sensitive one stays unknown,
 /// because a saved plan may have omitted its value.
 fn without_unknowns(old: &Value, new: &Value, hidden: &Marks) -> Value {
-    rewritten(new, |name, value| match value {
+    filter_map_members(new, |name, value| match value {
         _ if hidden.member(name).here() => Some(value.clone()),
         Value::Unknown => old.as_map()?.get(name).cloned(),
         _ => Some(without_unknowns(
@@ -189,7 +189,7 @@ fn without_unknowns(old: &Value, new: &Value, hidden: &Marks) -> Value {
 }
 
 pub(super) fn essentials(attributes: &Value) -> Value {
-    rewritten(attributes, |name, value| {
+    filter_map_members(attributes, |name, value| {
         ESSENTIAL.contains(&name).then(|| value.clone())
     })
 }
@@ -247,16 +247,16 @@ pub(super) fn beyond_address(identity: String, address: &Address) -> Option<Stri
 }
 
 fn without_server_fields(object: &Value) -> Value {
-    rewritten(object, |name, value| match name {
+    filter_map_members(object, |name, value| match name {
         "status" => None,
-        "metadata" => Some(rewritten(value, |name, value| {
+        "metadata" => Some(filter_map_members(value, |name, value| {
             (!SERVER_METADATA.contains(&name)).then(|| value.clone())
         })),
         _ => Some(value.clone()),
     })
 }
 
-fn rewritten(value: &Value, member: impl Fn(&str, &Value) -> Option<Value>) -> Value {
+fn filter_map_members(value: &Value, member: impl Fn(&str, &Value) -> Option<Value>) -> Value {
     let Some(entries) = value.as_map() else {
         return value.clone();
     };

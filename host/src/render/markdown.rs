@@ -8,11 +8,11 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{Plan, Provenance};
 use pravo_model::plan::PlanDocument;
 
-use super::entry::Entry;
+use super::entry::PlanEntry;
 use super::line::{Line, Sign};
 use super::outline;
 use super::paint::Paint;
-use super::plan::{Format, PARTIAL, View, plan_line, totals};
+use super::plan::{PARTIAL, PlanFormat, View, plan_line, totals};
 use super::published::ValueChanges;
 use super::text::{counted, plain_line};
 
@@ -42,7 +42,7 @@ pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool
         ValueChanges::default(),
         None,
         is_partial,
-        Format::new(View {
+        PlanFormat::new(View {
             show_sensitive,
             ..View::default()
         }),
@@ -50,7 +50,7 @@ pub fn plan_markdown(plan: &PlanDocument, is_partial: bool, show_sensitive: bool
 }
 
 /// Like [`plan_markdown`], but also shows published values, outputs, the state and the stage.
-pub(crate) fn full_markdown(plan: &Plan, format: Format) -> String {
+pub(crate) fn full_markdown(plan: &Plan, format: PlanFormat) -> String {
     markdown(
         &plan.document,
         ValueChanges::of(plan),
@@ -65,7 +65,7 @@ fn markdown(
     values: ValueChanges<'_>,
     provenance: Option<&Provenance>,
     is_partial: bool,
-    format: Format,
+    format: PlanFormat,
 ) -> String {
     let title = if plan.has_changes() || !values.is_empty() {
         let mut parts = vec![plan_line(plan.summary, Paint::plain())];
@@ -76,7 +76,8 @@ fn markdown(
     };
     let mut entries = outline::entries(plan, values, format);
     outline::sort_by_importance(&mut entries);
-    let (destructive, others) = entries.split_at(entries.partition_point(Entry::is_destructive));
+    let (destructive, others) =
+        entries.split_at(entries.partition_point(PlanEntry::is_destructive));
 
     let mut blocks = vec![format!("### {title}\n")];
     blocks.extend(provenance.map(state_and_tags));
@@ -103,7 +104,7 @@ fn markdown(
     if !format.summary {
         let (details, complete) = details(
             &entries,
-            &totals(plan, values, Format::default()),
+            &totals(plan, values, PlanFormat::default()),
             room(&blocks),
         );
         without_diff = destructive.len().saturating_sub(complete);
@@ -116,12 +117,12 @@ fn markdown(
 
 /// Lists the warnings, with their details if there is room for all of those.
 fn warnings(warnings: &[Diagnostic]) -> String {
-    let item = |warning: &Diagnostic| format!("- warning: {}", code(&warning.summary));
+    let item = |warning: &Diagnostic| format!("- warning: {}", code_span(&warning.summary));
     let detailed = warnings
         .iter()
         .map(|warning| match warning.detail.is_empty() {
             true => item(warning),
-            false => format!("{}: {}", item(warning), code(&warning.detail)),
+            false => format!("{}: {}", item(warning), code_span(&warning.detail)),
         });
     match fitting(detailed, usize::MAX, WARNINGS_BYTES) {
         (all, 0) => all,
@@ -151,7 +152,7 @@ fn list(items: impl Iterator<Item = String>, most_items: usize, most_bytes: usiz
 }
 
 /// Lists entries. The folded ones share the remaining room to name their resources.
-fn list_with_addresses(entries: &[Entry], most_items: usize, most_bytes: usize) -> String {
+fn list_with_addresses(entries: &[PlanEntry], most_items: usize, most_bytes: usize) -> String {
     let spare = most_bytes.saturating_sub(
         entries
             .iter()
@@ -165,9 +166,12 @@ fn list_with_addresses(entries: &[Entry], most_items: usize, most_bytes: usize) 
         .filter(|entry| !entry.addresses.is_empty())
         .count();
     let share = (spare / folded.max(1)).saturating_sub(COUNT_BYTES);
-    let item = |entry: &Entry| {
+    let item = |entry: &PlanEntry| {
         let (names, unlisted) = fitting(
-            entry.addresses.iter().map(|address| code(address) + ","),
+            entry
+                .addresses
+                .iter()
+                .map(|address| code_span(address) + ","),
             usize::MAX,
             share,
         );
@@ -188,12 +192,12 @@ fn list_with_addresses(entries: &[Entry], most_items: usize, most_bytes: usize) 
     list(entries.iter().map(item), most_items, most_bytes)
 }
 
-fn list_item(entry: &Entry) -> String {
+fn list_item(entry: &PlanEntry) -> String {
     let emphasis = if entry.is_destructive() { "**" } else { "" };
     let mut item = format!(
         "- {emphasis}{}{emphasis} {}",
         entry.verb,
-        code(&entry.subject)
+        code_span(&entry.subject)
     );
     if !entry.about.is_empty() {
         item.push_str(&format!(
@@ -201,7 +205,7 @@ fn list_item(entry: &Entry) -> String {
             entry
                 .about
                 .iter()
-                .map(|text| code(text))
+                .map(|text| code_span(text))
                 .collect::<Vec<_>>()
                 .join(", ")
         ));
@@ -212,7 +216,7 @@ fn list_item(entry: &Entry) -> String {
         if entry.details.is_empty() {
             String::new()
         } else {
-            code(&entry.details)
+            code_span(&entry.details)
         }
     );
     if !cause.trim().is_empty() {
@@ -222,7 +226,11 @@ fn list_item(entry: &Entry) -> String {
 }
 
 fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
-    let (listed, unlisted) = fitting(tags.iter().map(|tag| code(tag)), usize::MAX, TAGS_BYTES);
+    let (listed, unlisted) = fitting(
+        tags.iter().map(|tag| code_span(tag)),
+        usize::MAX,
+        TAGS_BYTES,
+    );
     let more = (unlisted > 0).then(|| format!("and {unlisted} more"));
     let tags: Vec<&str> = listed.lines().chain(more.as_deref()).collect();
     let tags = if tags.is_empty() {
@@ -230,12 +238,12 @@ fn state_and_tags(Provenance { state, tags, .. }: &Provenance) -> String {
     } else {
         format!(". Variables: {}", tags.join(", "))
     };
-    format!("State: {}{tags}\n", code(state))
+    format!("State: {}{tags}\n", code_span(state))
 }
 
 /// The collapsed diff, and the number of entries that it shows completely.
-fn details(entries: &[Entry], totals: &[String], most_bytes: usize) -> (String, usize) {
-    let lines: Vec<Vec<Line>> = entries.iter().map(Entry::lines).collect();
+fn details(entries: &[PlanEntry], totals: &[String], most_bytes: usize) -> (String, usize) {
+    let lines: Vec<Vec<Line>> = entries.iter().map(PlanEntry::lines).collect();
     let totals: String = totals
         .iter()
         .map(|line| truncated(line, LINE_BYTES) + "\n")
@@ -312,7 +320,7 @@ fn fitting(
     (text, lines.count())
 }
 
-fn code(text: &str) -> String {
+fn code_span(text: &str) -> String {
     let text = truncated(
         &plain_line(&text.replace(char::is_control, " ")),
         CODE_BYTES,
@@ -339,10 +347,10 @@ mod tests {
 
     #[test]
     fn text_cannot_leave_its_code() {
-        assert_eq!(code("a`</details>\n@all"), "`` a`</details> @all ``");
-        let entry = Entry {
+        assert_eq!(code_span("a`</details>\n@all"), "`` a`</details> @all ``");
+        let entry = PlanEntry {
             headers: vec!["```".to_owned()],
-            ..Entry::default()
+            ..PlanEntry::default()
         };
         assert_eq!(
             details(&[entry], &[], 100),

@@ -6,11 +6,11 @@ use std::collections::{BTreeMap, HashMap};
 use pravo_model::Address;
 use pravo_model::plan::{Action, Drift, PlanDocument, ResourceChange};
 
-use super::deletions::{Extent, ReasonIndex};
-use super::entry::{DRIFT, Entry, is_brief_import};
+use super::deletions::{ExplanationExtent, ReasonIndex};
+use super::entry::{DRIFT, PlanEntry, is_brief_import};
 use super::line::Sign;
 use super::parallel;
-use super::plan::Format;
+use super::plan::PlanFormat;
 use super::published::ValueChanges;
 use super::text::{counted, plain_line};
 
@@ -24,7 +24,11 @@ const OBJECT_LINES: usize = 100;
 const CHANGE_LINES: usize = 200;
 
 /// The drift, then the changes by address, the actions, the published values and the outputs.
-pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: Format) -> Vec<Entry> {
+pub(super) fn entries(
+    plan: &PlanDocument,
+    values: ValueChanges<'_>,
+    format: PlanFormat,
+) -> Vec<PlanEntry> {
     let is_move = |change: &ResourceChange| {
         change.action == Action::NoOp && change.import.is_none() && change.previous.is_some()
     };
@@ -38,9 +42,9 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
         .into_iter()
         .partition(|change| is_brief_import(change, format));
     let extent = if format.full {
-        Extent::Whole
+        ExplanationExtent::Whole
     } else {
-        Extent::Brief
+        ExplanationExtent::Brief
     };
     let reasons = values
         .deletion_reasons
@@ -51,7 +55,7 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
     let others = changes.into_iter().chain(
         plan.invocations
             .iter()
-            .map(|invocation| Entry::of_invocation(invocation, format)),
+            .map(|invocation| PlanEntry::of_invocation(invocation, format)),
     );
 
     // Terraform shows no drift in a plan without changes. Its states have much that its own applies caused.
@@ -61,7 +65,7 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
         && values.is_empty();
     let mut entries = drift_entries(if hides_drift { &[] } else { &plan.drift }, format);
     entries.extend(move_entries(&moves, format));
-    entries.extend(paragraph(listed(
+    entries.extend(end_with_blank_line(listed(
         imports,
         "import",
         "will be imported",
@@ -76,12 +80,15 @@ pub(super) fn entries(plan: &PlanDocument, values: ValueChanges<'_>, format: For
 pub(super) fn unfolded(
     plan: &PlanDocument,
     values: ValueChanges<'_>,
-    format: Format,
-) -> Vec<Entry> {
-    let drift = plan.drift.iter().map(|one| Entry::of_drift(one, format));
+    format: PlanFormat,
+) -> Vec<PlanEntry> {
+    let drift = plan
+        .drift
+        .iter()
+        .map(|one| PlanEntry::of_drift(one, format));
     let reasons = values
         .deletion_reasons
-        .map(|reasons| ReasonIndex::new(reasons, Extent::Repeated));
+        .map(|reasons| ReasonIndex::new(reasons, ExplanationExtent::Repeated));
     let changes = plan
         .changes
         .iter()
@@ -89,7 +96,7 @@ pub(super) fn unfolded(
     let invocations = plan
         .invocations
         .iter()
-        .map(|one| Entry::of_invocation(one, format));
+        .map(|one| PlanEntry::of_invocation(one, format));
     drift
         .chain(changes)
         .chain(invocations)
@@ -100,24 +107,24 @@ pub(super) fn unfolded(
 fn explained_entry(
     change: &ResourceChange,
     reasons: Option<&ReasonIndex<'_>>,
-    format: Format,
-) -> Entry {
+    format: PlanFormat,
+) -> PlanEntry {
     let reason = reasons.and_then(|reasons| reasons.of(change, format.wording));
-    Entry::with_reason(change, reason, format)
+    PlanEntry::with_reason(change, reason, format)
 }
 
-pub(super) fn drift_entries(drift: &[Drift], format: Format) -> Vec<Entry> {
+pub(super) fn drift_entries(drift: &[Drift], format: PlanFormat) -> Vec<PlanEntry> {
     folded(
         drift
             .iter()
-            .map(|drift| Entry::of_drift(drift, format))
+            .map(|drift| PlanEntry::of_drift(drift, format))
             .collect(),
         format,
     )
 }
 
 /// Puts deletions and replacements first, and drift last.
-pub(super) fn sort_by_importance(entries: &mut [Entry]) {
+pub(super) fn sort_by_importance(entries: &mut [PlanEntry]) {
     entries.sort_by_key(|entry| {
         (
             !entry.is_destructive(),
@@ -127,7 +134,7 @@ pub(super) fn sort_by_importance(entries: &mut [Entry]) {
     });
 }
 
-pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
+pub(super) fn folded(entries: Vec<PlanEntry>, format: PlanFormat) -> Vec<PlanEntry> {
     if format.full {
         return entries;
     }
@@ -147,10 +154,10 @@ pub(super) fn folded(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
 }
 
 /// Replaces each set of identical updates with one entry, in the place of the first.
-fn merge_identical(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
+fn merge_identical(entries: Vec<PlanEntry>, format: PlanFormat) -> Vec<PlanEntry> {
     let mut sets: HashMap<(Vec<_>, bool), Vec<usize>> = HashMap::new();
     // Any further header reports a move, which the merged entry would lose.
-    let can_merge = |entry: &Entry| {
+    let can_merge = |entry: &PlanEntry| {
         entry.sign == Sign::Change && entry.headers.len() == 1 + usize::from(entry.is_import)
     };
     for (index, entry) in entries
@@ -162,7 +169,7 @@ fn merge_identical(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
             .or_default()
             .push(index);
     }
-    let mut replacements: HashMap<usize, Option<Entry>> = HashMap::new();
+    let mut replacements: HashMap<usize, Option<PlanEntry>> = HashMap::new();
     for (_, set) in sets
         .into_iter()
         .filter(|((changes, _), set)| !changes.is_empty() && set.len() >= LEAST_FOLDED)
@@ -183,7 +190,7 @@ fn merge_identical(entries: Vec<Entry>, format: Format) -> Vec<Entry> {
         .collect()
 }
 
-fn merged(first: &Entry, addresses: Vec<String>, format: Format) -> Entry {
+fn merged(first: &PlanEntry, addresses: Vec<String>, format: PlanFormat) -> PlanEntry {
     let subject = counted(addresses.len(), "resource");
     let what = match first.verb {
         DRIFT => &format!("have changed {}", format.cause_of_drift()),
@@ -199,10 +206,10 @@ fn merged(first: &Entry, addresses: Vec<String>, format: Format) -> Entry {
         vec![format!("{subject} {what}: {}", first.details)],
         first.details.clone(),
     );
-    let Entry {
+    let PlanEntry {
         sign, verb, reason, ..
     } = *first;
-    Entry {
+    PlanEntry {
         sign,
         verb,
         subject,
@@ -212,12 +219,12 @@ fn merged(first: &Entry, addresses: Vec<String>, format: Format) -> Entry {
         headers,
         addresses,
         body: first.body.only_changes(),
-        ..Entry::default()
+        ..PlanEntry::default()
     }
 }
 
 /// One line for each group that moves as a whole, and one for each of the other moves.
-fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
+fn move_entries(moves: &[&ResourceChange], format: PlanFormat) -> Vec<PlanEntry> {
     let mut groups: BTreeMap<Option<(Address, Address)>, Vec<&ResourceChange>> = BTreeMap::new();
     for change in moves {
         groups
@@ -244,7 +251,7 @@ fn move_entries(moves: &[&ResourceChange], format: Format) -> Vec<Entry> {
     }
     single.sort_by_key(|change| &change.address);
     entries.extend(listed(single, "move", "have moved", format));
-    paragraph(entries)
+    end_with_blank_line(entries)
 }
 
 /// One line for each of the first changes, and a count of the others.
@@ -252,8 +259,8 @@ fn listed(
     mut changes: Vec<&ResourceChange>,
     verb: &'static str,
     what: &str,
-    format: Format,
-) -> Vec<Entry> {
+    format: PlanFormat,
+) -> Vec<PlanEntry> {
     let unlisted = if format.summary || changes.len() <= LISTED + 1 {
         0
     } else {
@@ -261,42 +268,42 @@ fn listed(
     };
     let mut entries: Vec<_> = changes
         .into_iter()
-        .map(|change| Entry {
+        .map(|change| PlanEntry {
             is_compact: true,
-            ..Entry::of_change(change, format)
+            ..PlanEntry::of_change(change, format)
         })
         .collect();
     if unlisted > 0 {
         let subject = counted(unlisted, "more resource");
-        entries.push(Entry {
+        entries.push(PlanEntry {
             verb,
             headers: vec![format!("{subject} {what}; --full lists them")],
             subject,
-            ..Entry::default()
+            ..PlanEntry::default()
         });
     }
     entries
 }
 
 /// Ends compact entries with a blank line.
-fn paragraph(mut entries: Vec<Entry>) -> Vec<Entry> {
+fn end_with_blank_line(mut entries: Vec<PlanEntry>) -> Vec<PlanEntry> {
     if let Some(last) = entries.last_mut() {
         last.is_compact = false;
     }
     entries
 }
 
-fn many_moves(subject: String, route: String) -> Entry {
+fn many_moves(subject: String, route: String) -> PlanEntry {
     let details = plain_line(&route);
     let headers = vec![format!("{subject} have moved from {details}")];
-    Entry {
+    PlanEntry {
         verb: "move",
         subject,
         reason: "from",
         details,
         headers,
         is_compact: true,
-        ..Entry::default()
+        ..PlanEntry::default()
     }
 }
 

@@ -10,8 +10,8 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Path};
 use pravo_workspace::tfstate::TerraformAddresses;
 
-use super::diff::Style;
-use super::entry::Entry;
+use super::diff::DiffStyle;
+use super::entry::PlanEntry;
 use super::line::write_lines;
 use super::marks::Marks;
 use super::outline;
@@ -43,7 +43,7 @@ impl View {
 
 /// A view, and how much of a plan it shows.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Format {
+pub(crate) struct PlanFormat {
     pub view: View,
     /// One line per object.
     pub summary: bool,
@@ -150,7 +150,7 @@ impl Default for Wording {
     }
 }
 
-impl Format {
+impl PlanFormat {
     pub(super) fn cause_of_drift(self) -> &'static str {
         if self.may_be_own_drift {
             "during or after an apply"
@@ -166,14 +166,18 @@ impl Format {
         }
     }
 
-    pub(super) fn style(self) -> Style {
-        if self.full { Style::Full } else { Style::Brief }
+    pub(super) fn style(self) -> DiffStyle {
+        if self.full {
+            DiffStyle::Full
+        } else {
+            DiffStyle::Brief
+        }
     }
 }
 
 /// The whole plan as `pravo plan` prints it: the drift, the changes and the two summary lines.
 pub fn plan_text(plan: &PlanDocument, view: View) -> String {
-    changes_text(plan, ValueChanges::default(), Format::new(view))
+    changes_text(plan, ValueChanges::default(), PlanFormat::new(view))
 }
 
 /// The lines that name the state and the stage. They are omitted for the default state without
@@ -193,7 +197,7 @@ pub(crate) fn heading(Provenance { state, tags, .. }: &Provenance) -> Option<Str
 pub(crate) fn changes_text(
     plan: &PlanDocument,
     values: ValueChanges<'_>,
-    format: Format,
+    format: PlanFormat,
 ) -> String {
     let mut out = entries_text(outline::entries(plan, values, format), format);
     out.extend(
@@ -205,11 +209,11 @@ pub(crate) fn changes_text(
 }
 
 /// The objects that have changed outside of pravo.
-pub(crate) fn drift_text(drift: &[Drift], format: Format) -> String {
+pub(crate) fn drift_text(drift: &[Drift], format: PlanFormat) -> String {
     entries_text(outline::drift_entries(drift, format), format)
 }
 
-fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
+fn entries_text(mut entries: Vec<PlanEntry>, format: PlanFormat) -> String {
     if format.summary {
         outline::sort_by_importance(&mut entries);
     }
@@ -231,7 +235,11 @@ fn entries_text(mut entries: Vec<Entry>, format: Format) -> String {
 }
 
 /// The lines at the end of a plan.
-pub(super) fn totals(plan: &PlanDocument, values: ValueChanges<'_>, format: Format) -> Vec<String> {
+pub(super) fn totals(
+    plan: &PlanDocument,
+    values: ValueChanges<'_>,
+    format: PlanFormat,
+) -> Vec<String> {
     let (wording, paint) = (format.wording, format.view.paint);
     let mut lines = values.summary_lines(paint);
     if plan.has_changes() || !values.is_empty() {
@@ -315,14 +323,14 @@ pub fn no_changes_line(counts: GraphCounts, paint: Paint) -> String {
 
 /// Writes a header and a body for each object that has changed outside of pravo.
 pub fn write_drift(out: &mut String, drift: &[Drift], view: View) {
-    out.push_str(&drift_text(drift, Format::new(view)));
+    out.push_str(&drift_text(drift, PlanFormat::new(view)));
 }
 
 /// Writes the headers and the body of one change.
 pub fn write_change(out: &mut String, change: &ResourceChange, view: View) {
-    let format = Format::new(view);
+    let format = PlanFormat::new(view);
     out.push_str(&entries_text(
-        outline::folded(vec![Entry::of_change(change, format)], format),
+        outline::folded(vec![PlanEntry::of_change(change, format)], format),
         format,
     ));
 }

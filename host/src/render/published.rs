@@ -8,8 +8,8 @@ use pravo_model::deletion_reasons::DeletionReasons;
 use pravo_workspace::values::marks_below;
 use serde_json::{Value as Json, json};
 
-use super::diff::{Body, Diff, Style};
-use super::entry::Entry;
+use super::diff::{Body, Diff, DiffStyle};
+use super::entry::PlanEntry;
 use super::json::{path_to_json, redacted, unknown_paths};
 use super::line::Sign;
 use super::marks::Marks;
@@ -43,7 +43,7 @@ impl<'a> ValueChanges<'a> {
         self.published.is_empty() && self.outputs.is_empty()
     }
 
-    pub(super) fn entries(self, view: View) -> Vec<Entry> {
+    pub(super) fn entries(self, view: View) -> Vec<PlanEntry> {
         let published = self.published.iter().map(|one| published_entry(one, view));
         let outputs = self.outputs.iter().map(|one| output_entry(one, view));
         published.chain(outputs).collect()
@@ -70,7 +70,7 @@ fn path(change: &PublishedChange) -> String {
     }
 }
 
-fn published_entry(change: &PublishedChange, view: View) -> Entry {
+fn published_entry(change: &PublishedChange, view: View) -> PlanEntry {
     let what = match change.action {
         PublishAction::Create if change.name == PUBLISH => {
             "may gain values whose names are known after apply"
@@ -89,7 +89,7 @@ fn published_entry(change: &PublishedChange, view: View) -> Entry {
     entry(change, path(change), verb, what, view)
 }
 
-fn output_entry(change: &PublishedChange, view: View) -> Entry {
+fn output_entry(change: &PublishedChange, view: View) -> PlanEntry {
     let (verb, what) = match change.action {
         PublishAction::Create => ("set", "will be set"),
         PublishAction::Delete => ("remove", "will be removed"),
@@ -112,8 +112,8 @@ fn entry(
     verb: &'static str,
     what: &str,
     view: View,
-) -> Entry {
-    let mut entry = Entry {
+) -> PlanEntry {
+    let mut entry = PlanEntry {
         sign: match change.action {
             PublishAction::Create => Sign::Add,
             PublishAction::Delete => Sign::Remove,
@@ -122,7 +122,7 @@ fn entry(
         verb,
         headers: vec![format!("{subject} {what}")],
         subject,
-        ..Entry::default()
+        ..PlanEntry::default()
     };
     if change.before != change.after {
         let [before, after] = [&change.before, &change.after]
@@ -135,7 +135,7 @@ fn entry(
                 hidden: &hidden,
                 forces: &Marks::default(),
             },
-            Style::Full,
+            DiffStyle::Full,
         );
     }
     entry

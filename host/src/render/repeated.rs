@@ -18,7 +18,7 @@ const MOST_NAMED: usize = 3;
 
 /// What the errors of one mistake have in common.
 #[derive(PartialEq, Eq, Hash)]
-struct Cause<'d> {
+struct ErrorCause<'d> {
     code: &'d str,
     /// The positions that many errors point to.
     places: Vec<Span>,
@@ -71,14 +71,14 @@ fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
             .get(span.file)
             .is_some_and(|one| !one.path().starts_with("pravo.dev"))
     };
-    let mut groups = HashMap::<Cause<'_>, Vec<usize>>::new();
+    let mut groups = HashMap::<ErrorCause<'_>, Vec<usize>>::new();
     for (index, error) in errors().filter(|(_, error)| !error.labels.is_empty()) {
         let spans = error.labels.iter().map(|label| label.span);
         let places = Vec::from_iter(spans.filter(|span| uses[span] > MOST_IDENTICAL));
         // The values may differ only if the same code of the user's is at fault.
         let message = message(error, !places.iter().any(is_written));
         groups
-            .entry(Cause {
+            .entry(ErrorCause {
                 code: &error.code,
                 places,
                 is_error: error.is_error(),

@@ -28,7 +28,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
     match event {
         RunEvent::Refreshing { address, id } => Some(RunLine::Looked(format!(
             "{address}: Refreshing state...{}",
-            bracketed(id.as_deref())
+            id_suffix(id.as_deref())
         ))),
         RunEvent::Started {
             address,
@@ -37,7 +37,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
         } => Some(RunLine::Done(format!(
             "{address}: {}{}",
             started(*operation),
-            bracketed(id.as_deref())
+            id_suffix(id.as_deref())
         ))),
         RunEvent::Still {
             address,
@@ -58,7 +58,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
             if *operation == Operation::Import {
                 return Some(RunLine::Done(format!(
                     "{address}: Import complete{}",
-                    bracketed(id.as_deref())
+                    id_suffix(id.as_deref())
                 )));
             }
             let id = if matches!(operation, Operation::Delete | Operation::DeleteDeposed) {
@@ -69,7 +69,7 @@ pub fn run_line(event: &RunEvent) -> Option<RunLine> {
             Some(RunLine::Done(format!(
                 "{address}: {what} complete after {}{}",
                 seconds(*elapsed),
-                bracketed(id)
+                id_suffix(id)
             )))
         }
         RunEvent::Stopping => Some(RunLine::Looked(stopping_text(&[]))),
@@ -110,7 +110,7 @@ pub fn invocation_line(address: &Address, event: &InvocationEvent) -> String {
 }
 
 /// Formats ` [id=…]` on a single line, even if the ID contains line breaks.
-fn bracketed(id: Option<&str>) -> String {
+fn id_suffix(id: Option<&str>) -> String {
     id.map_or_else(String::new, |id| {
         format!(" [id={}]", plain_line(&id.replace('\n', "\\n")))
     })
@@ -237,6 +237,6 @@ mod tests {
 
     #[test]
     fn an_id_stays_on_its_line() {
-        assert_eq!(bracketed(Some("a\nb\u{1b}[2J")), " [id=a\\nb\\u001b[2J]");
+        assert_eq!(id_suffix(Some("a\nb\u{1b}[2J")), " [id=a\\nb\\u001b[2J]");
     }
 }

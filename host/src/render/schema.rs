@@ -47,7 +47,7 @@ pub(crate) enum Markup {
 
 /// A page that is being written. Text from the provider is escaped, so it cannot control the
 /// terminal.
-pub(crate) struct Page<'s> {
+pub(crate) struct SchemaPage<'s> {
     schema: &'s ProviderSchema,
     /// The arguments of the resource that force a replacement, if that is known.
     pub replacing: Option<BTreeSet<Name>>,
@@ -57,7 +57,7 @@ pub(crate) struct Page<'s> {
     text: String,
 }
 
-impl<'s> Page<'s> {
+impl<'s> SchemaPage<'s> {
     pub fn new(schema: &'s ProviderSchema, markup: Markup) -> Self {
         Self {
             markup,

@@ -9,17 +9,17 @@ use serde_json::{Value as Json, json};
 
 use super::document::{Phase, head, write_diagnostics};
 use super::paint::{Color, Paint};
-use super::plan::{Format, View, changes_text};
+use super::plan::{PlanFormat, View, changes_text};
 use super::published::ValueChanges;
 use super::text::plain_line;
 
-pub(crate) struct Totals {
+pub(crate) struct TestTotals {
     pub(crate) passed: usize,
     pub(crate) failed: usize,
     pub(crate) skipped: usize,
 }
 
-impl Totals {
+impl TestTotals {
     pub(crate) fn of(reports: &[TestReport]) -> Self {
         let count = |outcome| {
             reports
@@ -36,7 +36,7 @@ impl Totals {
     }
 }
 
-impl fmt::Display for Totals {
+impl fmt::Display for TestTotals {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
             f,
@@ -137,7 +137,7 @@ fn plan_text(plan: &CheckedPlan, paint: Paint) -> String {
     changes_text(
         plan.document(),
         ValueChanges::of(plan.inner()),
-        Format::new(View {
+        PlanFormat::new(View {
             paint,
             show_sensitive: false,
         }),
@@ -157,11 +157,11 @@ fn indent(text: &str) -> String {
 }
 
 pub(crate) fn to_json(reports: &[TestReport]) -> Json {
-    let Totals {
+    let TestTotals {
         passed,
         failed,
         skipped,
-    } = Totals::of(reports);
+    } = TestTotals::of(reports);
     let mut document = head("test");
     document.insert("tests".to_owned(), reports.iter().map(test_json).collect());
     document.insert(

@@ -16,13 +16,13 @@ const MOST_NAMED: usize = 50;
 
 /// A provider's warning, split into what it says and what it is about.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(crate) struct Remark {
+pub(crate) struct ProviderWarning {
     /// The summary, the detail and the help.
     text: [String; 3],
     place: String,
 }
 
-impl Remark {
+impl ProviderWarning {
     /// `None` for an error, and for a warning of pravo's own.
     pub(crate) fn of(warning: &Diagnostic) -> Option<Self> {
         let (place, summary) = match warning.code.as_str() {
@@ -40,11 +40,11 @@ impl Remark {
 
 /// Replaces each group of identical warnings with the first, which then names all their places.
 pub(crate) fn fold(diagnostics: &[Diagnostic]) -> Vec<Diagnostic> {
-    let mut kept: Vec<(&Diagnostic, Vec<Remark>)> = Vec::new();
+    let mut kept: Vec<(&Diagnostic, Vec<ProviderWarning>)> = Vec::new();
     let mut positions = HashMap::new();
     let mut seen = HashSet::new();
     for diagnostic in diagnostics {
-        let Some(remark) = Remark::of(diagnostic) else {
+        let Some(remark) = ProviderWarning::of(diagnostic) else {
             kept.push((diagnostic, Vec::new()));
             continue;
         };
@@ -62,8 +62,8 @@ pub(crate) fn fold(diagnostics: &[Diagnostic]) -> Vec<Diagnostic> {
         .collect()
 }
 
-fn folded(first: &Diagnostic, group: &[Remark]) -> Diagnostic {
-    let [Remark { text, .. }, _, ..] = group else {
+fn folded(first: &Diagnostic, group: &[ProviderWarning]) -> Diagnostic {
+    let [ProviderWarning { text, .. }, _, ..] = group else {
         return first.clone();
     };
     let [summary, detail, _] = text;

@@ -7,7 +7,7 @@ use pravo_engine::Plan;
 use pravo_model::plan::ResourceChange;
 use pravo_model::{Address, Dependencies, Value};
 
-use super::deletions::{Extent, ReasonIndex, ShownReason};
+use super::deletions::{ExplanationExtent, ReasonIndex, ShownReason};
 use super::diff::{Body, write_body};
 use super::entry::{explanation, headers};
 use super::kubernetes;
@@ -37,18 +37,18 @@ pub fn why_text(plan: &Plan, view: View) -> String {
             );
         }
     }
-    chain(
+    write_chains(
         &mut out,
         &document.changes,
         &gone,
         &plan.dependencies().collect(),
-        &ReasonIndex::new(plan.deletion_reasons(), Extent::Whole),
+        &ReasonIndex::new(plan.deletion_reasons(), ExplanationExtent::Whole),
         view,
     );
     out
 }
 
-fn chain(
+fn write_chains(
     out: &mut String,
     changes: &[ResourceChange],
     gone: &BTreeSet<&Address>,
@@ -225,12 +225,12 @@ mod tests {
         let edges = BTreeMap::from([(&changes[1].address, &b), (&changes[2].address, &c)]);
         let gone = changes[2].address.clone();
         let mut out = String::from("\n");
-        chain(
+        write_chains(
             &mut out,
             &changes,
             &BTreeSet::from([&gone]),
             &edges,
-            &ReasonIndex::new(&Default::default(), Extent::Whole),
+            &ReasonIndex::new(&Default::default(), ExplanationExtent::Whole),
             View::default(),
         );
         assert_eq!(

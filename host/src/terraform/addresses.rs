@@ -16,12 +16,12 @@ use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 
 /// The meanings of the texts that depend on the root.
-pub(crate) type Meanings = BTreeMap<String, Address>;
+pub(crate) type AddressMeanings = BTreeMap<String, Address>;
 
 /// The codes of the errors about an address that names nothing.
 const UNKNOWN: [&str; 3] = ["plan.address", "state.address", "import.address"];
 
-pub(crate) fn with_meanings(command: Command, meanings: &Meanings) -> Command {
+pub(crate) fn with_meanings(command: Command, meanings: &AddressMeanings) -> Command {
     let known = meanings.clone();
     let parse = move |text: &str| {
         known
@@ -45,7 +45,7 @@ pub(crate) fn with_meanings(command: Command, meanings: &Meanings) -> Command {
 }
 
 /// Asks the root what the addresses mean that depend on it.
-pub(crate) fn resolve(startup: &Startup, matches: &ArgMatches) -> Result<Meanings, Failure> {
+pub(crate) fn resolve(startup: &Startup, matches: &ArgMatches) -> Result<AddressMeanings, Failure> {
     let (command, matches) = innermost(matches);
     let given = given(matches);
     let texts: Vec<&str> = given
@@ -54,7 +54,7 @@ pub(crate) fn resolve(startup: &Startup, matches: &ArgMatches) -> Result<Meaning
         .filter(|text| addresses::depends_on_root(text))
         .collect();
     if texts.is_empty() {
-        return Ok(Meanings::new());
+        return Ok(AddressMeanings::new());
     }
     let other_root = matches.try_get_one::<PathBuf>("to_root").ok().flatten();
     let meanings =

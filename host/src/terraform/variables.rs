@@ -21,20 +21,22 @@ const LAST: usize = 999;
 #[derive(Clone, Debug)]
 pub(crate) struct WithVariables<T> {
     pub(crate) arguments: T,
-    given: Vec<Given>,
+    given: Vec<VariableArgument>,
 }
 
 #[derive(Clone, Debug)]
-enum Given {
+enum VariableArgument {
     Assignment(String),
     File(PathBuf),
 }
 
 impl<T> WithVariables<T> {
     pub(crate) fn variables(&self) -> Result<Vec<VariableOption>, Failure> {
-        let option = |given: &Given| match given {
-            Given::Assignment(text) => assignment(text),
-            Given::File(path) => Ok(VariableOption::File(VariableFile::new(path.clone()))),
+        let option = |given: &VariableArgument| match given {
+            VariableArgument::Assignment(text) => assignment(text),
+            VariableArgument::File(path) => {
+                Ok(VariableOption::File(VariableFile::new(path.clone())))
+            }
         };
         self.given.iter().map(option).collect()
     }
@@ -112,13 +114,13 @@ fn with_options(command: Command) -> Command {
     ])
 }
 
-fn given(matches: &ArgMatches) -> Vec<Given> {
+fn given(matches: &ArgMatches) -> Vec<VariableArgument> {
     let (_, matches) = innermost(matches);
     let positions = |id| matches.indices_of(id).unwrap_or_default();
     let assignments = matches.get_many(VAR).unwrap_or_default().cloned();
     let files = matches.get_many(VAR_FILE).unwrap_or_default().cloned();
     let mut by_position = BTreeMap::new();
-    by_position.extend(positions(VAR).zip(assignments.map(Given::Assignment)));
-    by_position.extend(positions(VAR_FILE).zip(files.map(Given::File)));
+    by_position.extend(positions(VAR).zip(assignments.map(VariableArgument::Assignment)));
+    by_position.extend(positions(VAR_FILE).zip(files.map(VariableArgument::File)));
     by_position.into_values().collect()
 }

@@ -73,16 +73,16 @@ fn rewrite_unquoted(text: &str, program: &str) -> String {
         text.replace(own, theirs)
     });
     let mut parts = text.split("pravo ");
-    let mut result = options(parts.next().unwrap_or_default());
+    let mut result = rewrite_options(parts.next().unwrap_or_default());
     for part in parts {
         let (clause, rest) = part.split_at(part.find([',', ';', '\n']).unwrap_or(part.len()));
         let starts_word = !result.ends_with(|c: char| c.is_alphanumeric() || "./-".contains(c));
         match counterpart(clause).filter(|_| starts_word) {
             Some(command) => result.extend([program, " ", &command]),
             None if has_command(clause) => result.extend(["pravo ", clause]),
-            None => result.extend(["pravo ", &options(clause)]),
+            None => result.extend(["pravo ", &rewrite_options(clause)]),
         }
-        result.push_str(&options(rest));
+        result.push_str(&rewrite_options(rest));
     }
     result
 }
@@ -102,7 +102,7 @@ fn counterpart(clause: &str) -> Option<String> {
         let rest = clause.strip_prefix(own)?;
         (!rest.starts_with(is_part_of_option)).then_some((theirs, rest))
     })?;
-    let rest = options(rest);
+    let rest = rewrite_options(rest);
     let lacks_option = rest
         .split(' ')
         .take(MAX_WORDS)
@@ -110,7 +110,7 @@ fn counterpart(clause: &str) -> Option<String> {
     (!lacks_option).then(|| format!("{theirs}{rest}"))
 }
 
-fn options(text: &str) -> String {
+fn rewrite_options(text: &str) -> String {
     let word = |word: &str| {
         let (name, rest) =
             word.split_at(word.find(|c| !is_part_of_option(c)).unwrap_or(word.len()));

@@ -38,7 +38,7 @@ use pravo_diag::Diagnostic;
 use pravo_terraform::peer::{self, Peer};
 use pravo_workspace::{Environment, Trust};
 
-use self::translate::{Request, StateTask, Task};
+use self::translate::{StateTask, Task, TranslatedCommand};
 use crate::cli::Command;
 use crate::commands::console;
 use crate::context::{self, Startup};
@@ -102,7 +102,7 @@ fn run(
             "unreviewed code could choose the backend, and Terraform's JSON shows secrets; run pravo plan instead",
         ));
     }
-    let Request {
+    let TranslatedCommand {
         line,
         task,
         parallelism,

@@ -37,13 +37,13 @@ const WITH_VALUE: &[&str] = &[
 ];
 
 #[derive(Default)]
-pub(super) struct Options {
+pub(super) struct TerraformOptions {
     /// Names and values, in the order given.
     given: Vec<(String, String)>,
     pub(super) operands: Vec<String>,
 }
 
-impl Options {
+impl TerraformOptions {
     pub(super) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Self, Failure> {
         let (mut options, mut arguments) = (Self::default(), arguments.into_iter());
         while let Some(argument) = arguments.next() {

@@ -17,7 +17,7 @@ use crate::exit::{Done, Failure, Outcome};
 use crate::observer::InterruptObserver;
 use crate::render::junit;
 use crate::render::paint::Color;
-use crate::render::plan::{Format, View, changes_text};
+use crate::render::plan::{PlanFormat, View, changes_text};
 use crate::render::published::ValueChanges;
 use crate::render::text::plain_line;
 use crate::terminal::Terminal;
@@ -35,14 +35,14 @@ pub(super) struct Test {
 
 /// From the best to the worst, which is that of a whole file.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Status {
+enum TestStatus {
     Skip,
     Pass,
     Fail,
     Error,
 }
 
-impl Status {
+impl TestStatus {
     fn of(report: &TestReport) -> Self {
         match report.outcome {
             Verdict::Passed => Self::Pass,
@@ -84,7 +84,7 @@ impl Test {
             ..Options::default()
         };
         let suite = Suite::load(&context.loader(&Evaluation::default()), options)?;
-        let mut printer = Printer {
+        let mut printer = TestPrinter {
             terminal: &startup.terminal,
             is_json: self.is_json,
             file: None,
@@ -104,7 +104,7 @@ impl Test {
                 .map_err(|error| Failure::file("write", file, &error))?;
         }
         Ok(
-            if status == Status::Pass && context.interrupt.level() == 0 {
+            if status == TestStatus::Pass && context.interrupt.level() == 0 {
                 Done::Success
             } else {
                 Done::Failed
@@ -113,14 +113,14 @@ impl Test {
     }
 }
 
-struct Printer<'a> {
+struct TestPrinter<'a> {
     terminal: &'a Terminal,
     is_json: bool,
     /// The file that is running, and its status so far.
-    file: Option<(String, Status)>,
+    file: Option<(String, TestStatus)>,
 }
 
-impl Printer<'_> {
+impl TestPrinter<'_> {
     /// Prints a line, or else a message of this kind whose other fields are in `fields`.
     fn print(&self, line: &str, kind: &str, fields: Json) {
         if !self.is_json {
@@ -162,7 +162,7 @@ impl Printer<'_> {
         self.print(&line, "test_abstract", json!({"test_abstract": names}));
     }
 
-    fn progress(&self, path: &str, progress: &str, text: &str, status: Option<Status>) {
+    fn progress(&self, path: &str, progress: &str, text: &str, status: Option<TestStatus>) {
         let mut file = json!({"path": path, "progress": progress});
         if let Some(status) = status {
             file["status"] = status.name().into();
@@ -182,7 +182,7 @@ impl Printer<'_> {
     }
 
     fn report(&mut self, report: &TestReport) {
-        let (path, name, status) = (&report.file, &report.name, Status::of(report));
+        let (path, name, status) = (&report.file, &report.name, TestStatus::of(report));
         if self
             .file
             .as_ref()
@@ -208,9 +208,9 @@ impl Printer<'_> {
             );
         }
         for (_, plan) in report.plans.iter().filter(|_| !self.is_json) {
-            let format = Format {
+            let format = PlanFormat {
                 wording: self.terminal.wording,
-                ..Format::new(View {
+                ..PlanFormat::new(View {
                     paint: self.terminal.out,
                     show_sensitive: false,
                 })
@@ -257,12 +257,16 @@ impl Printer<'_> {
         }
     }
 
-    fn finish(&mut self, reports: &[TestReport]) -> Status {
+    fn finish(&mut self, reports: &[TestReport]) -> TestStatus {
         self.end_file();
-        let worst = reports.iter().map(Status::of).max().unwrap_or(Status::Pass);
+        let worst = reports
+            .iter()
+            .map(TestStatus::of)
+            .max()
+            .unwrap_or(TestStatus::Pass);
         // Terraform skips runs only after an error. One that pravo could not run has not passed.
         let skip = reports.iter().find_map(|report| match report.outcome {
-            Verdict::Skipped(reason) if worst < Status::Fail => Some((report, reason)),
+            Verdict::Skipped(reason) if worst < TestStatus::Fail => Some((report, reason)),
             _ => None,
         });
         if let Some((report, reason)) = skip {
@@ -270,15 +274,20 @@ impl Printer<'_> {
             let error = Diagnostic::error("test.skipped", summary);
             self.diagnostics(report, &[error], &SourceMap::new());
         }
-        let status = skip.map_or(worst, |_| Status::Error);
+        let status = skip.map_or(worst, |_| TestStatus::Error);
         let runs = reports.iter().filter(|report| !report.name.is_empty());
-        let [skipped, passed, failed, errored] =
-            [Status::Skip, Status::Pass, Status::Fail, Status::Error].map(|wanted| {
-                runs.clone()
-                    .filter(|report| Status::of(report) == wanted)
-                    .count()
-            });
-        let (heading, color) = if status < Status::Fail {
+        let [skipped, passed, failed, errored] = [
+            TestStatus::Skip,
+            TestStatus::Pass,
+            TestStatus::Fail,
+            TestStatus::Error,
+        ]
+        .map(|wanted| {
+            runs.clone()
+                .filter(|report| TestStatus::of(report) == wanted)
+                .count()
+        });
+        let (heading, color) = if status < TestStatus::Fail {
             ("Success!", Color::Green)
         } else {
             ("Failure!", Color::Red)

@@ -9,7 +9,7 @@ use pravo_workspace::migration::BackendChange;
 
 use super::fmt::Fmt;
 use super::init::{APPROVE, Init};
-use super::options::{self, Options};
+use super::options::{self, TerraformOptions};
 use super::refresh::Refresh;
 use super::repair::{Taint, Unlock};
 use super::test::Test;
@@ -24,7 +24,7 @@ const REFRESH_ALL: &str = "PRAVO_REFRESH_ALL";
 
 const VARIABLES: [&str; 2] = ["var", "var-file"];
 
-pub(super) struct Request {
+pub(super) struct TranslatedCommand {
     /// The closest command line of pravo. It has the options that set up the process.
     pub(super) line: Vec<String>,
     pub(super) task: Task,
@@ -68,7 +68,7 @@ pub(super) enum StateTask {
 pub(super) fn request(
     arguments: impl Iterator<Item = OsString>,
     environment: &Environment,
-) -> Result<Request, Failure> {
+) -> Result<TranslatedCommand, Failure> {
     let mut arguments = arguments
         .map(OsString::into_string)
         .collect::<Result<Vec<_>, _>>()
@@ -81,13 +81,13 @@ pub(super) fn request(
     )
     .map_err(|error| refusal(error, ""))?;
     let mut translator = Translator {
-        options: Options::parse(added.into_iter().chain(arguments))?,
+        options: TerraformOptions::parse(added.into_iter().chain(arguments))?,
         environment,
         line: Vec::new(),
         parallelism: None,
         is_concise: false,
     };
-    translator.common()?;
+    translator.take_common_options()?;
     // The operand of `apply` is a saved plan, which has the variables.
     let needs_variables = match *command {
         ["plan" | "apply" | "destroy" | "refresh"] => translator.options.operands.is_empty(),
@@ -112,7 +112,7 @@ pub(super) fn request(
             ));
         }
     }
-    Ok(Request {
+    Ok(TranslatedCommand {
         line: translator.line,
         task,
         parallelism: translator.parallelism,
@@ -132,7 +132,7 @@ fn take_command(arguments: &mut Vec<String>) -> Vec<String> {
 }
 
 struct Translator<'a> {
-    options: Options,
+    options: TerraformOptions,
     environment: &'a Environment,
     line: Vec<String>,
     parallelism: Option<usize>,
@@ -171,7 +171,7 @@ impl Translator<'_> {
     }
 
     /// A task that takes only the common options from the line.
-    fn own(&mut self, task: Task) -> Task {
+    fn with_placeholder_command(&mut self, task: Task) -> Task {
         self.push(&["version"]);
         task
     }
@@ -183,7 +183,7 @@ impl Translator<'_> {
         Task::WithState(StateTask::View(view))
     }
 
-    fn common(&mut self) -> Result<(), Failure> {
+    fn take_common_options(&mut self) -> Result<(), Failure> {
         self.pass(&["chdir", "lock-timeout"]);
         // pravo locks the state whenever it changes it, and only then.
         self.options.switch("lock")?;
@@ -203,22 +203,22 @@ impl Translator<'_> {
             } else {
                 Task::Version
             };
-            return Ok(self.own(task));
+            return Ok(self.with_placeholder_command(task));
         }
         if !self.options.take(&["help", "h"]).is_empty() {
-            return Ok(self.own(Task::Help));
+            return Ok(self.with_placeholder_command(Task::Help));
         }
         Ok(match *command {
             ["init"] => self.init()?,
             ["get"] => {
                 let upgrade = self.options.switch("update")?;
                 self.options.take(&["test-directory"]);
-                self.own(Task::Get { upgrade })
+                self.with_placeholder_command(Task::Get { upgrade })
             }
             ["providers", "lock"] => self.providers_lock()?,
             ["fmt"] => {
                 let fmt = Fmt::take(&mut self.options)?;
-                self.own(Task::Fmt(fmt))
+                self.with_placeholder_command(Task::Fmt(fmt))
             }
             ["test"] => self.test()?,
             ["validate"] => self.validate()?,
@@ -278,18 +278,18 @@ impl Translator<'_> {
                     is_tainted: name == "taint",
                     may_be_missing: self.options.switch("allow-missing")?,
                 };
-                self.own(Task::WithState(StateTask::Taint(taint)))
+                self.with_placeholder_command(Task::WithState(StateTask::Taint(taint)))
             }
             ["force-unlock"] => {
                 let unlock = Unlock {
                     id: self.options.required("the ID of the lock")?,
                     is_approved: self.options.switch("force")?,
                 };
-                self.own(Task::Unlock(unlock))
+                self.with_placeholder_command(Task::Unlock(unlock))
             }
             ["workspace", name] => {
                 let command = self.workspace(name)?;
-                self.own(Task::Workspace(command))
+                self.with_placeholder_command(Task::Workspace(command))
             }
             _ => return Err(unsupported(command)),
         })

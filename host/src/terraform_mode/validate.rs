@@ -20,7 +20,7 @@ pub(super) struct Validate {
 }
 
 /// The warnings about valid code.
-type Checked = Result<(Vec<Diagnostic>, SourceMap), Error>;
+type ValidationResult = Result<(Vec<Diagnostic>, SourceMap), Error>;
 
 impl Validate {
     pub(super) async fn run(&self, startup: &Startup) -> Outcome {
@@ -36,7 +36,7 @@ impl Validate {
         Ok(Done::Success)
     }
 
-    async fn check(&self, loader: &Loader) -> Checked {
+    async fn check(&self, loader: &Loader) -> ValidationResult {
         if let Some(directory) = &self.tests {
             loader.validate_terraform_tests(directory)?;
             if !is_project(loader.directory()) && !loader.terraform_tests(directory)?.is_empty() {
@@ -63,7 +63,7 @@ impl Validate {
     }
 }
 
-fn print_json(startup: &Startup, checked: Checked) -> Outcome {
+fn print_json(startup: &Startup, checked: ValidationResult) -> Outcome {
     let is_valid = checked.is_ok();
     let (diagnostics, sources) = checked.unwrap_or_else(|error| (error.diagnostics, error.sources));
     let errors = diagnostics.iter().filter(|one| one.is_error()).count();

@@ -6,7 +6,7 @@ use clap::{Args, ValueHint};
 use pravo_model::Address;
 use pravo_workspace::{CheckedPlan, LockedWorkspace, Operation};
 
-use super::{Arguments, carry_out, loader, show};
+use super::{ApplyOptions, carry_out, loader, show};
 use crate::commands::planning::{Detail, Planning};
 use crate::context::CommandContext;
 use crate::evaluation::Evaluation;
@@ -65,7 +65,7 @@ pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
         show_sensitive,
         ..Planning::default()
     };
-    let arguments = Arguments {
+    let arguments = ApplyOptions {
         file: None,
         planning,
         detail,
@@ -99,7 +99,7 @@ pub(super) fn left_out(plan: &CheckedPlan) -> Vec<Address> {
 
 async fn plan_and_apply(
     context: &CommandContext,
-    arguments: &Arguments,
+    arguments: &ApplyOptions,
     undo: &pravo_workspace::Undo<'_>,
     locked: Option<LockedWorkspace<'_>>,
 ) -> Outcome {

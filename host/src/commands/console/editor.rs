@@ -17,7 +17,7 @@ const HISTORY: usize = 1_000;
 
 /// Reads entries from the terminal.
 pub(super) struct LineEditor<'w> {
-    editor: Editor<Names<'w>, DefaultHistory>,
+    editor: Editor<NameCompleter<'w>, DefaultHistory>,
     history: PathBuf,
 }
 
@@ -36,7 +36,7 @@ impl<'w> LineEditor<'w> {
                 .build(),
         )
         .ok()?;
-        editor.set_helper(Some(Names(workspace, languages)));
+        editor.set_helper(Some(NameCompleter(workspace, languages)));
         let history = root.join(".pravo/console-history");
         // The console also works without a history, for example in a read-only root.
         let _ = editor.load_history(&history);
@@ -56,7 +56,7 @@ impl<'w> LineEditor<'w> {
 }
 
 /// The names that an expression can use.
-struct Names<'w>(&'w Workspace, Languages);
+struct NameCompleter<'w>(&'w Workspace, Languages);
 
 /// The import paths of the packages that an expression can use without an import.
 fn package_paths() -> impl Iterator<Item = &'static str> {
@@ -67,8 +67,8 @@ fn package_name(path: &str) -> &str {
     path.rsplit('/').next().unwrap_or(path)
 }
 
-impl Names<'_> {
-    fn top(&self) -> Vec<String> {
+impl NameCompleter<'_> {
+    fn top_level_names(&self) -> Vec<String> {
         self.0
             .root()
             .field_names()
@@ -78,7 +78,7 @@ impl Names<'_> {
     }
 
     /// The fields of a value, or the functions of a standard package.
-    fn below(&self, operand: &str) -> Vec<String> {
+    fn member_names(&self, operand: &str) -> Vec<String> {
         match tokio::runtime::Handle::current().block_on(self.0.evaluate(operand)) {
             // The names of a sensitive value's fields are part of the secret.
             Ok(found) if found.sensitive.contains(&pravo_model::Path::root()) => Vec::new(),
@@ -102,7 +102,7 @@ impl Names<'_> {
     }
 }
 
-impl rustyline::completion::Completer for Names<'_> {
+impl rustyline::completion::Completer for NameCompleter<'_> {
     type Candidate = String;
 
     fn complete(
@@ -117,7 +117,10 @@ impl rustyline::completion::Completer for Names<'_> {
             .map_or((None, reference), |(operand, begun)| (Some(operand), begun));
         let mut names = hcl::names(self.0, operand);
         if self.1 != Languages::Hcl {
-            names.extend(operand.map_or_else(|| self.top(), |operand| self.below(operand)));
+            names.extend(operand.map_or_else(
+                || self.top_level_names(),
+                |operand| self.member_names(operand),
+            ));
         }
         names.retain(|name| name.starts_with(begun));
         names.sort();
@@ -138,7 +141,7 @@ fn reference_before(text: &str) -> &str {
     text.rsplit(is_outside).next().unwrap_or_default()
 }
 
-impl Validator for Names<'_> {
+impl Validator for NameCompleter<'_> {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
         Ok(if self.1.is_unfinished(context.input()) {
             ValidationResult::Incomplete
@@ -148,10 +151,10 @@ impl Validator for Names<'_> {
     }
 }
 
-impl rustyline::hint::Hinter for Names<'_> {
+impl rustyline::hint::Hinter for NameCompleter<'_> {
     type Hint = String;
 }
 
-impl rustyline::highlight::Highlighter for Names<'_> {}
+impl rustyline::highlight::Highlighter for NameCompleter<'_> {}
 
-impl rustyline::Helper for Names<'_> {}
+impl rustyline::Helper for NameCompleter<'_> {}

@@ -8,21 +8,21 @@ const MAXIMUM_BYTES: usize = 16 << 20;
 
 /// Tracks the brackets, quotes and operators that the previous lines have left open.
 #[derive(Default)]
-pub(super) struct Nesting {
+pub(super) struct OpenDelimiters {
     /// The closing brackets and quotes that are still expected, innermost last.
     due: Vec<String>,
     after_operator: bool,
 }
 
-impl Nesting {
+impl OpenDelimiters {
     /// Whether the input continues on another line.
     pub(super) fn is_unfinished(text: &str) -> bool {
         let mut nesting = Self::default();
         text.split('\n')
-            .fold(false, |_, line| nesting.goes_on_after(line))
+            .fold(false, |_, line| nesting.continues_after(line))
     }
 
-    fn goes_on_after(&mut self, line: &str) -> bool {
+    fn continues_after(&mut self, line: &str) -> bool {
         self.after_operator = false;
         let mut rest = line;
         while !rest.is_empty() {
@@ -97,10 +97,10 @@ fn skip_character(text: &str) -> &str {
 
 /// Reads the next entry from a pipe. Returns `None` at the end of the input.
 pub(super) async fn read_piped(context: &CommandContext, languages: Languages) -> Option<String> {
-    let (mut entry, mut nesting) = (String::new(), Nesting::default());
+    let (mut entry, mut nesting) = (String::new(), OpenDelimiters::default());
     while let Some(line) = context.terminal.ask("", &context.interrupt).await {
         entry.push_str(&line);
-        if !nesting.goes_on_after(&line)
+        if !nesting.continues_after(&line)
             || languages.is_whole_hcl(&entry)
             || entry.len() > MAXIMUM_BYTES
         {
@@ -112,7 +112,7 @@ pub(super) async fn read_piped(context: &CommandContext, languages: Languages) -
 
 #[cfg(test)]
 mod tests {
-    use super::Nesting;
+    use super::OpenDelimiters;
 
     #[test]
     fn brackets_count_outside_of_texts_and_comments() {
@@ -123,7 +123,7 @@ mod tests {
             "\"\"\"\na \" b",
             "f(\"\\(g(\")\"))\"",
         ] {
-            assert!(Nesting::is_unfinished(text), "{text}");
+            assert!(OpenDelimiters::is_unfinished(text), "{text}");
         }
         for text in [
             "",
@@ -137,7 +137,7 @@ mod tests {
             "\"\\\"{\"",
             "1 +\n",
         ] {
-            assert!(!Nesting::is_unfinished(text), "{text}");
+            assert!(!OpenDelimiters::is_unfinished(text), "{text}");
         }
     }
 }

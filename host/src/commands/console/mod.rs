@@ -54,7 +54,7 @@ enum Languages {
 impl Languages {
     /// Whether the input continues on another line.
     fn is_unfinished(self, text: &str) -> bool {
-        input::Nesting::is_unfinished(text) && !self.is_whole_hcl(text)
+        input::OpenDelimiters::is_unfinished(text) && !self.is_whole_hcl(text)
     }
 
     /// HCL's quotes and comments are not CUE's, so they can look like an open bracket.
@@ -63,7 +63,7 @@ impl Languages {
     }
 }
 
-struct Session<'a> {
+struct ConsoleSession<'a> {
     context: &'a CommandContext,
     workspace: Workspace,
     languages: Languages,
@@ -72,7 +72,7 @@ struct Session<'a> {
 
 pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
-    let session = Session {
+    let session = ConsoleSession {
         context,
         languages: match workspace.root().project() {
             Some(_) => Languages::Both,
@@ -81,20 +81,20 @@ pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcom
         workspace,
         show_sensitive: arguments.show_sensitive,
     };
-    session.show_all().await
+    session.read_eval_print().await
 }
 
 /// Terraform's `console`. From a pipe, each line is an expression, the first error ends the command, and
 /// only the last result is printed.
 pub(crate) async fn run_like_terraform(context: &CommandContext) -> Outcome {
-    let session = Session {
+    let session = ConsoleSession {
         context,
         workspace: context.open(&Evaluation::default())?,
         languages: Languages::Hcl,
         show_sensitive: false,
     };
     if std::io::stdin().is_terminal() {
-        return session.show_all().await;
+        return session.read_eval_print().await;
     }
     let mut last = String::new();
     while let Some(line) = context.terminal.ask("", &context.interrupt).await {
@@ -108,9 +108,9 @@ pub(crate) async fn run_like_terraform(context: &CommandContext) -> Outcome {
     Ok(Done::Success)
 }
 
-impl Session<'_> {
+impl ConsoleSession<'_> {
     /// Prints the result or the errors of each entry.
-    async fn show_all(&self) -> Outcome {
+    async fn read_eval_print(&self) -> Outcome {
         let (context, is_typed) = (self.context, std::io::stdin().is_terminal());
         let mut editor = is_typed
             .then(|| LineEditor::new(&self.workspace, self.languages, context.directory()))
@@ -151,7 +151,7 @@ impl Session<'_> {
             Languages::Cue if entry == "help" && !fields.contains(entry) => {
                 return Ok(format!("{HELP}\n"));
             }
-            Languages::Cue => return self.in_cue(entry).await,
+            Languages::Cue => return self.evaluate_cue(entry).await,
             _ if entry == "help" && !fields.contains(entry) => {
                 return Ok(format!("{}\n", hcl::HELP));
             }
@@ -160,7 +160,7 @@ impl Session<'_> {
         match hcl::result(&self.workspace, entry, self.show_sensitive).await {
             Ok(text) => Ok(text + "\n"),
             Err(error) if self.languages == Languages::Hcl => Err(error),
-            Err(error) => self.in_cue(entry).await.map_err(|of_cue| {
+            Err(error) => self.evaluate_cue(entry).await.map_err(|of_cue| {
                 let mut references =
                     entry.split(|c: char| !c.is_alphanumeric() && !"_$#.".contains(c));
                 let is_field = |name: &str| name.split('.').take(1).any(|one| fields.contains(one));
@@ -173,7 +173,7 @@ impl Session<'_> {
         }
     }
 
-    async fn in_cue(&self, expression: &str) -> Result<String, Error> {
+    async fn evaluate_cue(&self, expression: &str) -> Result<String, Error> {
         let view = View {
             paint: self.context.terminal.out,
             show_sensitive: self.show_sensitive,

@@ -37,7 +37,7 @@ pub(super) fn describe(lock: &LockFile, before: &LockFile) -> String {
             } else {
                 ""
             };
-            format!("  was {}{remark}\n", release(was))
+            format!("  was {}{remark}\n", describe_release(was))
         };
         let calls = one_line(
             &Vec::from_iter(pin.calls.iter().map(String::as_str)).join(", "),
@@ -45,7 +45,7 @@ pub(super) fn describe(lock: &LockFile, before: &LockFile) -> String {
         );
         format!(
             "{}\n  called as {calls}\n{}",
-            release(pin),
+            describe_release(pin),
             String::from_iter(replaced.map(line).collect::<BTreeSet<_>>())
         )
     };
@@ -80,7 +80,7 @@ pub(super) fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
         &of_terraform(before),
         &of_terraform(wanted),
         |was: &&LockedTree, is| was.is_same(is),
-        |pin| release(pin),
+        |pin| describe_release(pin),
     ));
     lines
 }
@@ -115,6 +115,6 @@ fn by_call(lock: &LockFile) -> BTreeMap<&str, &LockedTree> {
         .collect()
 }
 
-fn release(pin: &LockedTree) -> String {
+fn describe_release(pin: &LockedTree) -> String {
     format!("{} (module {:.12})", pin.name(), pin.hash.hex())
 }

@@ -21,14 +21,14 @@ pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs,
                                  upcoming change, remove it with pravo init --prune.";
 
 /// Something that a provider needs, and whether it is approved.
-pub(crate) struct Need {
+pub(crate) struct ProviderNeed {
     /// Empty if the text is complete without one.
     verb: &'static str,
     text: String,
     pub(crate) is_approved: bool,
 }
 
-impl Need {
+impl ProviderNeed {
     fn new(text: String, is_approved: bool) -> Self {
         Self {
             verb: "needs ",
@@ -54,7 +54,7 @@ impl Need {
     }
 }
 
-impl fmt::Display for Need {
+impl fmt::Display for ProviderNeed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.verb, self.text)
     }
@@ -89,12 +89,12 @@ pub(crate) fn describe(
     resolution
         .providers
         .iter()
-        .map(|provider| paragraph(provider, before))
+        .map(|provider| describe_provider(provider, before))
         .chain(system)
         .collect()
 }
 
-fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
+fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
     let heading = match &provider.artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
             format!("{} ({})", locked.version, locked.source)
@@ -118,7 +118,7 @@ fn paragraph(provider: &ResolvedProvider, before: &LockFile) -> String {
     );
     lines.extend_from_slice(&provider.notes);
     let needs = needs(provider, before);
-    let line = |need: Need| {
+    let line = |need: ProviderNeed| {
         format!(
             "{need} ({})",
             if need.is_approved {
@@ -206,7 +206,7 @@ fn code_and_source(entry: &Entry) -> (String, String) {
 }
 
 /// Who has signed a component, and who had before.
-fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<Need> {
+fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<ProviderNeed> {
     let VerifiedComponent {
         locked,
         is_signer_approved,
@@ -224,16 +224,16 @@ fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<Need> {
         (Some(signer), _) => format!("signed by {signer}"),
         (None, previous) => format!("no longer signed by {}", previous?),
     };
-    Some(Need {
+    Some(ProviderNeed {
         verb: "",
         text,
         is_approved: *is_signer_approved,
     })
 }
 
-fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
+fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
     let asked = provider.asked.iter().flat_map(|capability| {
-        Need::of(
+        ProviderNeed::of(
             &capability,
             &provider.earlier,
             provider.approves(&capability),
@@ -247,7 +247,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
                 .chain(
                     named
                         .iter()
-                        .map(|capability| Need::new(capability.to_string(), true)),
+                        .map(|capability| ProviderNeed::new(capability.to_string(), true)),
                 )
                 .collect();
         }
@@ -258,7 +258,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         } else {
             ""
         };
-        Need::new(
+        ProviderNeed::new(
             format!(
                 "{kind}{}",
                 pravo_legacy::default_grants(&locked.package.short())
@@ -270,7 +270,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
         let earlier = before
             .binary(&locked.package)
             .filter(|before| before.source == locked.source);
-        Need::new(
+        ProviderNeed::new(
             pravo_legacy::describe_inputs(path),
             provider.are_defaults_approved || earlier.is_some(),
         )
@@ -278,11 +278,11 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<Need> {
     let inputs = locked
         .inputs
         .iter()
-        .map(|path| Need::new(format!("fs read on the input {path}"), true));
+        .map(|path| ProviderNeed::new(format!("fs read on the input {path}"), true));
     let outputs = locked
         .outputs
         .iter()
-        .map(|path| Need::new(format!("fs write on the output {path}"), true));
+        .map(|path| ProviderNeed::new(format!("fs write on the output {path}"), true));
     defaults
         .into_iter()
         .chain(asked)
@@ -297,7 +297,7 @@ fn needs_behind_gateway(
     provider: &ResolvedProvider,
     locked: &LockedBinary,
     before: &LockFile,
-) -> Vec<Need> {
+) -> Vec<ProviderNeed> {
     let Some(asked) = &provider.behind_gateway else {
         return Vec::new();
     };
@@ -309,7 +309,7 @@ fn needs_behind_gateway(
     let unapproved = provider.unapproved_behind_gateway();
     let asked = asked.iter().flat_map(|capability| {
         let is_approved = unapproved.iter().all(|new| new != capability);
-        let mut needs = Need::of(&capability, &provider.earlier, is_approved);
+        let mut needs = ProviderNeed::of(&capability, &provider.earlier, is_approved);
         if let Some(first) = needs.first_mut() {
             if matches!(&capability, Capability::Net(host) if host.terms().tcp) {
                 first.text = pravo_legacy::describe_need(&capability);
@@ -318,10 +318,13 @@ fn needs_behind_gateway(
         }
         needs
     });
-    [Need::new("to run behind the gateway".to_owned(), may_run)]
-        .into_iter()
-        .chain(asked)
-        .collect()
+    [ProviderNeed::new(
+        "to run behind the gateway".to_owned(),
+        may_run,
+    )]
+    .into_iter()
+    .chain(asked)
+    .collect()
 }
 
 /// A line for each signer and need that is not approved.
@@ -342,10 +345,10 @@ pub(crate) fn unapproved(resolution: &Resolution, before: &LockFile) -> Vec<Stri
 /// Creates the error for `--check`, with a line for each package whose entry would change.
 pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
     match file {
-        Some(before) => needs_init(OUTDATED, &changes(before, wanted)),
+        Some(before) => needs_init(OUTDATED, &lock_file_changes(before, wanted)),
         None => needs_init(
             "there is no pravo.lock",
-            &changes(&LockFile::default(), wanted),
+            &lock_file_changes(&LockFile::default(), wanted),
         ),
     }
 }
@@ -375,7 +378,7 @@ pub(super) fn unused(resolution: &Resolution, unchanged: Option<&LockFile>) -> V
     lines
 }
 
-fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
+fn lock_file_changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();
     let changed = packages
         .into_iter()
@@ -389,8 +392,10 @@ fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
             format!(
                 "{} {}",
                 package.short(),
-                of_gateway
-                    .unwrap_or_else(|| change(entry(before, package), entry(wanted, package)))
+                of_gateway.unwrap_or_else(|| describe_change(
+                    entry(before, package),
+                    entry(wanted, package)
+                ))
             )
         })
         .chain(super::modules::changes(before, wanted))
@@ -421,7 +426,7 @@ fn entry<'l>(lock: &'l LockFile, package: &Package) -> Option<(String, &'l Grant
     })
 }
 
-fn change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -> String {
+fn describe_change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -> String {
     match (before, after) {
         (None, _) => "is not locked".to_owned(),
         (_, None) => "is not used".to_owned(),

@@ -12,14 +12,14 @@ use crate::context::CommandContext;
 use crate::exit::{Failure, Outcome};
 
 pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
-    show(context, &build(context, directory)?).await
+    describe_component(context, &build(context, directory)?).await
 }
 
 pub(super) async fn test(
     context: &CommandContext,
     directory: &Path,
     from: Option<&str>,
-    mode: scenarios::Mode,
+    mode: scenarios::ScenarioMode,
 ) -> Outcome {
     let project = open_to_build(context, directory)?;
     // The build may overwrite this file.
@@ -35,7 +35,7 @@ pub(super) async fn test(
         earlier.as_ref(),
         mode,
     )?;
-    show(context, &component).await
+    describe_component(context, &component).await
 }
 
 /// Builds the component and returns its path.
@@ -65,7 +65,7 @@ pub(super) fn open(context: &CommandContext, directory: &Path) -> Result<Project
     .map_err(Failure::of)
 }
 
-async fn show(context: &CommandContext, component: &Path) -> Outcome {
+async fn describe_component(context: &CommandContext, component: &Path) -> Outcome {
     let shown = component
         .strip_prefix(context.directory())
         .unwrap_or(component);

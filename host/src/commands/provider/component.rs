@@ -35,7 +35,9 @@ pub(super) async fn attach_manifest(
         .map_err(|error| Failure::file("read", component, &error))?;
     let attached = pravo_authoring::attach_manifest(&bytes, &json).map_err(Failure::of)?;
     // Nothing is written unless pravo can run the result.
-    let (manifest, _) = inspect::look(context, &component.display().to_string(), &attached).await?;
+    let (manifest, _) =
+        inspect::read_manifest_and_schema(context, &component.display().to_string(), &attached)
+            .await?;
     let output = output.unwrap_or(component);
     pravo_files::replace(&at(output), &attached)
         .map_err(|error| Failure::file("write", output, &error))?;

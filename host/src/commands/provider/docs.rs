@@ -13,7 +13,7 @@ use pravo_model::{Name, PathStep, Type, Value};
 use super::inspect;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
-use crate::render::schema::{Markup, Page, offers};
+use crate::render::schema::{Markup, SchemaPage, offers};
 
 /// How long the provider may take to report which arguments force a replacement.
 const PROBE_TIME: Duration = Duration::from_secs(20);
@@ -25,7 +25,7 @@ pub(super) async fn run(
     markup: Markup,
 ) -> Outcome {
     let (title, schema, provider) = open(context, name).await?;
-    let mut page = Page::new(&schema, markup);
+    let mut page = SchemaPage::new(&schema, markup);
     match topic
         .map(|topic| topic.split('.').collect::<Vec<_>>())
         .as_deref()
@@ -35,7 +35,8 @@ pub(super) async fn run(
                 .get(Kind::Resource, type_name)
                 .filter(|_| path.is_empty())
             {
-                page.replacing = probe(&*provider, type_name, &resource.block).await;
+                page.replacing =
+                    probe_replacing_arguments(&*provider, type_name, &resource.block).await;
             }
             page.topic(type_name, path);
         }
@@ -44,7 +45,7 @@ pub(super) async fn run(
     }
     let text = page.finish();
     if text.is_empty() {
-        return Err(unknown(&title, &schema, topic.unwrap_or_default()));
+        return Err(unknown_topic(&title, &schema, topic.unwrap_or_default()));
     }
     context.terminal.print(&text);
     Ok(Done::Success)
@@ -80,7 +81,11 @@ async fn open(
 /// Finds the arguments that force a replacement. Most schemas do not include this, so the provider
 /// is asked to plan changing all of them to unknown values. Returns `None` if it cannot do that
 /// without a configuration or a real object.
-async fn probe(provider: &dyn Provider, type_name: &str, block: &Block) -> Option<BTreeSet<Name>> {
+async fn probe_replacing_arguments(
+    provider: &dyn Provider,
+    type_name: &str,
+    block: &Block,
+) -> Option<BTreeSet<Name>> {
     let id = Value::String("id".to_owned());
     let (prior, config, proposed) = (
         object(block, sample, &id),
@@ -148,7 +153,7 @@ fn object(block: &Block, argument: fn(&Attribute) -> Value, id: &Value) -> Value
     Value::Map(attributes.chain(blocks).collect())
 }
 
-fn unknown(title: &str, schema: &ProviderSchema, topic: &str) -> Failure {
+fn unknown_topic(title: &str, schema: &ProviderSchema, topic: &str) -> Failure {
     let type_name = topic.split('.').next().unwrap_or(topic);
     let names: Vec<&str> = offers(schema)
         .into_iter()

@@ -12,7 +12,7 @@ use pravo_workspace::ProviderSet;
 use pravo_workspace::providers::{inventory, wasm_host};
 use serde_json::{Value as Json, json};
 
-use crate::commands::init::report::Need;
+use crate::commands::init::report::ProviderNeed;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome, registry_failure};
 use crate::render::document::head;
@@ -39,13 +39,13 @@ pub(super) async fn run(
                 package.short(),
                 schema.version,
                 pravo_legacy::default_grants(&package.short()),
-                offered(&schema)
+                offered_types(&schema)
             ),
         });
         return Ok(Done::Success);
     }
     let bytes = component(context, provider)?;
-    let (manifest, schema) = look(context, provider, &bytes).await?;
+    let (manifest, schema) = read_manifest_and_schema(context, provider, &bytes).await?;
     let hash = ContentHash::of(&bytes);
     let text = match (json, cue) {
         (true, _) => format!(
@@ -53,14 +53,14 @@ pub(super) async fn run(
             plain_json(&document(&manifest, hash, &schema).to_string())
         ),
         (_, true) => provider_package(&manifest.package.to_string(), &schema, &Selection::All),
-        _ => text(&manifest, hash, &schema),
+        _ => component_text(&manifest, hash, &schema),
     };
     context.terminal.print(&text);
     Ok(Done::Success)
 }
 
 /// Returns a component's manifest, and the schema that it reports when it runs.
-pub(super) async fn look(
+pub(super) async fn read_manifest_and_schema(
     context: &CommandContext,
     name: &str,
     bytes: &[u8],
@@ -182,7 +182,7 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
         .ok_or_else(unknown)
 }
 
-fn text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchema) -> String {
+fn component_text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchema) -> String {
     let mut out = format!(
         "{} {}\nhash {hash}\nworld {}\n",
         manifest.package.short(),
@@ -190,16 +190,16 @@ fn text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchema) -> Stri
         manifest.world
     );
     let needs = manifest.needs.iter();
-    for need in needs.flat_map(|need| Need::of(&need, &Grants::default(), false)) {
+    for need in needs.flat_map(|need| ProviderNeed::of(&need, &Grants::default(), false)) {
         out.push_str(&format!("{need}\n"));
     }
     if schema.is_terraform() {
         out.push_str("adapted from a Terraform provider\n");
     }
-    out + &offered(schema)
+    out + &offered_types(schema)
 }
 
-fn offered(schema: &ProviderSchema) -> String {
+fn offered_types(schema: &ProviderSchema) -> String {
     let mut out = "\n".to_owned();
     for (kind, names) in offers(schema)
         .into_iter()

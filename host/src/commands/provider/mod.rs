@@ -15,7 +15,7 @@ use clap::builder::{PossibleValuesParser, TypedValueParser};
 use clap::{Subcommand, ValueHint};
 use pravo_authoring::Language;
 
-use self::scenarios::Mode;
+use self::scenarios::ScenarioMode;
 use crate::context::CommandContext;
 use crate::exit::Outcome;
 use crate::render::schema::Markup;
@@ -167,9 +167,9 @@ pub(super) async fn run(context: &CommandContext, command: &Provider) -> Outcome
             from,
         } => {
             let mode = match (record, faults) {
-                (true, _) => Mode::Record,
-                (_, true) => Mode::Faults,
-                _ => Mode::Replay,
+                (true, _) => ScenarioMode::Record,
+                (_, true) => ScenarioMode::Faults,
+                _ => ScenarioMode::Replay,
             };
             build::test(context, source, from.as_deref(), mode).await
         }

@@ -15,7 +15,7 @@ enum Destination {
 }
 
 pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> Outcome {
-    let destination = destination(to)?;
+    let destination = parse_destination(to)?;
     let source = context.directory().join(source);
     let component = if source.is_dir() {
         build::open_to_build(context, &source)?
@@ -26,11 +26,15 @@ pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> O
     };
     let bytes =
         std::fs::read(&component).map_err(|error| Failure::file("read", &component, &error))?;
-    let (manifest, _) = inspect::look(context, &component.display().to_string(), &bytes).await?;
+    let (manifest, _) =
+        inspect::read_manifest_and_schema(context, &component.display().to_string(), &bytes)
+            .await?;
     let place = match destination {
-        Destination::Directory(directory) => copy(context, &bytes, &manifest, &directory),
+        Destination::Directory(directory) => {
+            publish_to_directory(context, &bytes, &manifest, &directory)
+        }
         Destination::Registry(name) => {
-            tokio::task::block_in_place(|| push(context, &bytes, &manifest, &name))
+            tokio::task::block_in_place(|| push_to_registry(context, &bytes, &manifest, &name))
         }
     };
     let place = place.map_err(|error| registry_failure(&error))?;
@@ -44,7 +48,7 @@ pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> O
 
 /// Anything that looks like a URL has to be a repository, so that a mistake does not create a
 /// directory.
-fn destination(to: &Path) -> Result<Destination, Failure> {
+fn parse_destination(to: &Path) -> Result<Destination, Failure> {
     let text = to.to_string_lossy();
     let invalid = |reason: &str| {
         Err(Failure::message(
@@ -62,7 +66,7 @@ fn destination(to: &Path) -> Result<Destination, Failure> {
     }
 }
 
-fn copy(
+fn publish_to_directory(
     context: &CommandContext,
     bytes: &[u8],
     manifest: &Manifest,
@@ -76,7 +80,7 @@ fn copy(
         .to_string())
 }
 
-fn push(
+fn push_to_registry(
     context: &CommandContext,
     bytes: &[u8],
     manifest: &Manifest,

@@ -28,7 +28,7 @@ use pravo_workspace::providers::{RECORD, REPLAY};
 use tempfile::TempDir;
 
 use self::deletions::Deletions;
-use self::faults::{Ending, Recording};
+use self::faults::{CommandEnding, Recording};
 use super::inspect;
 use crate::context::CommandContext;
 use crate::exit::Failure;
@@ -52,14 +52,14 @@ const IMPORTS: &str = "imports";
 const OWN_FILES: &[&str] = &[".pravo", "pravo.lock", "pravo.state"];
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Mode {
+pub(super) enum ScenarioMode {
     Record,
     Replay,
     /// Like `Replay`, and each command is also tried with each of its requests failing.
     Faults,
 }
 
-impl Mode {
+impl ScenarioMode {
     fn result(self) -> &'static str {
         if self == Self::Record {
             "recorded"
@@ -80,7 +80,7 @@ impl Release {
     /// Loads a file, or an address in a registry.
     pub(super) async fn load(context: &CommandContext, name: &str) -> Result<Self, Failure> {
         let bytes = inspect::component(context, name)?;
-        let (manifest, schema) = inspect::look(context, name, &bytes).await?;
+        let (manifest, schema) = inspect::read_manifest_and_schema(context, name, &bytes).await?;
         Ok(Self {
             bytes,
             manifest,
@@ -94,7 +94,7 @@ pub(super) fn run(
     source: &Path,
     current: &Release,
     earlier: Option<&Release>,
-    mode: Mode,
+    mode: ScenarioMode,
 ) -> Result<(), Failure> {
     let package = &current.manifest.package;
     if let Some(other) = earlier.filter(|earlier| earlier.manifest.package != *package) {
@@ -106,7 +106,7 @@ pub(super) fn run(
         return Err(Failure::message("provider.upgrade", summary));
     }
     let scenarios = subdirectories(&source.join("scenarios"))?;
-    if mode == Mode::Record && scenarios.is_empty() {
+    if mode == ScenarioMode::Record && scenarios.is_empty() {
         let diagnostic = Diagnostic::error(
             "provider.scenario",
             format!(
@@ -139,7 +139,7 @@ struct Scenario<'a> {
     context: &'a CommandContext,
     original: &'a Path,
     copy: TempDir,
-    mode: Mode,
+    mode: ScenarioMode,
     current: &'a Release,
     /// The release that this run starts with, if it tests an upgrade.
     earlier: Option<&'a Release>,
@@ -159,7 +159,7 @@ impl<'a> Scenario<'a> {
         context: &'a CommandContext,
         original: &'a Path,
         current: &'a Release,
-        mode: Mode,
+        mode: ScenarioMode,
     ) -> Result<Self, Failure> {
         let directories = || -> io::Result<_> {
             let copy = tempfile::tempdir()?;
@@ -191,7 +191,7 @@ impl<'a> Scenario<'a> {
             .and_then(|()| subdirectories(&original.join(UPDATES)))
             .and_then(|updates| updates.iter().try_for_each(|update| self.update(update)))
             .and_then(|()| self.note_deletions(original, &["--destroy"]));
-        if self.mode != Mode::Record {
+        if self.mode != ScenarioMode::Record {
             converged.and_then(|()| self.step(original, DESTROY))?;
             if self.findings.is_empty() {
                 return Ok(());
@@ -321,7 +321,7 @@ impl<'a> Scenario<'a> {
     }
 
     fn step(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
-        if self.mode == Mode::Faults {
+        if self.mode == ScenarioMode::Faults {
             self.inject_faults(stage, arguments)?;
         }
         let directory = self.copy.path().to_owned();
@@ -342,10 +342,10 @@ impl<'a> Scenario<'a> {
                 &[(REPLAY, &faulty), (RECORD, &sent)],
             )?;
             let ending = match (output.status.code(), arguments == PLAN) {
-                (Some(0), false) => Ending::Applied,
-                (Some(0), true) => Ending::NoChanges,
-                (Some(2), true) => Ending::PlannedChanges,
-                _ => Ending::Failed,
+                (Some(0), false) => CommandEnding::Applied,
+                (Some(0), true) => CommandEnding::NoChanges,
+                (Some(2), true) => CommandEnding::PlannedChanges,
+                _ => CommandEnding::Failed,
             };
             self.findings
                 .extend(injection.finding(ending, &Recording::read(&sent)?));
@@ -379,7 +379,7 @@ impl<'a> Scenario<'a> {
     ) -> Result<(), Failure> {
         let recorded = self.recording_of(stage, arguments);
         let sent = self.new_recording(&recorded);
-        if self.mode == Mode::Record {
+        if self.mode == ScenarioMode::Record {
             return self
                 .pravo_in(directory, stage, arguments, &[(RECORD, &sent)])
                 .map(drop);
@@ -495,7 +495,7 @@ impl<'a> Scenario<'a> {
             "if the requests are new or have changed on purpose, run pravo provider test --record{}",
             self.earlier.map_or("", |_| " with the same --from")
         );
-        Failure::of(if self.mode == Mode::Record {
+        Failure::of(if self.mode == ScenarioMode::Record {
             diagnostic
         } else {
             diagnostic.with_help(help)

@@ -21,7 +21,7 @@ use crate::render::time::utc;
 
 /// A transaction as the log shows it.
 #[derive(Serialize)]
-struct Logged {
+struct LoggedTransaction {
     #[serde(flatten)]
     record: TransactionRecord,
     origin: Option<Origin>,
@@ -32,10 +32,10 @@ struct Logged {
     has_notable_activity: bool,
 }
 
-impl Logged {
+impl LoggedTransaction {
     fn read(view: &dyn StateView, mut record: TransactionRecord) -> Result<Self, Failure> {
         if record.ended.is_none() {
-            count(view, &mut record)?;
+            count_written_records(view, &mut record)?;
         }
         let (before, id) = (
             TransactionId(record.id.saturating_sub(1)),
@@ -142,11 +142,11 @@ pub(super) fn log(
     all: bool,
     json: bool,
 ) -> Outcome {
-    let mut log: Vec<Logged> = view
+    let mut log: Vec<LoggedTransaction> = view
         .transactions()?
         .into_iter()
         .rev()
-        .map(|record| Logged::read(view, record))
+        .map(|record| LoggedTransaction::read(view, record))
         .collect::<Result<_, _>>()?;
     let prefixes = Prefixes::from_iter(wanted);
     log.retain(|logged| {
@@ -169,7 +169,10 @@ pub(super) fn log(
 }
 
 /// Derives the counts of an unfinished transaction from the records that it wrote.
-fn count(view: &dyn StateView, transaction: &mut TransactionRecord) -> Result<(), Failure> {
+fn count_written_records(
+    view: &dyn StateView,
+    transaction: &mut TransactionRecord,
+) -> Result<(), Failure> {
     let (before, id) = (
         TransactionId(transaction.id.saturating_sub(1)),
         TransactionId(transaction.id),

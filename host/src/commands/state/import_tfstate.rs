@@ -122,7 +122,7 @@ async fn summarise_plan(context: &CommandContext, workspace: &Workspace) {
                 "Without a refresh, the next plan has {} to add, {} to change and {} to destroy.",
                 document.summary.add, document.summary.change, document.summary.destroy
             ));
-            deletions(document).or_else(|| plan.blocked().first().map(unplanned))
+            destruction_warning(document).or_else(|| plan.blocked().first().map(unplanned))
         }
         Err(error) => error
             .diagnostics
@@ -135,7 +135,7 @@ async fn summarise_plan(context: &CommandContext, workspace: &Workspace) {
         .report(warning.as_slice(), &SourceMap::new());
 }
 
-fn deletions(plan: &PlanDocument) -> Option<Diagnostic> {
+fn destruction_warning(plan: &PlanDocument) -> Option<Diagnostic> {
     let lines: Vec<_> = plan
         .changes
         .iter()

@@ -7,7 +7,7 @@ use pravo_workspace::Loader;
 use serde_json::Value;
 
 use super::targets::{FoundRoot, Targets};
-use super::{Checked, Validate, plain, print_json, root};
+use super::{Validate, ValidationResult, plain, print_json, root};
 use crate::context::CommandContext;
 use crate::cue::Loaded;
 use crate::cue::arguments::Named;
@@ -19,7 +19,7 @@ pub(super) async fn run(
     arguments: &Validate,
     targets: &Targets,
 ) -> Outcome {
-    let mut run = Run {
+    let mut run = MultiRootValidation {
         context,
         arguments,
         unclaimed: context.loader(&arguments.evaluation),
@@ -40,7 +40,7 @@ pub(super) async fn run(
     run.finish()
 }
 
-struct Run<'a> {
+struct MultiRootValidation<'a> {
     context: &'a CommandContext,
     arguments: &'a Validate,
     /// Has the tags that no root has taken so far.
@@ -52,8 +52,8 @@ struct Run<'a> {
     diagnostics: Vec<Value>,
 }
 
-impl Run<'_> {
-    async fn check_root(&mut self, loader: &Loader) -> Result<Checked, Failure> {
+impl MultiRootValidation<'_> {
+    async fn check_root(&mut self, loader: &Loader) -> Result<ValidationResult, Failure> {
         let parsed = loader.parse_sharing_tags()?;
         self.usage.merge(parsed.tag_usage());
         self.unclaimed = self.unclaimed.without_tags_of(&parsed)?;
@@ -97,15 +97,20 @@ impl Run<'_> {
     }
 
     /// Reports the result for a directory. The names of its files are relative to `home`.
-    fn record(&mut self, directory: &Path, home: &Path, checked: &Result<Checked, Failure>) {
-        if matches!(checked, Err(_) | Ok(Checked::Open)) {
+    fn record(
+        &mut self,
+        directory: &Path,
+        home: &Path,
+        checked: &Result<ValidationResult, Failure>,
+    ) {
+        if matches!(checked, Err(_) | Ok(ValidationResult::Open)) {
             self.failed.push(self.shown(directory));
         }
         let (Err(Failure {
             diagnostics,
             sources,
         })
-        | Ok(Checked::Specification(diagnostics, sources))) = checked
+        | Ok(ValidationResult::Specification(diagnostics, sources))) = checked
         else {
             return;
         };

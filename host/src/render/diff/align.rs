@@ -6,7 +6,7 @@ use std::ops::Range;
 use pravo_model::Value;
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-use super::item::{Item, Members, Shape};
+use super::item::{DiffValue, Members, Shape};
 use super::strings::is_multiline;
 
 /// The members that name an element, most telling first. Case is ignored.
@@ -36,7 +36,7 @@ const NAMES: [&str; 19] = [
 const LOOKAHEAD: usize = 8;
 
 /// A member and its value.
-pub(super) type Name<'i> = (&'i str, &'i Item<'i>);
+pub(super) type ElementName<'i> = (&'i str, &'i DiffValue<'i>);
 
 /// What happens to an element, by its indexes in the old and the new list.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -49,30 +49,31 @@ pub(super) enum Edit {
 
 pub(super) struct Alignment<'i> {
     pub edits: Vec<Edit>,
-    pub old_names: Vec<Option<Name<'i>>>,
-    pub new_names: Vec<Option<Name<'i>>>,
+    pub old_names: Vec<Option<ElementName<'i>>>,
+    pub new_names: Vec<Option<ElementName<'i>>>,
 }
 
 /// What makes two elements the same one.
 #[derive(PartialEq, Eq, Hash)]
-enum Key<'i> {
-    Name(Name<'i>),
+enum ElementKey<'i> {
+    Name(ElementName<'i>),
     /// The members that are set. Old SDKs switch between null and an empty value, and that must not
     /// make an element look like another one.
-    Members(Vec<Name<'i>>),
-    Whole(&'i Item<'i>),
+    Members(Vec<ElementName<'i>>),
+    Whole(&'i DiffValue<'i>),
 }
 
 /// Matches elements by their names, then by their values, and then by similarity.
-pub(super) fn align<'i>(old: &'i [Item<'i>], new: &'i [Item<'i>]) -> Alignment<'i> {
-    let ambiguous: HashSet<Name<'i>> = repeated_names(old).chain(repeated_names(new)).collect();
-    let names = |list: &'i [Item<'i>]| {
+pub(super) fn align<'i>(old: &'i [DiffValue<'i>], new: &'i [DiffValue<'i>]) -> Alignment<'i> {
+    let ambiguous: HashSet<ElementName<'i>> =
+        repeated_names(old).chain(repeated_names(new)).collect();
+    let names = |list: &'i [DiffValue<'i>]| {
         list.iter()
             .map(|item| names(item).find(|name| !ambiguous.contains(name)))
             .collect::<Vec<_>>()
     };
     let (old_names, new_names) = (names(old), names(new));
-    let keys = |list: &'i [Item<'i>], names: &[Option<Name<'i>>]| {
+    let keys = |list: &'i [DiffValue<'i>], names: &[Option<ElementName<'i>>]| {
         list.iter()
             .zip(names)
             .map(|(item, name)| key(item, *name))
@@ -83,7 +84,7 @@ pub(super) fn align<'i>(old: &'i [Item<'i>], new: &'i [Item<'i>]) -> Alignment<'
         &keys(old, &old_names),
         &keys(new, &new_names),
     );
-    let indexes = |names: &[Option<Name<'i>>]| {
+    let indexes = |names: &[Option<ElementName<'i>>]| {
         names
             .iter()
             .enumerate()
@@ -117,10 +118,10 @@ pub(super) fn align<'i>(old: &'i [Item<'i>], new: &'i [Item<'i>]) -> Alignment<'
 }
 
 struct Aligner<'i> {
-    old: &'i [Item<'i>],
-    new: &'i [Item<'i>],
-    old_indexes: HashMap<Name<'i>, usize>,
-    new_indexes: HashMap<Name<'i>, usize>,
+    old: &'i [DiffValue<'i>],
+    new: &'i [DiffValue<'i>],
+    old_indexes: HashMap<ElementName<'i>, usize>,
+    new_indexes: HashMap<ElementName<'i>, usize>,
     alignment: Alignment<'i>,
 }
 
@@ -168,7 +169,7 @@ impl Aligner<'_> {
 }
 
 /// Whether most parts of two elements are equal, or `None` if they have no parts to compare.
-fn is_similar(old: &Item<'_>, new: &Item<'_>) -> Option<bool> {
+fn is_similar(old: &DiffValue<'_>, new: &DiffValue<'_>) -> Option<bool> {
     match (&old.shape, &new.shape) {
         (Shape::Map(old), Shape::Map(new)) => Some(share_most_members(old, new)),
         _ if old.is_hidden || new.is_hidden => None,
@@ -202,23 +203,23 @@ fn share_most_members(old: &Members<'_>, new: &Members<'_>) -> bool {
     2 * equal > old_count.max(new_count)
 }
 
-fn key<'i>(item: &'i Item<'i>, name: Option<Name<'i>>) -> Key<'i> {
+fn key<'i>(item: &'i DiffValue<'i>, name: Option<ElementName<'i>>) -> ElementKey<'i> {
     match (name, item.members()) {
-        (Some(name), _) => Key::Name(name),
-        (None, Some(members)) => Key::Members(
+        (Some(name), _) => ElementKey::Name(name),
+        (None, Some(members)) => ElementKey::Members(
             members
                 .iter()
                 .filter(|(_, item)| !item.is_unset())
                 .map(|(name, item)| (name.as_ref(), item))
                 .collect(),
         ),
-        (None, None) => Key::Whole(item),
+        (None, None) => ElementKey::Whole(item),
     }
 }
 
 /// The members that could name an element. A sensitive one never does.
-fn names<'i>(item: &'i Item<'i>) -> impl Iterator<Item = Name<'i>> {
-    let can_name = |item: &Item<'_>| {
+fn names<'i>(item: &'i DiffValue<'i>) -> impl Iterator<Item = ElementName<'i>> {
+    let can_name = |item: &DiffValue<'_>| {
         !item.is_hidden
             && !item.is_blank()
             && matches!(
@@ -244,7 +245,7 @@ fn names<'i>(item: &'i Item<'i>) -> impl Iterator<Item = Name<'i>> {
     ranked.into_iter().map(|(_, name)| name)
 }
 
-fn repeated_names<'i>(list: &'i [Item<'i>]) -> impl Iterator<Item = Name<'i>> {
+fn repeated_names<'i>(list: &'i [DiffValue<'i>]) -> impl Iterator<Item = ElementName<'i>> {
     let mut seen = HashSet::new();
     list.iter()
         .flat_map(names)
@@ -267,7 +268,7 @@ mod tests {
         ];
         let [old, new] = lists.each_ref().map(|list| {
             list.each_ref()
-                .map(|rule| Item::new(rule, &Marks::default(), &Marks::default()))
+                .map(|rule| DiffValue::new(rule, &Marks::default(), &Marks::default()))
         });
         assert_eq!(
             align(&old, &new).edits,

@@ -6,11 +6,11 @@ use std::collections::BTreeSet;
 use pravo_model::Value;
 
 use super::align::{Alignment, Edit, align};
-use super::embedded::{self, Document};
-use super::item::{Item, Members, Shape};
+use super::embedded::{self, EmbeddedDocument};
+use super::item::{DiffValue, Members, Shape};
 use super::strings::{self, far_from_change};
-use super::tree::{Block, Diff, Node, Place, join};
-use super::{Style, whole};
+use super::tree::{Diff, DiffNode, NodeBlock, NodePosition, join};
+use super::{DiffStyle, whole};
 use crate::render::json::SENSITIVE;
 use crate::render::line::Sign;
 use crate::render::marks::Marks;
@@ -23,13 +23,13 @@ const CONTEXT_MEMBERS: usize = 6;
 /// A longer path is continued in a nested block.
 const PATH_BYTES: usize = 120;
 
-type Side<'i> = Option<&'i Item<'i>>;
+type Side<'i> = Option<&'i DiffValue<'i>>;
 
 pub(super) fn attributes(
-    before: &Item<'_>,
-    after: &Item<'_>,
+    before: &DiffValue<'_>,
+    after: &DiffValue<'_>,
     context: &[&str],
-    style: Style,
+    style: DiffStyle,
 ) -> Diff {
     let none = Members::new();
     let (mut diff, mut unchanged) = (Diff::default(), 0);
@@ -38,7 +38,7 @@ pub(super) fn attributes(
         after.members().unwrap_or(&none),
     ) {
         let is_shown = if old.is_some() && new.is_some() {
-            |item: &Item<'_>, _| !item.is_null()
+            |item: &DiffValue<'_>, _| !item.is_null()
         } else {
             whole::is_shown_attribute
         };
@@ -56,10 +56,11 @@ pub(super) fn attributes(
             unchanged += 1;
         } else {
             diff.nodes
-                .extend(member(Place::Member(label), old, new, style));
+                .extend(compare_member(NodePosition::Member(label), old, new, style));
         }
     }
-    diff.nodes.extend(Node::unchanged(unchanged, "attribute"));
+    diff.nodes
+        .extend(DiffNode::unchanged(unchanged, "attribute"));
     diff
 }
 
@@ -75,12 +76,12 @@ fn paired<'i>(
 
 /// Compares an attribute of a resource or of a list's element, which may be a block. Those are the
 /// places where Terraform's old SDK switches between null and an empty string.
-fn is_same_attribute(old: Side<'_>, new: Side<'_>, style: Style) -> bool {
+fn is_same_attribute(old: Side<'_>, new: Side<'_>, style: DiffStyle) -> bool {
     let (Some(old), Some(new)) = (old, new) else {
         return false;
     };
     old == new
-        || style == Style::Brief
+        || style == DiffStyle::Brief
             && [old, new]
                 .iter()
                 .all(|item| item.is_blank() && !item.forces && !item.is_hidden)
@@ -88,9 +89,14 @@ fn is_same_attribute(old: Side<'_>, new: Side<'_>, style: Style) -> bool {
 
 /// The nodes for one member: none if only empty values differ within it, and two if it changes into
 /// a different kind of collection.
-fn member(place: Place, old: Side<'_>, new: Side<'_>, style: Style) -> Vec<Node> {
+fn compare_member(
+    place: NodePosition,
+    old: Side<'_>,
+    new: Side<'_>,
+    style: DiffStyle,
+) -> Vec<DiffNode> {
     let nodes = match (old, new) {
-        (Some(old), Some(new)) => pair(old, new, style),
+        (Some(old), Some(new)) => compare_values(old, new, style),
         (Some(old), None) => vec![whole::node(old, Sign::Remove, style).between("", " -> null")],
         (None, new) => new
             .map(|new| whole::node(new, Sign::Add, style))
@@ -99,55 +105,56 @@ fn member(place: Place, old: Side<'_>, new: Side<'_>, style: Style) -> Vec<Node>
     };
     nodes
         .into_iter()
-        .map(|node| with_path(node.at(place.clone())))
+        .map(|node| collapse_single_change(node.at(place.clone())))
         .collect()
 }
 
 /// Merges a struct or a list with its only change.
-fn with_path(mut node: Node) -> Node {
+fn collapse_single_change(mut node: DiffNode) -> DiffNode {
     let is_collection = node.sign == Sign::Change
         && matches!(node.text.as_str(), "{" | "[")
         && node.remark.is_none();
     let path = match (node.path(), &node.block) {
-        (Some(parent), Some(Block { nodes, closing }))
+        (Some(parent), Some(NodeBlock { nodes, closing }))
             if is_collection && nodes.len() == 1 && matches!(closing.as_str(), "}" | "]") =>
         {
             nodes
                 .first()
-                .and_then(Node::path)
+                .and_then(DiffNode::path)
                 .map(|steps| join(parent, steps))
                 .filter(|path| path.len() <= PATH_BYTES)
         }
         _ => None,
     };
     match path.and_then(|path| Some((path, node.block.take()?.nodes.pop()?))) {
-        Some((path, only)) => Node {
+        Some((path, only)) => DiffNode {
             forces: node.forces || only.forces,
-            ..only.at(Place::Path(path))
+            ..only.at(NodePosition::Path(path))
         },
         None => node,
     }
 }
 
-fn pair(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
+fn compare_values(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) -> Vec<DiffNode> {
     let sign = if old == new { Sign::Keep } else { Sign::Change };
     let node = match (&old.shape, &new.shape) {
-        _ if old.is_hidden || new.is_hidden => Some(Node::new(sign, SENSITIVE)),
+        _ if old.is_hidden || new.is_hidden => Some(DiffNode::new(sign, SENSITIVE)),
         _ if sign == Sign::Keep => Some(whole::node(new, sign, style)),
         (Shape::Map(before), Shape::Map(after)) => {
-            let nodes = members(before, after, |old, new| old == new, new.outcome, 0, style);
+            let nodes =
+                compare_members(before, after, |old, new| old == new, new.outcome, 0, style);
             changed_block(["{", "}"], nodes)
         }
         (Shape::List(before), Shape::List(after)) => changed_block(
             ["[", "]"],
-            elements(before, after, old.may_be_set && new.may_be_set, style),
+            compare_lists(before, after, old.may_be_set && new.may_be_set, style),
         ),
         (Shape::String(before), Shape::String(after)) => {
-            Some(string(before, after, new.depth, style))
+            Some(compare_strings(before, after, new.depth, style))
         }
         _ => return replaced(old, new, style),
     };
-    node.map(|node| Node {
+    node.map(|node| DiffNode {
         forces: old.forces || new.forces,
         ..node
     })
@@ -155,27 +162,27 @@ fn pair(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
     .collect()
 }
 
-fn changed_block([opening, closing]: [&str; 2], nodes: Vec<Node>) -> Option<Node> {
+fn changed_block([opening, closing]: [&str; 2], nodes: Vec<DiffNode>) -> Option<DiffNode> {
     nodes
         .iter()
         .any(|node| node.sign != Sign::Keep)
-        .then(|| Node::with_block(Sign::Change, opening, nodes, closing))
+        .then(|| DiffNode::with_block(Sign::Change, opening, nodes, closing))
 }
 
 /// A scalar that changes, or a value that is replaced by one of a different kind.
-fn replaced(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
+fn replaced(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) -> Vec<DiffNode> {
     let (old, new) = (
         whole::node(old, Sign::Remove, style),
         whole::node(new, Sign::Add, style),
     );
     let forces = old.forces || new.forces;
-    let is_one_line = |node: &Node| node.block.is_none() && node.remark.is_none();
+    let is_one_line = |node: &DiffNode| node.block.is_none() && node.remark.is_none();
     let node = match (is_one_line(&old), is_one_line(&new)) {
         (true, _) => new.between(&format!("{} -> ", old.text), ""),
         (false, true) => old.between("", &format!(" -> {}", new.text)),
         (false, false) => return vec![old, new],
     };
-    vec![Node {
+    vec![DiffNode {
         sign: Sign::Change,
         changes_whole: true,
         forces,
@@ -184,22 +191,23 @@ fn replaced(old: &Item<'_>, new: &Item<'_>, style: Style) -> Vec<Node> {
 }
 
 /// The changed members of a struct, and up to `context` of the others.
-fn members<'i>(
+fn compare_members<'i>(
     old: &'i Members<'i>,
     new: &'i Members<'i>,
     is_same: impl Fn(Side<'i>, Side<'i>) -> bool,
     outcome: &Value,
     mut context: usize,
-    style: Style,
-) -> Vec<Node> {
+    style: DiffStyle,
+) -> Vec<DiffNode> {
     let mut nodes = Vec::new();
     for (name, old, new) in paired(old, new) {
         if !is_same(old, new) {
             let remark = old
                 .filter(|_| new.is_none())
                 .and_then(|old| becomes(old, outcome.attribute(name), style));
-            let changed = member(Place::Member(label(name)), old, new, style).into_iter();
-            nodes.extend(changed.map(|node| Node {
+            let changed =
+                compare_member(NodePosition::Member(label(name)), old, new, style).into_iter();
+            nodes.extend(changed.map(|node| DiffNode {
                 remark: remark.clone().or(node.remark),
                 ..node
             }));
@@ -208,7 +216,7 @@ fn members<'i>(
             .filter(|(_, new)| context > 0 && !new.is_unset())
             .and_then(|(old, new)| whole::context(old, new, style))
         {
-            nodes.push(node.at(Place::Member(label(name))));
+            nodes.push(node.at(NodePosition::Member(label(name))));
             context -= 1;
         }
     }
@@ -216,8 +224,8 @@ fn members<'i>(
 }
 
 /// The remark for a removed member that gets another value instead.
-fn becomes(old: &Item<'_>, outcome: &Value, style: Style) -> Option<String> {
-    let new = Item::new(outcome, &Marks::default(), &Marks::default());
+fn becomes(old: &DiffValue<'_>, outcome: &Value, style: DiffStyle) -> Option<String> {
+    let new = DiffValue::new(outcome, &Marks::default(), &Marks::default());
     let is_empty = new.is_unset() || new.members().is_some_and(Members::is_empty);
     if is_empty || !outcome.is_wholly_known() || new == *old || old.any(|part| part.is_hidden) {
         return None;
@@ -228,7 +236,12 @@ fn becomes(old: &Item<'_>, outcome: &Value, style: Style) -> Option<String> {
     ))
 }
 
-fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) -> Vec<Node> {
+fn compare_lists(
+    old: &[DiffValue<'_>],
+    new: &[DiffValue<'_>],
+    may_be_set: bool,
+    style: DiffStyle,
+) -> Vec<DiffNode> {
     let alignment = align(old, new);
     // Changed elements have a name or an index. Only additions and removals need their neighbours
     // to show where they are.
@@ -240,17 +253,19 @@ fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) 
     for edit in &alignment.edits {
         let changed = match *edit {
             Edit::Remove(from) => {
-                vec![whole::node(&old[from], Sign::Remove, style).at(Place::Element)]
+                vec![whole::node(&old[from], Sign::Remove, style).at(NodePosition::Element)]
             }
-            Edit::Add(to) => vec![whole::node(&new[to], Sign::Add, style).at(Place::Element)],
+            Edit::Add(to) => {
+                vec![whole::node(&new[to], Sign::Add, style).at(NodePosition::Element)]
+            }
             Edit::Move(from, to) if !may_be_set => moved(
-                element(old, new, (from, to), &alignment, style),
+                compare_element(old, new, (from, to), &alignment, style),
                 selector(&alignment, from, to),
                 from,
                 to,
             ),
             Edit::Pair(from, to) | Edit::Move(from, to) => {
-                let changed = element(old, new, (from, to), &alignment, style);
+                let changed = compare_element(old, new, (from, to), &alignment, style);
                 same.extend((changed.is_empty() && needs_context).then(|| (&old[from], &new[to])));
                 changed
             }
@@ -273,20 +288,20 @@ fn elements(old: &[Item<'_>], new: &[Item<'_>], may_be_set: bool, style: Style) 
 fn selector(alignment: &Alignment<'_>, from: usize, to: usize) -> Option<String> {
     let (member, value) =
         alignment.new_names[to].filter(|name| alignment.old_names[from] == Some(*name))?;
-    let value = whole::node(value, Sign::Keep, Style::Plain);
+    let value = whole::node(value, Sign::Keep, DiffStyle::Plain);
     value
         .block
         .is_none()
         .then(|| format!("[{member}={}]", value.text))
 }
 
-fn element(
-    old: &[Item<'_>],
-    new: &[Item<'_>],
+fn compare_element(
+    old: &[DiffValue<'_>],
+    new: &[DiffValue<'_>],
     (from, to): (usize, usize),
     alignment: &Alignment<'_>,
-    style: Style,
-) -> Vec<Node> {
+    style: DiffStyle,
+) -> Vec<DiffNode> {
     let is_alone = old.len() == 1 && new.len() == 1;
     let (old, new) = (&old[from], &new[to]);
     if old == new {
@@ -298,28 +313,28 @@ fn element(
     } else {
         CONTEXT_MEMBERS
     };
-    let place = Place::Path(selector.unwrap_or_else(|| format!("[{to}]")));
+    let place = NodePosition::Path(selector.unwrap_or_else(|| format!("[{to}]")));
     let Some((before, after)) = old
         .members()
         .zip(new.members())
         .filter(|_| !old.is_hidden && !new.is_hidden)
     else {
-        return member(place, Some(old), Some(new), style);
+        return compare_member(place, Some(old), Some(new), style);
     };
     let is_same = |old, new| is_same_attribute(old, new, style);
-    let mut nodes = members(before, after, is_same, new.outcome, context, style);
+    let mut nodes = compare_members(before, after, is_same, new.outcome, context, style);
     // A single block that only leads to another list needs nothing to identify it.
     if is_alone
         && nodes.iter().all(|node| {
             node.sign == Sign::Keep
-                || matches!(&node.place, Place::Path(path) if path.contains('['))
+                || matches!(&node.place, NodePosition::Path(path) if path.contains('['))
         })
     {
         nodes.retain(|node| node.sign != Sign::Keep);
     }
     let node = changed_block(["{", "}"], nodes);
     node.map(|node| {
-        with_path(Node {
+        collapse_single_change(DiffNode {
             forces: old.forces || new.forces,
             ..node.at(place)
         })
@@ -328,57 +343,69 @@ fn element(
     .collect()
 }
 
-fn moved(changes: Vec<Node>, selector: Option<String>, from: usize, to: usize) -> Vec<Node> {
-    let place = Place::Path(selector.unwrap_or_else(|| format!("[{to}]")));
+fn moved(
+    changes: Vec<DiffNode>,
+    selector: Option<String>,
+    from: usize,
+    to: usize,
+) -> Vec<DiffNode> {
+    let place = NodePosition::Path(selector.unwrap_or_else(|| format!("[{to}]")));
     let text = if from == to {
         "(reordered)".to_owned()
     } else {
         format!("(moved from index {from} to {to})")
     };
-    std::iter::once(Node::new(Sign::Change, text).at(place))
+    std::iter::once(DiffNode::new(Sign::Change, text).at(place))
         .chain(changes)
         .collect()
 }
 
 /// A run of unchanged elements. Short ones next to a change are shown, and the others are counted.
 fn neighbours(
-    same: &[(&Item<'_>, &Item<'_>)],
+    same: &[(&DiffValue<'_>, &DiffValue<'_>)],
     follows_change: bool,
     precedes_change: bool,
-    style: Style,
-) -> Vec<Node> {
+    style: DiffStyle,
+) -> Vec<DiffNode> {
     let far = far_from_change(same.len(), NEAR_ELEMENTS, follows_change, precedes_change);
     let [first, last] = [&same[..far.start], &same[far.end..]].map(|near| {
         near.iter()
-            .filter_map(|(old, new)| Some(whole::context(old, new, style)?.at(Place::Element)))
+            .filter_map(|(old, new)| {
+                Some(whole::context(old, new, style)?.at(NodePosition::Element))
+            })
             .collect::<Vec<_>>()
     });
-    let count = Node::unchanged(same.len() - first.len() - last.len(), "element");
+    let count = DiffNode::unchanged(same.len() - first.len() - last.len(), "element");
     first.into_iter().chain(count).chain(last).collect()
 }
 
-fn string(old: &str, new: &str, depth: usize, style: Style) -> Node {
+fn compare_strings(old: &str, new: &str, depth: usize, style: DiffStyle) -> DiffNode {
     let documents = embedded::parse(old, depth + 1)
         .and_then(|old| Some((old, embedded::parse(new, depth + 1)?)));
     documents
-        .and_then(|(old, new)| document(&old, &new, style))
+        .and_then(|(old, new)| compare_documents(&old, &new, style))
         .unwrap_or_else(|| strings::change(old, new, style))
 }
 
 /// Compares two documents, unless their structure would not show all that changes.
-fn document(old: &Document, new: &Document, style: Style) -> Option<Node> {
+fn compare_documents(
+    old: &EmbeddedDocument,
+    new: &EmbeddedDocument,
+    style: DiffStyle,
+) -> Option<DiffNode> {
     if old.format != new.format || old.rest != new.rest {
         return None;
     }
     let node = if old.root == new.root {
         let remark = "(only whitespace, quoting or key order changes; --full shows it)".to_owned();
-        (style.shortens() && new.rest.is_empty()).then(|| Node {
+        (style.shortens() && new.rest.is_empty()).then(|| DiffNode {
             remark: Some(remark),
-            ..Node::new(Sign::Change, "…")
+            ..DiffNode::new(Sign::Change, "…")
         })?
     } else {
         let [node] =
-            <[Node; 1]>::try_from(pair(&old.root, &new.root, style.for_document())).ok()?;
+            <[DiffNode; 1]>::try_from(compare_values(&old.root, &new.root, style.for_document()))
+                .ok()?;
         node
     };
     Some(node.between(&format!("{}(", new.format.function()), ")"))

@@ -11,62 +11,62 @@ use serde::Deserializer as _;
 use serde::de::{MapAccess, Visitor};
 use serde_json::value::RawValue;
 
-use super::item::{Item, Members, Shape};
+use super::item::{DiffValue, Members, Shape};
 use crate::render::text::MAX_DEPTH;
 
 /// Longer strings are compared as text.
 const MAX_BYTES: usize = 4 << 20;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Format {
+pub(super) enum DocumentFormat {
     Json,
     Yaml,
     YamlStream,
 }
 
-impl Format {
+impl DocumentFormat {
     /// The CUE function that produces such a string.
     pub fn function(self) -> &'static str {
         match self {
-            Format::Json => "json.Marshal",
-            Format::Yaml => "yaml.Marshal",
-            Format::YamlStream => "yaml.MarshalStream",
+            DocumentFormat::Json => "json.Marshal",
+            DocumentFormat::Yaml => "yaml.Marshal",
+            DocumentFormat::YamlStream => "yaml.MarshalStream",
         }
     }
 }
 
 /// A struct or a list.
-pub(super) struct Document {
-    pub format: Format,
-    pub root: Item<'static>,
+pub(super) struct EmbeddedDocument {
+    pub format: DocumentFormat,
+    pub root: DiffValue<'static>,
     /// What the structure does not show: comments, and keys that may not be strings.
     pub rest: Vec<String>,
 }
 
 /// Parses a string that is `depth` levels deep in its object.
-pub(super) fn parse(text: &str, depth: usize) -> Option<Document> {
+pub(super) fn parse(text: &str, depth: usize) -> Option<EmbeddedDocument> {
     json(text, depth).or_else(|| yaml(text, depth))
 }
 
-pub(super) fn json(text: &str, depth: usize) -> Option<Document> {
+pub(super) fn json(text: &str, depth: usize) -> Option<EmbeddedDocument> {
     if text.len() > MAX_BYTES || !text.trim_start().starts_with(['{', '[']) {
         return None;
     }
-    Some(Document {
-        format: Format::Json,
+    Some(EmbeddedDocument {
+        format: DocumentFormat::Json,
         root: json_item(serde_json::from_str(text).ok()?, depth)?,
         rest: Vec::new(),
     })
 }
 
-fn json_item(raw: &RawValue, depth: usize) -> Option<Item<'static>> {
+fn json_item(raw: &RawValue, depth: usize) -> Option<DiffValue<'static>> {
     let text = raw.get();
     let shape = match text.bytes().next()? {
         _ if depth > MAX_DEPTH => return None,
         b'{' => {
             let mut members = Members::new();
             for (key, value) in serde_json::Deserializer::from_str(text)
-                .deserialize_map(Pairs)
+                .deserialize_map(MemberListVisitor)
                 .ok()?
             {
                 insert_new(&mut members, key, json_item(value, depth + 1)?)?;
@@ -85,13 +85,13 @@ fn json_item(raw: &RawValue, depth: usize) -> Option<Item<'static>> {
         b'"' => Shape::String(serde_json::from_str::<String>(text).ok()?.into()),
         _ => Shape::Token(text.to_owned()),
     };
-    Some(Item::unmarked(shape, depth))
+    Some(DiffValue::unmarked(shape, depth))
 }
 
 /// Reads the members of a JSON object, including repeated ones.
-struct Pairs;
+struct MemberListVisitor;
 
-impl<'de> Visitor<'de> for Pairs {
+impl<'de> Visitor<'de> for MemberListVisitor {
     type Value = Vec<(String, &'de RawValue)>;
 
     fn expecting(&self, formatter: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -103,11 +103,11 @@ impl<'de> Visitor<'de> for Pairs {
     }
 }
 
-fn insert_new(members: &mut Members<'static>, key: String, item: Item<'static>) -> Option<()> {
+fn insert_new(members: &mut Members<'static>, key: String, item: DiffValue<'static>) -> Option<()> {
     members.insert(key.into(), item).is_none().then_some(())
 }
 
-fn yaml(text: &str, depth: usize) -> Option<Document> {
+fn yaml(text: &str, depth: usize) -> Option<EmbeddedDocument> {
     // Almost any single line is valid YAML, and the parser stops at a NUL.
     if text.len() > MAX_BYTES || text.lines().nth(1).is_none() || text.contains('\0') {
         return None;
@@ -137,13 +137,13 @@ fn yaml(text: &str, depth: usize) -> Option<Document> {
     }
     let (format, root) = if roots.len() > 1 {
         (
-            Format::YamlStream,
-            Item::unmarked(Shape::List(roots), depth),
+            DocumentFormat::YamlStream,
+            DiffValue::unmarked(Shape::List(roots), depth),
         )
     } else {
-        (Format::Yaml, roots.pop()?)
+        (DocumentFormat::Yaml, roots.pop()?)
     };
-    Some(Document {
+    Some(EmbeddedDocument {
         format,
         root,
         rest: reader.rest,
@@ -166,7 +166,11 @@ impl<'t> YamlReader<'t> {
         self.parser.next_event()?.ok()
     }
 
-    fn item(&mut self, (event, span): (Event<'t>, Span), depth: usize) -> Option<Item<'static>> {
+    fn item(
+        &mut self,
+        (event, span): (Event<'t>, Span),
+        depth: usize,
+    ) -> Option<DiffValue<'static>> {
         let shape = match event {
             _ if depth > MAX_DEPTH => return None,
             // Prose often parses as a plain scalar of several lines, whose line breaks would be
@@ -199,7 +203,7 @@ impl<'t> YamlReader<'t> {
             } => self.mapping(depth + 1)?,
             _ => return None,
         };
-        Some(Item::unmarked(shape, depth))
+        Some(DiffValue::unmarked(shape, depth))
     }
 
     fn sequence(&mut self, depth: usize) -> Option<Shape<'static>> {

@@ -4,7 +4,7 @@
 //! Whatever is left out is counted, with removals apart. A line that forces a replacement is never
 //! left out.
 
-use super::tree::{Diff, Node};
+use super::tree::{Diff, DiffNode};
 use crate::render::line::Sign;
 use crate::render::text::counted;
 
@@ -23,7 +23,7 @@ impl Diff {
     }
 }
 
-fn height(node: &Node) -> usize {
+fn height(node: &DiffNode) -> usize {
     node.block
         .as_ref()
         .map_or(1, |block| 2 + block.nodes.iter().map(height).sum::<usize>())
@@ -43,7 +43,7 @@ fn share(heights: &[usize], mut lines: usize) -> usize {
     usize::MAX
 }
 
-fn fold(node: &mut Node, lines: usize) {
+fn fold(node: &mut DiffNode, lines: usize) {
     let Some(block) = &mut node.block else { return };
     let lines = lines.saturating_sub(2);
     let heights: Vec<usize> = block.nodes.iter().map(height).collect();
@@ -52,7 +52,7 @@ fn fold(node: &mut Node, lines: usize) {
     }
     let share = share(&heights, lines).max(LEAST_LINES);
     let kept = kept(&block.nodes, &heights, share, lines);
-    let mut hidden = Hidden::default();
+    let mut hidden = HiddenLineCounts::default();
     for (mut child, is_kept) in std::mem::take(&mut block.nodes).into_iter().zip(kept) {
         if is_kept {
             fold(&mut child, share.min(lines));
@@ -66,7 +66,7 @@ fn fold(node: &mut Node, lines: usize) {
 
 /// Which nodes fit in `lines`: the shortest members of a struct, or the first elements of a list or
 /// lines of a string.
-fn kept(nodes: &[Node], heights: &[usize], share: usize, lines: usize) -> Vec<bool> {
+fn kept(nodes: &[DiffNode], heights: &[usize], share: usize, lines: usize) -> Vec<bool> {
     let mut order: Vec<usize> = (0..nodes.len()).collect();
     if nodes.iter().all(|node| node.path().is_some()) {
         order.sort_by_key(|&index| (nodes[index].sign != Sign::Remove, heights[index]));
@@ -80,15 +80,15 @@ fn kept(nodes: &[Node], heights: &[usize], share: usize, lines: usize) -> Vec<bo
 }
 
 #[derive(Default)]
-struct Hidden {
+struct HiddenLineCounts {
     lines: usize,
     added: usize,
     changed: usize,
     removed: usize,
 }
 
-impl Hidden {
-    fn count(&mut self, node: &Node) {
+impl HiddenLineCounts {
+    fn count(&mut self, node: &DiffNode) {
         self.lines += if node.block.is_some() { 2 } else { 1 };
         match node.sign {
             Sign::Add => self.added += 1,
@@ -100,7 +100,7 @@ impl Hidden {
     }
 
     /// In a block that is added or removed as a whole, the number of lines says it all.
-    fn note(&self, parent: Sign) -> Option<Node> {
+    fn note(&self, parent: Sign) -> Option<DiffNode> {
         let counts = [
             (self.added, "added"),
             (self.changed, "changed"),
@@ -117,7 +117,7 @@ impl Hidden {
             String::new()
         };
         (self.lines > 0).then(|| {
-            Node::note(&format!(
+            DiffNode::note(&format!(
                 "{} hidden{counts}; --full shows them",
                 counted(self.lines, "line")
             ))

@@ -9,11 +9,11 @@ use pravo_model::Value;
 use crate::render::marks::Marks;
 use crate::render::text::MAX_DEPTH;
 
-pub(super) type Members<'a> = BTreeMap<Cow<'a, str>, Item<'a>>;
+pub(super) type Members<'a> = BTreeMap<Cow<'a, str>, DiffValue<'a>>;
 
 /// Items are equal if their shapes are. Marks do not count.
 #[derive(Debug)]
-pub(super) struct Item<'a> {
+pub(super) struct DiffValue<'a> {
     pub shape: Shape<'a>,
     pub is_hidden: bool,
     pub forces: bool,
@@ -31,11 +31,11 @@ pub(super) enum Shape<'a> {
     /// A scalar of a document other than a string, as it is spelled there.
     Token(String),
     String(Cow<'a, str>),
-    List(Vec<Item<'a>>),
+    List(Vec<DiffValue<'a>>),
     Map(Members<'a>),
 }
 
-impl<'a> Item<'a> {
+impl<'a> DiffValue<'a> {
     pub fn new(value: &'a Value, hidden: &Marks, forces: &Marks) -> Self {
         Self::at_depth(value, hidden, forces, 0)
     }
@@ -123,7 +123,7 @@ impl<'a> Item<'a> {
     }
 
     /// Whether the condition holds for the item or any of its parts.
-    pub fn any(&self, condition: fn(&Item<'_>) -> bool) -> bool {
+    pub fn any(&self, condition: fn(&DiffValue<'_>) -> bool) -> bool {
         condition(self)
             || match &self.shape {
                 Shape::List(elements) => elements.iter().any(|element| element.any(condition)),
@@ -147,15 +147,15 @@ impl<'a> Item<'a> {
     }
 }
 
-impl PartialEq for Item<'_> {
+impl PartialEq for DiffValue<'_> {
     fn eq(&self, other: &Self) -> bool {
         self.shape == other.shape
     }
 }
 
-impl Eq for Item<'_> {}
+impl Eq for DiffValue<'_> {}
 
-impl Hash for Item<'_> {
+impl Hash for DiffValue<'_> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.shape.hash(state);
     }

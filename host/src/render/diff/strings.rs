@@ -5,8 +5,8 @@ use std::ops::Range;
 
 use similar::{Algorithm, DiffOp, capture_diff_slices};
 
-use super::Style;
-use super::tree::Node;
+use super::DiffStyle;
+use super::tree::DiffNode;
 use crate::render::line::Sign;
 use crate::render::text::{counted, plain_line, quote};
 
@@ -19,38 +19,38 @@ const LONG_BYTES: usize = 200;
 /// How much is shown of a string that is added or removed.
 const MOST_BYTES: usize = 2_000;
 
-pub(super) fn whole(text: &str, sign: Sign, style: Style) -> Node {
-    if is_multiline(text) && !(style == Style::Plain && text.contains('\r')) {
-        return Node::with_block(
+pub(super) fn whole(text: &str, sign: Sign, style: DiffStyle) -> DiffNode {
+    if is_multiline(text) && !(style == DiffStyle::Plain && text.contains('\r')) {
+        return DiffNode::with_block(
             sign,
             "<<-EOT",
             text.lines()
-                .map(|line| Node::new(Sign::Keep, plain_line(line)))
+                .map(|line| DiffNode::new(Sign::Keep, plain_line(line)))
                 .collect(),
             "EOT",
         );
     }
     if !style.shortens() || text.len() <= MOST_BYTES {
-        return Node::new(sign, quote(text));
+        return DiffNode::new(sign, quote(text));
     }
     let (start, rest) = text.split_at(text.floor_char_boundary(LONG_BYTES));
     let remark = format!(
         "({} hidden; --full shows them)",
         counted(rest.chars().count(), "more character")
     );
-    Node {
+    DiffNode {
         remark: Some(remark),
-        ..Node::new(sign, format!("{}…", quote(start)))
+        ..DiffNode::new(sign, format!("{}…", quote(start)))
     }
 }
 
-pub(super) fn change(old: &str, new: &str, style: Style) -> Node {
+pub(super) fn change(old: &str, new: &str, style: DiffStyle) -> DiffNode {
     if is_multiline(old) || is_multiline(new) {
-        Node::with_block(Sign::Change, "<<-EOT", changed_lines(old, new), "EOT")
+        DiffNode::with_block(Sign::Change, "<<-EOT", changed_lines(old, new), "EOT")
     } else if style.shortens() && old.len().min(new.len()) > LONG_BYTES {
         changed_part(old, new)
     } else {
-        Node::new(Sign::Change, format!("{} -> {}", quote(old), quote(new)))
+        DiffNode::new(Sign::Change, format!("{} -> {}", quote(old), quote(new)))
     }
 }
 
@@ -58,7 +58,7 @@ pub(super) fn is_multiline(text: &str) -> bool {
     text.lines().nth(1).is_some()
 }
 
-fn changed_part(old: &str, new: &str) -> Node {
+fn changed_part(old: &str, new: &str) -> DiffNode {
     let prefix = old
         .bytes()
         .zip(new.bytes())
@@ -85,14 +85,14 @@ fn changed_part(old: &str, new: &str) -> Node {
     let hidden = old[..start].chars().count() + old[old.len() - tail..].chars().count();
     let remark =
         (hidden > 0).then(|| format!("({} hidden)", counted(hidden, "unchanged character")));
-    Node {
+    DiffNode {
         remark,
-        ..Node::new(Sign::Change, format!("{} -> {}", part(old), part(new)))
+        ..DiffNode::new(Sign::Change, format!("{} -> {}", part(old), part(new)))
     }
 }
 
-fn changed_lines(old: &str, new: &str) -> Vec<Node> {
-    let endings = Endings {
+fn changed_lines(old: &str, new: &str) -> Vec<DiffNode> {
+    let endings = LineEndingRemarks {
         shows_returns: old.contains("\r\n") != new.contains("\r\n")
             || [old, new].into_iter().any(has_mixed_endings),
         shows_last: old.ends_with('\n') != new.ends_with('\n'),
@@ -117,7 +117,7 @@ fn changed_lines(old: &str, new: &str) -> Vec<Node> {
                     .iter()
                     .map(|line| endings.line(Sign::Keep, line)),
             );
-            nodes.extend(Node::unchanged(far.len(), "line"));
+            nodes.extend(DiffNode::unchanged(far.len(), "line"));
             nodes.extend(
                 new[far.end..]
                     .iter()
@@ -136,13 +136,13 @@ fn has_mixed_endings(text: &str) -> bool {
 }
 
 /// Which line endings are pointed out, because they may be all that differs between two lines.
-struct Endings {
+struct LineEndingRemarks {
     shows_returns: bool,
     shows_last: bool,
 }
 
-impl Endings {
-    fn line(&self, sign: Sign, line: &str) -> Node {
+impl LineEndingRemarks {
+    fn line(&self, sign: Sign, line: &str) -> DiffNode {
         let text = line.lines().next().unwrap_or_default();
         let remarks = [
             (text.ends_with(char::is_whitespace), "trailing whitespace"),
@@ -160,9 +160,9 @@ impl Endings {
             .filter(|(applies, _)| *applies && sign != Sign::Keep)
             .map(|(_, remark)| remark)
             .collect();
-        Node {
+        DiffNode {
             remark: (!remarks.is_empty()).then(|| format!("({})", remarks.join(", "))),
-            ..Node::new(sign, plain_line(text))
+            ..DiffNode::new(sign, plain_line(text))
         }
     }
 }

@@ -8,7 +8,7 @@ fn diff(before: &Value, after: &Value) -> String {
     diff_marked(before, after, &[], &[])
 }
 
-fn tree(before: &Value, after: &Value, hidden: &[Path], forces: &[Path], style: Style) -> Diff {
+fn tree(before: &Value, after: &Value, hidden: &[Path], forces: &[Path], style: DiffStyle) -> Diff {
     Diff::between(
         Body {
             before,
@@ -27,7 +27,7 @@ fn text(diff: &Diff) -> String {
 }
 
 fn diff_marked(before: &Value, after: &Value, hidden: &[Path], forces: &[Path]) -> String {
-    text(&tree(before, after, hidden, forces, Style::Brief))
+    text(&tree(before, after, hidden, forces, DiffStyle::Brief))
 }
 
 fn value(json: Json) -> Value {
@@ -365,10 +365,10 @@ fn new_objects_omit_empty_attributes_but_not_empty_blocks_or_map_keys() {
         "\n  + rule = { allow = {}, n = 0 }\n  + tags = { a = \"\" }\n"
     );
     assert!(
-        text(&tree(&Value::Null, &new, &[], &[], Style::Schemaless))
+        text(&tree(&Value::Null, &new, &[], &[], DiffStyle::Schemaless))
             .contains(r#"{ allow = {}, ids = [], n = 0, note = "", ttl = null }"#)
     );
-    assert!(text(&tree(&Value::Null, &new, &[], &[], Style::Full)).contains("+ list = []"));
+    assert!(text(&tree(&Value::Null, &new, &[], &[], DiffStyle::Full)).contains("+ list = []"));
 }
 
 #[test]
@@ -393,7 +393,7 @@ fn a_summary_names_no_parts_of_a_value_that_becomes_unknown() {
     let [before, after] =
         [policy.into(), Value::Unknown].map(|side| Value::object([("policy", side)]));
     assert_eq!(
-        tree(&before, &after, &[], &[], Style::Brief).changed_paths(),
+        tree(&before, &after, &[], &[], DiffStyle::Brief).changed_paths(),
         "policy"
     );
 }
@@ -491,7 +491,7 @@ fn a_secret_stays_hidden_when_its_element_shifts_and_never_names_it() {
     let after = value(
         json!({"a": [{"name": "x"}, {"name": "y"}, {"name": "db", "password": "hunter1"}, {"key": "hunter2", "n": 2, "m": 1}]}),
     );
-    for style in [Style::Brief, Style::Full] {
+    for style in [DiffStyle::Brief, DiffStyle::Full] {
         let text = text(&tree(
             &before,
             &after,
@@ -593,7 +593,7 @@ fn parsing_hides_no_difference() {
     }
     let [old, new] = ["[1]", "[ 1 ]"].map(|text| value(json!({"a": text})));
     assert_eq!(
-        text(&tree(&old, &new, &[], &[], Style::Full)),
+        text(&tree(&old, &new, &[], &[], DiffStyle::Full)),
         "\n  ~ a = \"[1]\" -> \"[ 1 ]\"\n"
     );
 }
@@ -641,7 +641,7 @@ fn a_fold_counts_removals_and_keeps_what_forces_a_replacement() {
         &side(500, "new"),
         &[],
         &[path("m.k499")],
-        Style::Brief,
+        DiffStyle::Brief,
     );
     diff.fold(100);
     let text = text(&diff);
@@ -661,7 +661,7 @@ fn a_summary_names_the_first_changes() {
         value(json!({"a": n, "b": {"c": [n], "d": [{"name": "x", "e": n, "f": n}]}, "g": n}))
     };
     assert_eq!(
-        tree(&side(1), &side(2), &[], &[], Style::Brief).changed_paths(),
+        tree(&side(1), &side(2), &[], &[], DiffStyle::Brief).changed_paths(),
         r#"a, b.c, b.d[name="x"].e and 2 more"#
     );
 }
@@ -673,7 +673,7 @@ fn a_fold_keeps_the_short_parts() {
         &value(json!({"a": {"long": (0..5000).collect::<Vec<_>>(), "privileged": true}})),
         &[],
         &[],
-        Style::Brief,
+        DiffStyle::Brief,
     );
     diff.fold(100);
     let text = text(&diff);

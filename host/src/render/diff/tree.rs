@@ -15,7 +15,7 @@ const ROUTINE_PATHS: [&str; 2] = [".metadata.labels", ".metadata.annotations"];
 /// The attributes of one object.
 #[derive(Clone, Debug, Default)]
 pub(in crate::render) struct Diff {
-    pub(super) nodes: Vec<Node>,
+    pub(super) nodes: Vec<DiffNode>,
     /// The width of the widest label, including those of attributes that are not shown.
     pub(super) width: usize,
     pub(super) aligns_all: bool,
@@ -23,11 +23,11 @@ pub(in crate::render) struct Diff {
 
 /// One line, or a line that opens a block together with the block. All text is already escaped.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(in crate::render) struct Node {
+pub(in crate::render) struct DiffNode {
     pub(super) sign: Sign,
-    pub(super) place: Place,
+    pub(super) place: NodePosition,
     pub(super) text: String,
-    pub(super) block: Option<Block>,
+    pub(super) block: Option<NodeBlock>,
     /// Whether the value changes as a whole, so that the block shows only one side of the change.
     pub(super) changes_whole: bool,
     pub(super) forces: bool,
@@ -35,14 +35,14 @@ pub(in crate::render) struct Node {
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) struct Block {
-    pub nodes: Vec<Node>,
+pub(super) struct NodeBlock {
+    pub nodes: Vec<DiffNode>,
     pub closing: String,
 }
 
 /// Where a node is in its parent.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
-pub(super) enum Place {
+pub(super) enum NodePosition {
     Member(String),
     /// Steps that lead to a change, such as `tags.env` or `[name="web"].image`.
     Path(String),
@@ -54,7 +54,7 @@ pub(super) enum Place {
     Note,
 }
 
-impl Node {
+impl DiffNode {
     pub(super) fn new(sign: Sign, text: impl Into<String>) -> Self {
         Self {
             sign,
@@ -63,9 +63,14 @@ impl Node {
         }
     }
 
-    pub(super) fn with_block(sign: Sign, opening: &str, nodes: Vec<Node>, closing: &str) -> Self {
+    pub(super) fn with_block(
+        sign: Sign,
+        opening: &str,
+        nodes: Vec<DiffNode>,
+        closing: &str,
+    ) -> Self {
         Self {
-            block: Some(Block {
+            block: Some(NodeBlock {
                 nodes,
                 closing: closing.to_owned(),
             }),
@@ -74,7 +79,7 @@ impl Node {
     }
 
     pub(super) fn note(text: &str) -> Self {
-        Self::new(Sign::Keep, format!("# ({text})")).at(Place::Note)
+        Self::new(Sign::Keep, format!("# ({text})")).at(NodePosition::Note)
     }
 
     /// A note that counts what is not shown, if there is anything.
@@ -87,7 +92,7 @@ impl Node {
         })
     }
 
-    pub(super) fn at(self, place: Place) -> Self {
+    pub(super) fn at(self, place: NodePosition) -> Self {
         Self { place, ..self }
     }
 
@@ -102,19 +107,19 @@ impl Node {
     }
 
     pub(super) fn path(&self) -> Option<&str> {
-        if let Place::Member(path) | Place::Path(path) = &self.place {
+        if let NodePosition::Member(path) | NodePosition::Path(path) = &self.place {
             Some(path)
         } else {
             None
         }
     }
 
-    pub(super) fn children(&self) -> &[Node] {
+    pub(super) fn children(&self) -> &[DiffNode] {
         self.block.as_ref().map_or(&[], |block| &block.nodes)
     }
 
     pub(super) fn shows_forcing(&self) -> bool {
-        self.forces || self.children().iter().any(Node::shows_forcing)
+        self.forces || self.children().iter().any(DiffNode::shows_forcing)
     }
 
     /// Calls `found` with the steps to each change.
@@ -149,7 +154,7 @@ pub(super) fn join(path: &str, steps: &str) -> String {
 
 impl Diff {
     /// The attributes that change.
-    pub fn changes(&self) -> impl Iterator<Item = &Node> {
+    pub fn changes(&self) -> impl Iterator<Item = &DiffNode> {
         self.nodes.iter().filter(|node| node.sign != Sign::Keep)
     }
 
@@ -179,11 +184,11 @@ impl Diff {
 
     /// Whether any line says that it forces the replacement.
     pub fn shows_forcing(&self) -> bool {
-        self.nodes.iter().any(Node::shows_forcing)
+        self.nodes.iter().any(DiffNode::shows_forcing)
     }
 
     pub fn add_note(&mut self, text: &str) {
-        self.nodes.push(Node::note(text));
+        self.nodes.push(DiffNode::note(text));
     }
 
     pub fn lines(&self, indent: usize) -> Vec<Line> {
@@ -192,9 +197,15 @@ impl Diff {
         lines
     }
 
-    fn lay_out(&self, nodes: &[Node], indent: usize, least_width: usize, lines: &mut Vec<Line>) {
+    fn lay_out(
+        &self,
+        nodes: &[DiffNode],
+        indent: usize,
+        least_width: usize,
+        lines: &mut Vec<Line>,
+    ) {
         let widths = nodes.iter().filter_map(|node| {
-            if let Place::Member(label) = &node.place {
+            if let NodePosition::Member(label) = &node.place {
                 Some(label.chars().count())
             } else {
                 None
@@ -207,14 +218,14 @@ impl Diff {
             .unwrap_or(0);
         for node in nodes {
             let head = match &node.place {
-                Place::Member(label) => format!(
+                NodePosition::Member(label) => format!(
                     "{label}{} = ",
                     " ".repeat(width.saturating_sub(label.chars().count()))
                 ),
-                Place::Path(path) => format!("{path} = "),
+                NodePosition::Path(path) => format!("{path} = "),
                 _ => String::new(),
             };
-            let comma = if node.place == Place::Element {
+            let comma = if node.place == NodePosition::Element {
                 ","
             } else {
                 ""
@@ -236,7 +247,7 @@ impl Diff {
                 indent,
                 sign: node.sign,
                 text,
-                color: (node.place == Place::Note).then_some(Color::Dim),
+                color: (node.place == NodePosition::Note).then_some(Color::Dim),
             });
             if let Some(block) = &node.block {
                 self.lay_out(&block.nodes, indent + 4, 0, lines);

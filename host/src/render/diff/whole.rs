@@ -2,9 +2,9 @@
 
 use pravo_model::Value;
 
-use super::item::{Item, Members, Shape};
-use super::tree::{Diff, Node, Place};
-use super::{Style, embedded, strings};
+use super::item::{DiffValue, Members, Shape};
+use super::tree::{Diff, DiffNode, NodePosition};
+use super::{DiffStyle, embedded, strings};
 use crate::render::json::SENSITIVE;
 use crate::render::line::Sign;
 use crate::render::text::{label, plain_line, scalar};
@@ -13,51 +13,53 @@ use crate::render::text::{label, plain_line, scalar};
 const ONE_LINE: usize = 80;
 
 /// The attributes of an object, without signs.
-pub(super) fn attributes(object: &Item<'_>, style: Style) -> Diff {
+pub(super) fn attributes(object: &DiffValue<'_>, style: DiffStyle) -> Diff {
     let shown = object
         .members()
         .into_iter()
         .flatten()
         .filter(|(_, item)| is_shown_attribute(item, style));
     let nodes = shown
-        .map(|(name, item)| node(item, Sign::Keep, style).at(Place::Member(label(name))))
+        .map(|(name, item)| node(item, Sign::Keep, style).at(NodePosition::Member(label(name))))
         .collect();
     Diff {
         nodes,
         width: 0,
-        aligns_all: style == Style::Plain,
+        aligns_all: style == DiffStyle::Plain,
     }
 }
 
-pub(super) fn is_shown_attribute(item: &Item<'_>, style: Style) -> bool {
+pub(super) fn is_shown_attribute(item: &DiffValue<'_>, style: DiffStyle) -> bool {
     let is_empty = item.is_unset() || item.members().is_some_and(Members::is_empty);
     !(item.is_null() || style.shortens() && is_empty && !item.is_hidden)
 }
 
 /// A value with the same sign on all of its parts.
-pub(super) fn node(item: &Item<'_>, sign: Sign, style: Style) -> Node {
+pub(super) fn node(item: &DiffValue<'_>, sign: Sign, style: DiffStyle) -> DiffNode {
     let node = match &item.shape {
-        _ if item.is_hidden => Node::new(sign, SENSITIVE),
-        Shape::Leaf(Value::List(_)) => Node::new(sign, "[…]"),
-        Shape::Leaf(Value::Map(_)) => Node::new(sign, "{…}"),
-        Shape::Leaf(value) => Node::new(sign, scalar(value).unwrap_or_default()),
-        Shape::Token(token) => Node::new(sign, plain_line(token)),
+        _ if item.is_hidden => DiffNode::new(sign, SENSITIVE),
+        Shape::Leaf(Value::List(_)) => DiffNode::new(sign, "[…]"),
+        Shape::Leaf(Value::Map(_)) => DiffNode::new(sign, "{…}"),
+        Shape::Leaf(value) => DiffNode::new(sign, scalar(value).unwrap_or_default()),
+        Shape::Token(token) => DiffNode::new(sign, plain_line(token)),
         Shape::String(text) => string(text, item.depth, sign, style),
         Shape::List(elements) => {
             let nodes = elements
                 .iter()
-                .map(|element| node(element, sign, style).at(Place::Element))
+                .map(|element| node(element, sign, style).at(NodePosition::Element))
                 .collect();
             collection(sign, ["[", "]"], nodes, style)
         }
         Shape::Map(members) => {
             let nodes = shown_members(members, style)
-                .map(|(name, member)| node(member, sign, style).at(Place::Member(label(name))))
+                .map(|(name, member)| {
+                    node(member, sign, style).at(NodePosition::Member(label(name)))
+                })
                 .collect();
             collection(sign, ["{", "}"], nodes, style)
         }
     };
-    Node {
+    DiffNode {
         forces: item.forces,
         ..node
     }
@@ -65,7 +67,11 @@ pub(super) fn node(item: &Item<'_>, sign: Sign, style: Style) -> Node {
 
 /// An unchanged value as context for a change, if it fits on one short line and no part of it is
 /// sensitive on either side.
-pub(super) fn context(old: &Item<'_>, new: &Item<'_>, style: Style) -> Option<Node> {
+pub(super) fn context(
+    old: &DiffValue<'_>,
+    new: &DiffValue<'_>,
+    style: DiffStyle,
+) -> Option<DiffNode> {
     let is_public = [old, new]
         .iter()
         .all(|item| !item.any(|part| part.is_hidden));
@@ -76,14 +82,14 @@ pub(super) fn context(old: &Item<'_>, new: &Item<'_>, style: Style) -> Option<No
 
 fn shown_members<'i>(
     members: &'i Members<'i>,
-    style: Style,
-) -> impl Iterator<Item = (&'i str, &'i Item<'i>)> {
+    style: DiffStyle,
+) -> impl Iterator<Item = (&'i str, &'i DiffValue<'i>)> {
     // This may be a map of strings, such as tags, in which an empty value still sets a key.
     let has_only_strings = members
         .values()
         .all(|member| matches!(member.shape, Shape::String(_)));
-    let shows_all = style != Style::Brief || has_only_strings;
-    let is_shown = move |member: &Item<'_>| {
+    let shows_all = style != DiffStyle::Brief || has_only_strings;
+    let is_shown = move |member: &DiffValue<'_>| {
         shows_all || !member.is_unset() || member.is_hidden && !member.is_null()
     };
     members
@@ -92,9 +98,9 @@ fn shown_members<'i>(
         .map(|(name, member)| (name.as_ref(), member))
 }
 
-fn string(text: &str, depth: usize, sign: Sign, style: Style) -> Node {
+fn string(text: &str, depth: usize, sign: Sign, style: DiffStyle) -> DiffNode {
     // YAML is readable as it is.
-    let document = (style != Style::Plain)
+    let document = (style != DiffStyle::Plain)
         .then(|| embedded::json(text, depth + 1))
         .flatten();
     match document {
@@ -106,18 +112,23 @@ fn string(text: &str, depth: usize, sign: Sign, style: Style) -> Node {
     }
 }
 
-fn collection(sign: Sign, [opening, closing]: [&str; 2], nodes: Vec<Node>, style: Style) -> Node {
+fn collection(
+    sign: Sign,
+    [opening, closing]: [&str; 2],
+    nodes: Vec<DiffNode>,
+    style: DiffStyle,
+) -> DiffNode {
     if nodes.is_empty() {
-        return Node::new(sign, format!("{opening}{closing}"));
+        return DiffNode::new(sign, format!("{opening}{closing}"));
     }
-    match one_line(&nodes).filter(|_| style != Style::Plain) {
-        Some(line) if opening == "{" => Node::new(sign, format!("{{ {line} }}")),
-        Some(line) => Node::new(sign, format!("[{line}]")),
-        None => Node::with_block(sign, opening, nodes, closing),
+    match one_line(&nodes).filter(|_| style != DiffStyle::Plain) {
+        Some(line) if opening == "{" => DiffNode::new(sign, format!("{{ {line} }}")),
+        Some(line) => DiffNode::new(sign, format!("[{line}]")),
+        None => DiffNode::with_block(sign, opening, nodes, closing),
     }
 }
 
-fn one_line(nodes: &[Node]) -> Option<String> {
+fn one_line(nodes: &[DiffNode]) -> Option<String> {
     let mut line = String::new();
     for node in nodes {
         line.push_str(if line.is_empty() { "" } else { ", " });

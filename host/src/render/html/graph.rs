@@ -7,7 +7,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::{Address, Dependencies, JunctionId};
 use serde_json::{Value as Json, json};
 
-use crate::render::entry::Entry;
+use crate::render::entry::PlanEntry;
 use crate::render::groups::enclosing;
 use crate::render::text::plain_line;
 
@@ -44,8 +44,8 @@ impl Vertices<'_> {
 }
 
 /// The edges, and each entry's groups followed by its address. `None` if no object changes.
-pub(super) fn data(plan: &Plan, entries: &[Entry]) -> Option<Json> {
-    let addresses = entries.iter().map(Entry::target);
+pub(super) fn data(plan: &Plan, entries: &[PlanEntry]) -> Option<Json> {
+    let addresses = entries.iter().map(PlanEntry::target);
     let numbered = addresses.clone().enumerate();
     let mut vertices = Vertices {
         entries: numbered

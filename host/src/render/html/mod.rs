@@ -13,12 +13,12 @@ use pravo_diag::{Diagnostic, Style, render_all};
 use pravo_engine::{Plan, Provenance};
 use sha2::{Digest as _, Sha256};
 
-use super::entry::{DRIFT, Entry};
+use super::entry::{DRIFT, PlanEntry};
 use super::line::{Line, Sign};
 use super::markup::escape;
 use super::outline;
 use super::paint::{Color, Paint};
-use super::plan::{Format, PARTIAL, plan_line, totals};
+use super::plan::{PARTIAL, PlanFormat, plan_line, totals};
 use super::published::ValueChanges;
 use super::text::plain_line;
 
@@ -29,11 +29,11 @@ const SCRIPT: &str = concat!(
     include_str!("page.js")
 );
 
-pub(crate) fn page(plan: &Plan, format: Format) -> String {
+pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
     let values = ValueChanges::of(plan);
     let mut entries = outline::unfolded(&plan.document, values, format);
     outline::sort_by_importance(&mut entries);
-    let (destructive, rest) = entries.split_at(entries.partition_point(Entry::is_destructive));
+    let (destructive, rest) = entries.split_at(entries.partition_point(PlanEntry::is_destructive));
     let (others, drift) = rest.split_at(rest.partition_point(|entry| entry.verb != DRIFT));
 
     let title = if plan.is_empty() && plan.document.held_back.is_empty() {
@@ -41,7 +41,7 @@ pub(crate) fn page(plan: &Plan, format: Format) -> String {
     } else {
         plan_line(plan.document.summary, Paint::plain())
     };
-    let totals = totals(&plan.document, values, Format::default());
+    let totals = totals(&plan.document, values, PlanFormat::default());
     let totals = totals.iter().filter(|line| **line != title);
     format!(
         include_str!("page.html"),
@@ -76,7 +76,7 @@ fn provenance(Provenance { state, tags, .. }: &Provenance) -> String {
         .collect()
 }
 
-fn notices(plan: &Plan, format: Format) -> String {
+fn notices(plan: &Plan, format: PlanFormat) -> String {
     let diagnostic = |diagnostic: &Diagnostic| {
         let text = render_all(
             std::slice::from_ref(diagnostic),
@@ -111,7 +111,7 @@ fn notices(plan: &Plan, format: Format) -> String {
 }
 
 /// A button for each verb, with the number of its entries.
-fn counts(entries: &[Entry]) -> String {
+fn counts(entries: &[PlanEntry]) -> String {
     let mut counts = BTreeMap::new();
     for entry in entries {
         *counts
@@ -127,7 +127,7 @@ fn counts(entries: &[Entry]) -> String {
     counts.into_iter().map(button).collect()
 }
 
-fn section(title: &'static str, entries: &[Entry]) -> String {
+fn section(title: &'static str, entries: &[PlanEntry]) -> String {
     if entries.is_empty() {
         return String::new();
     }
@@ -139,7 +139,7 @@ fn section(title: &'static str, entries: &[Entry]) -> String {
     )
 }
 
-fn details(entry: &Entry) -> String {
+fn details(entry: &PlanEntry) -> String {
     let summary = [
         element("span", "verb", entry.verb),
         element("code", "subject", &entry.subject),
@@ -187,7 +187,7 @@ impl From<Sign> for Tone {
 }
 
 impl Tone {
-    fn of(entry: &Entry) -> Self {
+    fn of(entry: &PlanEntry) -> Self {
         if entry.is_destructive() || entry.target().is_some() {
             entry.sign.into()
         } else {

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 
 use pravo_model::Value;
 
-use super::rewritten;
+use super::filter_map_members;
 use crate::render::marks::Marks;
 
 /// The new manifest, spelled like the old one where a null, or a number in place of a string, makes
@@ -69,7 +69,7 @@ pub(super) fn respelled(old: &Value, new: &Value, [before, after]: [&Value; 2]) 
 pub(super) fn with_namespace_of(old: &Value, new: &Value) -> Value {
     let namespace = member(old.attribute("metadata"), "namespace")
         .map(|namespace| ("namespace".into(), namespace.clone()));
-    rewritten(new, |name, value| {
+    filter_map_members(new, |name, value| {
         let Some(metadata) = value.as_map().filter(|_| name == "metadata") else {
             return Some(value.clone());
         };
@@ -86,7 +86,7 @@ pub(super) fn with_namespace_of(old: &Value, new: &Value) -> Value {
 pub(super) fn outcome(manifest: &Value, object: &Value, hidden: &Marks) -> Value {
     match (manifest, object) {
         _ if hidden.here() => Value::Unknown,
-        (_, Value::Map(_)) => rewritten(object, |name, value| {
+        (_, Value::Map(_)) => filter_map_members(object, |name, value| {
             Some(outcome(
                 manifest.attribute(name),
                 value,

@@ -8,27 +8,27 @@ use crate::exit::Failure;
 use crate::terraform::format::{OPENTOFU_SUFFIXES, TERRAFORM_SUFFIXES, has_suffix};
 use crate::terraform_mode::{Program, refusal};
 
-pub(super) struct File {
+pub(super) struct FileToFormat {
     pub(super) path: PathBuf,
     /// The path from the working directory, however the argument was written.
     pub(super) shown: PathBuf,
 }
 
 /// The files in the order in which they are formatted, with the errors among them.
-type Found = Vec<Result<File, Failure>>;
+type FoundFiles = Vec<Result<FileToFormat, Failure>>;
 
-pub(super) struct Search<'a> {
+pub(super) struct FileSearch<'a> {
     pub(super) program: Program,
     /// An absolute path.
     pub(super) working_directory: &'a Path,
     pub(super) is_recursive: bool,
 }
 
-impl Search<'_> {
+impl FileSearch<'_> {
     /// A named path may be hidden, or a link to a directory. As in Terraform, the arguments after
     /// one that does not exist are ignored.
-    pub(super) fn find(&self, arguments: &[String]) -> Found {
-        let mut found = Found::new();
+    pub(super) fn find(&self, arguments: &[String]) -> FoundFiles {
+        let mut found = FoundFiles::new();
         for argument in arguments {
             let path = without_dots(&self.working_directory.join(argument));
             match path.metadata() {
@@ -51,7 +51,7 @@ impl Search<'_> {
     }
 
     /// Follows links to files, but not to directories.
-    fn search(&self, directory: &Path, found: &mut Found) {
+    fn search(&self, directory: &Path, found: &mut FoundFiles) {
         let entries = match sorted_entries(directory) {
             Ok(entries) => entries,
             Err(error) => return found.push(Err(self.unreadable(directory, &error))),
@@ -75,8 +75,8 @@ impl Search<'_> {
         }
     }
 
-    fn file(&self, path: PathBuf) -> File {
-        File {
+    fn file(&self, path: PathBuf) -> FileToFormat {
+        FileToFormat {
             shown: self.shown(&path),
             path,
         }

@@ -8,9 +8,9 @@ use std::sync::Arc;
 
 use similar::TextDiff;
 
-use self::files::{File, Search};
+use self::files::{FileSearch, FileToFormat};
 use super::Program;
-use super::options::Options;
+use super::options::TerraformOptions;
 use crate::cli::Cli;
 use crate::context::Startup;
 use crate::exit::{Done, Failure};
@@ -39,14 +39,14 @@ enum Input {
 }
 
 /// What formatting has done to one file, or would do.
-struct Report {
+struct FormatReport {
     differs: bool,
     /// The text for stdout.
     output: String,
 }
 
 impl Fmt {
-    pub(super) fn take(options: &mut Options) -> Result<Self, Failure> {
+    pub(super) fn take(options: &mut TerraformOptions) -> Result<Self, Failure> {
         let mut paths = std::mem::take(&mut options.operands);
         if paths.is_empty() {
             paths.push(".".to_owned());
@@ -93,7 +93,7 @@ impl Fmt {
                 paths,
                 is_recursive,
             } => {
-                let search = Search {
+                let search = FileSearch {
                     program,
                     working_directory: &startup.directory,
                     is_recursive: *is_recursive,
@@ -109,7 +109,7 @@ impl Fmt {
     fn print(
         &self,
         terminal: &Terminal,
-        reports: impl IntoIterator<Item = Result<Report, Failure>>,
+        reports: impl IntoIterator<Item = Result<FormatReport, Failure>>,
     ) -> ExitCode {
         let (mut has_failed, mut differs, mut held_back) = (false, false, String::new());
         for report in reports {
@@ -137,14 +137,17 @@ impl Fmt {
         UNFORMATTED.into()
     }
 
-    fn format_stdin(&self) -> Result<Report, Failure> {
+    fn format_stdin(&self) -> Result<FormatReport, Failure> {
         let shown = Path::new("<stdin>");
         let old = pravo_files::read_stream(std::io::stdin().lock(), MAXIMUM_BYTES)
             .map_err(|error| Failure::file("read", shown, &error))?;
         Ok(self.report(shown, &old, &formatted(shown, &old)?))
     }
 
-    fn format_file(&self, File { path, shown }: &File) -> Result<Report, Failure> {
+    fn format_file(
+        &self,
+        FileToFormat { path, shown }: &FileToFormat,
+    ) -> Result<FormatReport, Failure> {
         let old = pravo_files::read_bytes(path, MAXIMUM_BYTES)
             .map_err(|error| Failure::file("read", shown, &error))?;
         let new = formatted(shown, &old)?;
@@ -156,7 +159,7 @@ impl Fmt {
         Ok(report)
     }
 
-    fn report(&self, shown: &Path, old: &[u8], new: &str) -> Report {
+    fn report(&self, shown: &Path, old: &[u8], new: &str) -> FormatReport {
         let (differs, name) = (old != new.as_bytes(), shown.display());
         let mut output = String::new();
         if differs && self.lists {
@@ -171,6 +174,6 @@ impl Fmt {
             // Terraform prints whole lines, even if the file does not end with a line break.
             output.extend([new.strip_suffix('\n').unwrap_or(new), "\n"]);
         }
-        Report { differs, output }
+        FormatReport { differs, output }
     }
 }

@@ -12,16 +12,16 @@ use pravo_workspace::values::to_json;
 use serde_json::{Value as Json, json};
 
 use super::addresses;
-use super::objects::{Object, Types};
+use super::objects::{ResourceTypes, TypedObject};
 use super::values::{normalized, unknown_mask, with_optional};
 use crate::exit::Failure;
 use crate::render::json::path_to_json;
 
 /// The change of one object.
-pub(super) struct Change {
+pub(super) struct ObjectChange {
     action: Action,
-    before: Object,
-    after: Object,
+    before: TypedObject,
+    after: TypedObject,
     previous_address: Option<String>,
     reason: Option<String>,
     replace_paths: Vec<Json>,
@@ -30,9 +30,9 @@ pub(super) struct Change {
 
 /// The new addresses of the objects that Terraform would move before it deletes or forgets them.
 /// Policies know an object by its address in the code.
-pub(super) type Moved<'a> = HashMap<&'a Address, InstancePath>;
+pub(super) type MovedAddresses<'a> = HashMap<&'a Address, InstancePath>;
 
-pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> Moved<'a> {
+pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> MovedAddresses<'a> {
     let changes = plan.document.changes.iter();
     let removed: HashSet<&Address> = changes
         .filter(|change| matches!(change.action, Action::Delete | Action::Forget))
@@ -53,14 +53,14 @@ pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> Moved
 pub(super) fn of_resources(
     plan: &Plan,
     listing: &PlanListing,
-    moved: &Moved<'_>,
-    types: &Types<'_>,
-) -> Result<Vec<Change>, Failure> {
+    moved: &MovedAddresses<'_>,
+    types: &ResourceTypes<'_>,
+) -> Result<Vec<ObjectChange>, Failure> {
     let (mut changes, mut changed) = (Vec::new(), HashSet::new());
 
     for change in &plan.document.changes {
         if change.kind == Kind::Resource || change.action == Action::Read {
-            let mut entry = Change::of(change, listing, types)?;
+            let mut entry = ObjectChange::of(change, listing, types)?;
             if let Some(path) = moved.get(&change.address) {
                 entry.move_to(path);
             }
@@ -79,7 +79,9 @@ pub(super) fn of_resources(
                 .objects(listed)?
                 .into_iter()
                 .find(|object| object.deposed.is_none());
-            changes.extend(current.map(|object| Change::new(Action::NoOp, object.clone(), object)));
+            changes.extend(
+                current.map(|object| ObjectChange::new(Action::NoOp, object.clone(), object)),
+            );
         }
     }
     Ok(sorted(changes))
@@ -89,8 +91,8 @@ pub(super) fn of_resources(
 pub(super) fn of_drift(
     plan: &Plan,
     listing: &PlanListing,
-    types: &Types<'_>,
-) -> Result<Vec<Change>, Failure> {
+    types: &ResourceTypes<'_>,
+) -> Result<Vec<ObjectChange>, Failure> {
     let moves: HashMap<&Address, &Address> = plan
         .document
         .changes
@@ -113,13 +115,13 @@ pub(super) fn of_drift(
             .spelling
             .of(&drift.address, drift.kind, &drift.type_name)?;
         let ty = types.get(&stored.package, &path.resource)?;
-        let object = |value: &Value| Object::new(&path, &ty, value.clone(), &drift.sensitive);
+        let object = |value: &Value| TypedObject::new(&path, &ty, value.clone(), &drift.sensitive);
         let action = if drift.after.is_null() {
             Action::Delete
         } else {
             Action::Update
         };
-        changes.push(Change::new(
+        changes.push(ObjectChange::new(
             action,
             object(&drift.before),
             object(&drift.after),
@@ -128,15 +130,15 @@ pub(super) fn of_drift(
     Ok(sorted(changes))
 }
 
-fn sorted(mut changes: Vec<Change>) -> Vec<Change> {
-    changes.sort_by_cached_key(|Change { before, .. }| {
+fn sorted(mut changes: Vec<ObjectChange>) -> Vec<ObjectChange> {
+    changes.sort_by_cached_key(|ObjectChange { before, .. }| {
         (addresses::order(&before.path), before.deposed.clone())
     });
     changes
 }
 
-impl Change {
-    fn new(action: Action, before: Object, after: Object) -> Self {
+impl ObjectChange {
+    fn new(action: Action, before: TypedObject, after: TypedObject) -> Self {
         Self {
             action,
             before,
@@ -151,14 +153,14 @@ impl Change {
     fn of(
         change: &ResourceChange,
         listing: &PlanListing,
-        types: &Types<'_>,
+        types: &ResourceTypes<'_>,
     ) -> Result<Self, Failure> {
         let spelling = &listing.prior.spelling;
         let path = spelling.of(&change.address, change.kind, &change.type_name)?;
         let ty = types.get(&change.provider, &path.resource)?;
-        let object = |value: &Value| Object {
+        let object = |value: &Value| TypedObject {
             deposed: change.deposed.clone(),
-            ..Object::new(&path, &ty, value.clone(), &change.sensitive)
+            ..TypedObject::new(&path, &ty, value.clone(), &change.sensitive)
         };
         // A move can change the type.
         let previous = change.previous.as_ref().map(|address| {
@@ -184,7 +186,7 @@ impl Change {
     }
 
     /// Its entry among the planned values. That of a forgotten object has no attributes.
-    pub(super) fn planned(&self) -> Option<&Object> {
+    pub(super) fn planned(&self) -> Option<&TypedObject> {
         Some(&self.after).filter(|after| !after.value.is_null() || self.action == Action::Forget)
     }
 

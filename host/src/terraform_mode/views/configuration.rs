@@ -11,12 +11,12 @@ use pravo_workspace::tfstate::provider_name;
 use serde_json::{Map, Value as Json, json};
 
 use self::expressions::{Expressions, traversals};
-use super::objects::{Types, block_header};
+use super::objects::{ResourceTypes, block_header};
 use super::values::{constant, with_optional, without_unset};
 use crate::exit::Failure;
 
-pub(super) fn document(project: &Tree, types: &Types<'_>) -> Result<Json, Failure> {
-    let mut writer = Writer {
+pub(super) fn document(project: &Tree, types: &ResourceTypes<'_>) -> Result<Json, Failure> {
+    let mut writer = ConfigurationWriter {
         project,
         types,
         expressions: Expressions::default(),
@@ -30,24 +30,24 @@ pub(super) fn document(project: &Tree, types: &Types<'_>) -> Result<Json, Failur
 }
 
 /// The key in `provider_config` of each configuration that a module can use, by package and alias.
-type ProviderKeys = BTreeMap<Slot, String>;
-type Slot = (String, Option<String>);
+type ProviderKeys = BTreeMap<ProviderSlot, String>;
+type ProviderSlot = (String, Option<String>);
 
-fn slot(tree: &Tree, name: &ProviderName) -> Slot {
+fn slot(tree: &Tree, name: &ProviderName) -> ProviderSlot {
     (
         tree.module.package(&name.local),
         name.alias.as_deref().map(str::to_owned),
     )
 }
 
-struct Writer<'a> {
+struct ConfigurationWriter<'a> {
     project: &'a Tree,
-    types: &'a Types<'a>,
+    types: &'a ResourceTypes<'a>,
     expressions: Expressions,
     providers: Map<String, Json>,
 }
 
-impl Writer<'_> {
+impl ConfigurationWriter<'_> {
     /// The recursion is bounded, because the reader of a tree limits its depth.
     fn module(
         &mut self,
@@ -133,7 +133,7 @@ impl Writer<'_> {
     fn resource(
         &self,
         resource: &Resource,
-        slot: &Slot,
+        slot: &ProviderSlot,
         keys: &ProviderKeys,
     ) -> Result<Json, Failure> {
         let ty = self.types.get(&slot.0, &resource.name)?;

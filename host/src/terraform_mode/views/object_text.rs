@@ -9,7 +9,7 @@ use pravo_workspace::Loader;
 use pravo_workspace::values::to_json;
 
 use super::addresses::{not_found, parse};
-use super::objects::Types;
+use super::objects::ResourceTypes;
 use super::values::{element_type, is_sensitive, member_type};
 use crate::exit::Failure;
 use crate::render::marks::Marks;
@@ -23,11 +23,11 @@ pub(super) fn show(loader: &Loader, address: &str) -> Result<String, Failure> {
     let Some(listed) = listing.records.iter().find(|listed| listed.path == path) else {
         return Err(not_found(address));
     };
-    let objects = Types::new(loader, &listing.tree).objects(listed)?;
+    let objects = ResourceTypes::new(loader, &listing.tree).objects(listed)?;
     let Some(object) = objects.iter().find(|object| object.deposed.is_none()) else {
         return Err(not_found(address));
     };
-    let whole = Part {
+    let whole = ObjectPart {
         value: &object.value,
         ty: &object.ty.value_type,
         marks: &object.marks,
@@ -52,13 +52,13 @@ pub(super) fn show(loader: &Loader, address: &str) -> Result<String, Failure> {
 
 /// A part of an object.
 #[derive(Clone, Copy)]
-struct Part<'a> {
+struct ObjectPart<'a> {
     value: &'a Value,
     ty: &'a Type,
     marks: &'a Marks,
 }
 
-impl<'a> Part<'a> {
+impl<'a> ObjectPart<'a> {
     fn is_sensitive(self) -> bool {
         is_sensitive(self.value, self.ty, self.marks)
     }
@@ -154,7 +154,7 @@ impl<'a> Part<'a> {
     }
 }
 
-fn aligned(members: &[(String, Part<'_>)], indent: &str) -> String {
+fn aligned(members: &[(String, ObjectPart<'_>)], indent: &str) -> String {
     let widths = members.iter().map(|(key, _)| key.chars().count());
     let width = widths.max().unwrap_or(0);
     let lines = members.iter().map(|(key, member)| {

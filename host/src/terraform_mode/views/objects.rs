@@ -23,7 +23,7 @@ use crate::exit::Failure;
 use crate::render::marks::Marks;
 
 /// The resource types of a project.
-pub(super) struct Types<'a> {
+pub(super) struct ResourceTypes<'a> {
     tree: &'a Tree,
     schemas: Schemas,
     known: RefCell<HashMap<TypeKey, Rc<ResourceType>>>,
@@ -39,7 +39,7 @@ pub(super) struct ResourceType {
 }
 
 #[derive(Clone)]
-pub(super) struct Object {
+pub(super) struct TypedObject {
     pub(super) path: InstancePath,
     pub(super) ty: Rc<ResourceType>,
     pub(super) deposed: Option<String>,
@@ -49,7 +49,7 @@ pub(super) struct Object {
     pub(super) schema_version: u64,
 }
 
-impl<'a> Types<'a> {
+impl<'a> ResourceTypes<'a> {
     pub(super) fn new(loader: &Loader, tree: &'a Tree) -> Self {
         Self {
             tree,
@@ -90,17 +90,17 @@ impl<'a> Types<'a> {
     }
 
     /// The current object of a record, and the deposed ones.
-    pub(super) fn objects(&self, listed: &ListedRecord) -> Result<Vec<Object>, Failure> {
+    pub(super) fn objects(&self, listed: &ListedRecord) -> Result<Vec<TypedObject>, Failure> {
         let ty = self.get(&listed.record.binding.package, &listed.path.resource)?;
         let record = &listed.record;
         let object = |stored: &state::Object| {
             let value = attributes_of_type(stored, &ty.value_type);
-            Object {
+            TypedObject {
                 schema_version: stored.schema_version,
-                ..Object::new(&listed.path, &ty, value, &stored.sensitive)
+                ..TypedObject::new(&listed.path, &ty, value, &stored.sensitive)
             }
         };
-        let deposed = record.deposed.iter().map(|old| Object {
+        let deposed = record.deposed.iter().map(|old| TypedObject {
             deposed: Some(old.key.clone()),
             ..object(&old.object)
         });
@@ -116,7 +116,7 @@ fn no_schema(name: &str) -> Failure {
     Failure::of(error.with_help("run terraform init"))
 }
 
-impl Object {
+impl TypedObject {
     pub(super) fn new(
         path: &InstancePath,
         ty: &Rc<ResourceType>,

@@ -9,10 +9,10 @@ use pravo_workspace::migration::PlanListing;
 use pravo_workspace::values::some_of;
 use serde_json::{Map, Value as Json, json};
 
-use super::changes::{self, Change};
+use super::changes::{self, ObjectChange};
 use super::configuration;
-use super::objects::Types;
-use super::state::{self, Module};
+use super::objects::ResourceTypes;
+use super::state::{self, ModuleValues};
 use super::values::{constant, with_optional};
 use crate::exit::Failure;
 use crate::render::time::utc;
@@ -24,12 +24,15 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     require_expressible(&plan, file)?;
     let workspace = loader.open_for_plan(&mut plan).await?;
     let listing = workspace.list_plan(&plan).await?;
-    let (prior, types) = (&listing.prior, Types::new(loader, &listing.prior.tree));
+    let (prior, types) = (
+        &listing.prior,
+        ResourceTypes::new(loader, &listing.prior.tree),
+    );
 
     let moved = changes::moved_before_removal(&plan, prior);
     let changes = changes::of_resources(&plan, &listing, &moved, &types)?;
-    let mut planned = Module::default();
-    let mut objects = Vec::from_iter(changes.iter().filter_map(Change::planned));
+    let mut planned = ModuleValues::default();
+    let mut objects = Vec::from_iter(changes.iter().filter_map(ObjectChange::planned));
     objects.sort_by_cached_key(|object| object.path.to_string());
     for object in objects {
         planned.add(&object.path.module, object.entry());
@@ -40,7 +43,8 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     }
     let configuration = configuration::document(&prior.tree, &types)
         .map_err(|failure| Failure::new(failure.diagnostics, workspace.root().sources().clone()))?;
-    let entries = |changes: &[Change]| Json::from_iter(changes.iter().map(Change::entry));
+    let entries =
+        |changes: &[ObjectChange]| Json::from_iter(changes.iter().map(ObjectChange::entry));
     let required = json!({
         "format_version": FORMAT_VERSION,
         "terraform_version": state::version(loader),

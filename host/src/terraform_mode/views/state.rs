@@ -9,8 +9,8 @@ use pravo_workspace::Loader;
 use pravo_workspace::migration::Listing;
 use serde_json::{Value as Json, json};
 
-use super::changes::Moved;
-use super::objects::Types;
+use super::changes::MovedAddresses;
+use super::objects::ResourceTypes;
 use super::values::{with_optional, without_unset};
 use super::{addresses, outputs};
 use crate::exit::Failure;
@@ -24,9 +24,9 @@ pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
     let document = document(
         loader,
         &listing,
-        &Moved::new(),
+        &MovedAddresses::new(),
         &state.outputs()?,
-        &Types::new(loader, &listing.tree),
+        &ResourceTypes::new(loader, &listing.tree),
     )?;
     Ok(document.unwrap_or_else(|| json!({"format_version": FORMAT_VERSION})))
 }
@@ -43,9 +43,9 @@ pub(super) fn version(loader: &Loader) -> String {
 pub(super) fn document(
     loader: &Loader,
     listing: &Listing,
-    moved: &Moved<'_>,
+    moved: &MovedAddresses<'_>,
     outputs: &StoredOutputs,
-    types: &Types<'_>,
+    types: &ResourceTypes<'_>,
 ) -> Result<Option<Json>, Failure> {
     if listing.records.is_empty() && outputs.0.is_empty() {
         return Ok(None);
@@ -57,7 +57,7 @@ pub(super) fn document(
         )
     }));
     records.sort_by_cached_key(|(path, _)| addresses::order(path));
-    let mut root = Module::default();
+    let mut root = ModuleValues::default();
     for (path, listed) in records {
         for mut object in types.objects(listed)? {
             object.path.clone_from(path);
@@ -77,12 +77,12 @@ pub(super) fn document(
 
 /// The entries of the objects in an instance of a module, and in those that it calls.
 #[derive(Default)]
-pub(super) struct Module {
+pub(super) struct ModuleValues {
     resources: Vec<Json>,
-    children: BTreeMap<String, Module>,
+    children: BTreeMap<String, ModuleValues>,
 }
 
-impl Module {
+impl ModuleValues {
     pub(super) fn add(&mut self, path: &ModulePath, entry: Json) {
         let (mut module, mut reached) = (self, ModulePath::default());
         for call in &path.0 {

@@ -11,8 +11,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::settings::Location;
 use pravo_model::specification::Kind;
 
-use super::documents::{Change, Document, is_within};
-use super::{Mode, Scenario, listed_in};
+use super::documents::{CommandReport, ReportedChange, is_within};
+use super::{Scenario, ScenarioMode, listed_in};
 use crate::exit::Failure;
 
 /// The file of a scenario with the addresses whose objects are meant to outlive it.
@@ -33,11 +33,11 @@ pub(super) struct Deletions {
 impl Scenario<'_> {
     /// In a real run, notes what a plan with these options deletes.
     pub(super) fn note_deletions(&mut self, stage: &Path, options: &[&str]) -> Result<(), Failure> {
-        if self.mode != Mode::Record {
+        if self.mode != ScenarioMode::Record {
             return Ok(());
         }
         let arguments = [&["plan", "--refresh=all", "--activity", "--json"], options].concat();
-        let plan = Document::parse(
+        let plan = CommandReport::parse(
             &self
                 .output(self.copy.path(), stage, &arguments, &[])?
                 .stdout,
@@ -95,7 +95,7 @@ impl Scenario<'_> {
     }
 
     /// Whether a plan may have looked the object up. A type without a `read` just returns its record.
-    fn is_looked_up(&self, change: &Change, plan: &Document) -> bool {
+    fn is_looked_up(&self, change: &ReportedChange, plan: &CommandReport) -> bool {
         let schema = self.current.schema.get(Kind::Resource, &change.type_name);
         let is_bulk = schema.is_some_and(|schema| schema.bulk);
         plan.activity
@@ -157,10 +157,10 @@ impl Scenario<'_> {
         fs::write(&path, &deletions.state)
             .map_err(|error| Failure::file("write", &path, &error))?;
         let mut left = Vec::from_iter(deletions.addresses.iter().map(String::as_str));
-        let mut report = Document::default();
+        let mut report = CommandReport::default();
         for pause in PAUSES {
             thread::sleep(Duration::from_secs(pause));
-            report = Document::parse(
+            report = CommandReport::parse(
                 &self
                     .output(fork.path(), self.original, &["drift", "--json"], &[])?
                     .stdout,
@@ -197,7 +197,7 @@ impl Scenario<'_> {
     }
 }
 
-fn drift_of<'r>(report: &'r Document, address: &str) -> Option<&'r str> {
+fn drift_of<'r>(report: &'r CommandReport, address: &str) -> Option<&'r str> {
     let drift = report.drift.iter().find(|drift| drift.address == address)?;
     Some(&drift.action)
 }

@@ -9,16 +9,16 @@ use crate::exit::Failure;
 /// A plan, or the result of `pravo drift`.
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Document {
-    pub changes: Vec<Change>,
-    pub drift: Vec<Change>,
+pub(super) struct CommandReport {
+    pub changes: Vec<ReportedChange>,
+    pub drift: Vec<ReportedChange>,
     pub activity: Vec<Activity>,
     pub diagnostics: Vec<Message>,
 }
 
 #[derive(Default, Deserialize)]
 #[serde(default)]
-pub(super) struct Change {
+pub(super) struct ReportedChange {
     pub address: String,
     pub previous_address: Option<String>,
     pub kind: Option<Kind>,
@@ -49,7 +49,7 @@ pub(super) struct Message {
     pub path: Option<String>,
 }
 
-impl Document {
+impl CommandReport {
     pub fn parse(printed: &[u8]) -> Result<Self, Failure> {
         serde_json::from_slice(printed).map_err(|error| {
             Failure::message(
@@ -66,7 +66,7 @@ impl Document {
     }
 }
 
-impl Change {
+impl ReportedChange {
     /// The attributes that differ, each on a further line. Sensitive values are hidden already.
     pub fn differences(&self) -> String {
         let after = self.after.as_object().filter(|_| self.before.is_object());

@@ -20,7 +20,7 @@ enum Fault {
 }
 
 /// One fault at one request. If the provider sends the request again, it gets the recorded response.
-pub(super) struct Injection<'r> {
+pub(super) struct FaultInjection<'r> {
     recording: &'r Recording,
     index: usize,
     fault: Fault,
@@ -28,7 +28,7 @@ pub(super) struct Injection<'r> {
 
 /// How a command has ended.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Ending {
+pub(super) enum CommandEnding {
     Failed,
     Applied,
     NoChanges,
@@ -49,7 +49,7 @@ impl Recording {
     }
 
     /// The faults for the requests that have succeeded. Of a run of polls, only the first is failed.
-    pub(super) fn injections(&self) -> impl Iterator<Item = Injection<'_>> {
+    pub(super) fn injections(&self) -> impl Iterator<Item = FaultInjection<'_>> {
         let is_repeated =
             |index: usize| index > 0 && self.0[index]["request"] == self.0[index - 1]["request"];
         self.0
@@ -68,7 +68,7 @@ impl Recording {
                     .copied()
                     .map(Fault::Status)
                     .chain([Fault::LostResponse])
-                    .map(move |fault| Injection {
+                    .map(move |fault| FaultInjection {
                         recording: self,
                         index,
                         fault,
@@ -89,7 +89,7 @@ impl Recording {
     }
 }
 
-impl Injection<'_> {
+impl FaultInjection<'_> {
     fn exchange(&self) -> &Json {
         &self.recording.0[self.index]
     }
@@ -123,7 +123,7 @@ impl Injection<'_> {
     }
 
     /// What the provider did wrong, if anything.
-    pub(super) fn finding(&self, ending: Ending, sent: &Recording) -> Option<String> {
+    pub(super) fn finding(&self, ending: CommandEnding, sent: &Recording) -> Option<String> {
         let (exchange, recording) = (self.exchange(), self.recording);
         let is_lost = self.fault == Fault::LostResponse;
         let is_missing = |write: &&Json| {
@@ -131,18 +131,20 @@ impl Injection<'_> {
             is_write(write) && sent.successes(write) + unanswered < recording.successes(write)
         };
         let harm = match (ending, recording.0.iter().find(is_missing)) {
-            (Ending::PlannedChanges, _) => {
+            (CommandEnding::PlannedChanges, _) => {
                 "lost: the provider takes the failure for a deleted or changed object".to_owned()
             }
-            (Ending::Applied, Some(write)) if write["request"]["method"] == "DELETE" => format!(
-                "lost: the record is dropped without a successful {}",
-                describe(write)
-            ),
-            (Ending::Applied, Some(write)) => format!(
+            (CommandEnding::Applied, Some(write)) if write["request"]["method"] == "DELETE" => {
+                format!(
+                    "lost: the record is dropped without a successful {}",
+                    describe(write)
+                )
+            }
+            (CommandEnding::Applied, Some(write)) => format!(
                 "wrongly adopted or recorded: the apply succeeds without a successful {}",
                 describe(write)
             ),
-            (Ending::Applied, None)
+            (CommandEnding::Applied, None)
                 if matches!(self.fault, Fault::LostResponse | Fault::Status(500..))
                     && exchange["request"]["method"] == "POST"
                     && sent.successes(exchange) >= recording.successes(exchange) =>
@@ -201,44 +203,44 @@ mod tests {
             (
                 "POST",
                 Fault::LostResponse,
-                Ending::Applied,
+                CommandEnding::Applied,
                 1,
                 Some("doubled"),
             ),
             (
                 "POST",
                 Fault::Status(500),
-                Ending::Applied,
+                CommandEnding::Applied,
                 1,
                 Some("doubled"),
             ),
-            ("PUT", Fault::LostResponse, Ending::Applied, 1, None),
-            ("POST", Fault::LostResponse, Ending::Applied, 0, None),
+            ("PUT", Fault::LostResponse, CommandEnding::Applied, 1, None),
+            ("POST", Fault::LostResponse, CommandEnding::Applied, 0, None),
             (
                 "POST",
                 Fault::Status(409),
-                Ending::Applied,
+                CommandEnding::Applied,
                 0,
                 Some("wrongly adopted"),
             ),
-            ("POST", Fault::Status(409), Ending::Applied, 1, None),
-            ("POST", Fault::Status(409), Ending::Failed, 0, None),
+            ("POST", Fault::Status(409), CommandEnding::Applied, 1, None),
+            ("POST", Fault::Status(409), CommandEnding::Failed, 0, None),
             (
                 "DELETE",
                 Fault::Status(500),
-                Ending::Applied,
+                CommandEnding::Applied,
                 0,
                 Some("lost"),
             ),
             (
                 "GET",
                 Fault::Status(403),
-                Ending::PlannedChanges,
+                CommandEnding::PlannedChanges,
                 0,
                 Some("lost"),
             ),
         ] {
-            let injection = Injection {
+            let injection = FaultInjection {
                 recording: &recording(method, 1),
                 index: 0,
                 fault,

@@ -11,12 +11,13 @@ use pravo_model::state::Record;
 use pravo_workspace::providers::{RECORD, REPLAY};
 use pravo_workspace::records::Schemas;
 
-use super::documents::{Document, is_within};
-use super::values::Values;
+use super::documents::{CommandReport, is_within};
+use super::values::RecordScalars;
 use super::{
-    APPLY, COMPONENT, INIT, Mode, OWN_FILES, Release, Scenario, VALIDATE, copy_tree, listed_in,
+    APPLY, COMPONENT, INIT, OWN_FILES, Release, Scenario, ScenarioMode, VALIDATE, copy_tree,
+    listed_in,
 };
-use crate::commands::init::report::Need;
+use crate::commands::init::report::ProviderNeed;
 use crate::context::CommandContext;
 use crate::exit::Failure;
 
@@ -33,12 +34,12 @@ pub(super) fn run(
     scenarios: &[PathBuf],
     earlier: &Release,
     current: &Release,
-    mode: Mode,
+    mode: ScenarioMode,
 ) -> Result<(), Failure> {
     let (terminal, version) = (&context.terminal, &earlier.manifest.version);
     terminal.line(&approvals(earlier, current));
-    let mode = if mode == Mode::Faults {
-        Mode::Replay
+    let mode = if mode == ScenarioMode::Faults {
+        ScenarioMode::Replay
     } else {
         mode
     };
@@ -105,7 +106,7 @@ fn approvals(earlier: &Release, current: &Release) -> String {
     };
     let needs = current.manifest.needs.iter();
     let lines: String = needs
-        .flat_map(|capability| Need::of(&capability, approved, is_approved(&capability)))
+        .flat_map(|capability| ProviderNeed::of(&capability, approved, is_approved(&capability)))
         .filter(|need| !need.is_approved)
         .map(|need| format!("\n  {need}"))
         .collect();
@@ -116,7 +117,7 @@ fn approvals(earlier: &Release, current: &Release) -> String {
     }
 }
 
-type Stored = Vec<(Record, Values)>;
+type StoredRecords = Vec<(Record, RecordScalars)>;
 
 struct Upgrade<'a> {
     scenario: Scenario<'a>,
@@ -131,7 +132,9 @@ impl<'a> Upgrade<'a> {
             .original
             .join(FROM)
             .join(earlier.manifest.version.to_string());
-        if scenario.mode == Mode::Record || scenario.recording_of(&directory, APPLY).exists() {
+        if scenario.mode == ScenarioMode::Record
+            || scenario.recording_of(&directory, APPLY).exists()
+        {
             scenario.recorded_in.clone_from(&directory);
         }
         scenario.earlier = Some(earlier);
@@ -165,12 +168,14 @@ impl<'a> Upgrade<'a> {
     }
 
     /// Applies the scenario and changes the release. Returns what the earlier one has stored.
-    fn start(&mut self) -> Result<Stored, Failure> {
+    fn start(&mut self) -> Result<StoredRecords, Failure> {
         self.scenario.step(self.scenario.original, APPLY)?;
         // Drift that the earlier release finds too is not due to the upgrade.
         self.read("drift", &["drift", "--accept"])?;
         let (before, snapshot) = (self.stored()?, self.scenario.snapshot(&[])?);
-        let checked = self.switch().and_then(|()| self.check(&before));
+        let checked = self
+            .switch_to_current_release()
+            .and_then(|()| self.check(&before));
         if checked.is_err() {
             // The earlier release cleans up, since this one may have lost track of the objects.
             self.scenario.copy = snapshot;
@@ -178,7 +183,7 @@ impl<'a> Upgrade<'a> {
         checked.map(|()| before)
     }
 
-    fn switch(&self) -> Result<(), Failure> {
+    fn switch_to_current_release(&self) -> Result<(), Failure> {
         let Scenario {
             original,
             copy,
@@ -194,9 +199,12 @@ impl<'a> Upgrade<'a> {
             .map(drop)
     }
 
-    fn check(&mut self, before: &Stored) -> Result<(), Failure> {
-        let plan = Document::parse(&self.read("plan", &["plan", "--refresh=all", "--json"])?)?;
-        let (changes, mut findings) = (changes(&plan), drift(&plan, before));
+    fn check(&mut self, before: &StoredRecords) -> Result<(), Failure> {
+        let plan = CommandReport::parse(&self.read("plan", &["plan", "--refresh=all", "--json"])?)?;
+        let (changes, mut findings) = (
+            planned_change_findings(&plan),
+            drift_findings(&plan, before),
+        );
         if changes.is_empty() {
             // This only stores the upgraded records.
             self.read("refresh", &["apply", "--auto-approve", "--refresh=all"])?;
@@ -219,9 +227,13 @@ impl<'a> Upgrade<'a> {
         ))
     }
 
-    fn compare(&self, before: &Stored, plan: &Document) -> Result<Vec<String>, Failure> {
+    fn compare(
+        &self,
+        before: &StoredRecords,
+        plan: &CommandReport,
+    ) -> Result<Vec<String>, Failure> {
         let (after, intended) = (self.stored()?, listed_in(&self.directory.join(CHANGED))?);
-        let (mut findings, nothing) = (Vec::new(), Values::default());
+        let (mut findings, nothing) = (Vec::new(), RecordScalars::default());
         for (record, old) in before {
             let was = record.address.to_string();
             let moved = plan
@@ -257,7 +269,7 @@ impl<'a> Upgrade<'a> {
         };
         let recorded = scenario.recorded_in.join(format!("{name}.jsonl"));
         let (variable, file) = match scenario.mode {
-            Mode::Record => (RECORD, scenario.new_recording(&recorded)),
+            ScenarioMode::Record => (RECORD, scenario.new_recording(&recorded)),
             _ => (REPLAY, recorded),
         };
         let output = scenario.output(
@@ -276,10 +288,10 @@ impl<'a> Upgrade<'a> {
         ))
     }
 
-    fn stored(&self) -> Result<Stored, Failure> {
+    fn stored(&self) -> Result<StoredRecords, Failure> {
         let schemas = Schemas::new(&self.scenario.loader());
         let with_values = |record| {
-            let values = Values::of(&record, &schemas);
+            let values = RecordScalars::of(&record, &schemas);
             (record, values)
         };
         Ok(self
@@ -291,7 +303,7 @@ impl<'a> Upgrade<'a> {
     }
 }
 
-fn changes(plan: &Document) -> Vec<String> {
+fn planned_change_findings(plan: &CommandReport) -> Vec<String> {
     plan.changes
         .iter()
         .filter(|change| change.kind == Some(Kind::Resource) && change.action != "move")
@@ -307,7 +319,7 @@ fn changes(plan: &Document) -> Vec<String> {
 }
 
 /// The drift of resources. A data source may return something else at any time.
-fn drift(plan: &Document, before: &Stored) -> Vec<String> {
+fn drift_findings(plan: &CommandReport, before: &StoredRecords) -> Vec<String> {
     let is_data = |address: &str| {
         before.iter().any(|(record, _)| {
             record.head.kind == Kind::Data && record.address.to_string() == address

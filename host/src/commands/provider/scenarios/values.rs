@@ -15,7 +15,7 @@ const MIN_DISTINCT: usize = 8;
 
 /// The strings, numbers and booleans of an object, except empty strings.
 #[derive(Default)]
-pub(super) struct Values(BTreeMap<Path, Scalar>);
+pub(super) struct RecordScalars(BTreeMap<Path, Scalar>);
 
 #[derive(PartialEq)]
 struct Scalar {
@@ -25,7 +25,7 @@ struct Scalar {
     is_volatile: bool,
 }
 
-impl Values {
+impl RecordScalars {
     /// Leaves out what the schema does not declare, which no code can refer to.
     pub fn of(record: &Record, schemas: &Schemas) -> Self {
         let (record, mut values) = (schemas.mark(record.clone()), Self::default());
@@ -140,7 +140,7 @@ mod tests {
     use super::*;
 
     /// Parses `a=1 b=!2`, where `!` marks a sensitive value.
-    fn values(text: &str) -> Values {
+    fn values(text: &str) -> RecordScalars {
         let scalar = |entry: &str| {
             let (name, text) = entry.split_once('=').unwrap();
             let scalar = Scalar {
@@ -150,7 +150,7 @@ mod tests {
             };
             (Path::attribute(name), scalar)
         };
-        Values(text.split_whitespace().map(scalar).collect())
+        RecordScalars(text.split_whitespace().map(scalar).collect())
     }
 
     #[test]
