@@ -19,30 +19,34 @@ pub(crate) fn matches(
     arguments: impl IntoIterator<Item = OsString>,
 ) -> Result<ArgMatches, clap::Error> {
     let arguments = rewrite(arguments);
-    definition()
-        .try_get_matches_from(&arguments)
-        .map_err(|error| {
-            // clap treats an unknown long option with one dash as a group of short options, and
-            // reports only its first letter.
-            let names = long_names();
-            let refused = error
-                .get(ContextKind::InvalidArg)
-                .map(ToString::to_string)
-                .unwrap_or_default();
-            let is_long = |name: &str| {
-                refused
-                    .strip_prefix('-')
-                    .is_some_and(|letter| name.starts_with(letter))
-                    || pravo_diag::nearest(name, names.iter().map(String::as_str)).is_some()
-                    || crate::elsewhere::option(name).is_some()
-            };
-            let clearer = definition()
-                .try_get_matches_from(with_second_dashes(arguments, &is_long))
-                .err();
-            clearer
-                .filter(|clearer| [clearer.kind(), error.kind()] == [ErrorKind::UnknownArgument; 2])
-                .unwrap_or(error)
-        })
+    let error = match definition().try_get_matches_from(&arguments) {
+        Ok(matches) => return Ok(matches),
+        Err(error) => error,
+    };
+
+    // clap treats an unknown long option with one dash as a group of short options, and reports
+    // only its first letter. Parsing again with a second dash gives an error with the whole name.
+    let names = long_names();
+    let refused = error
+        .get(ContextKind::InvalidArg)
+        .map(ToString::to_string)
+        .unwrap_or_default();
+    let is_long = |name: &str| {
+        refused
+            .strip_prefix('-')
+            .is_some_and(|letter| name.starts_with(letter))
+            || pravo_diag::nearest(name, names.iter().map(String::as_str)).is_some()
+            || crate::elsewhere::option(name).is_some()
+    };
+    match definition().try_get_matches_from(with_second_dashes(arguments, &is_long)) {
+        Err(clearer)
+            if clearer.kind() == ErrorKind::UnknownArgument
+                && error.kind() == ErrorKind::UnknownArgument =>
+        {
+            Err(clearer)
+        }
+        _ => Err(error),
+    }
 }
 
 /// Adds the second dash to long options that have only one.
@@ -62,10 +66,10 @@ fn with_second_dashes(
     arguments: impl IntoIterator<Item = OsString>,
     is_long: &dyn Fn(&str) -> bool,
 ) -> Vec<OsString> {
-    let mut rest = false;
+    let mut is_after_separator = false;
     let rewritten = arguments.into_iter().enumerate().map(|(index, argument)| {
-        rest |= argument == OsStr::new("--");
-        if index == 0 || rest {
+        is_after_separator |= argument == OsStr::new("--");
+        if index == 0 || is_after_separator {
             argument
         } else {
             second_dash(argument, is_long)

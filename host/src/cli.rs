@@ -178,24 +178,24 @@ impl Cli {
     /// What to log. A served provider follows Terraform's variables, because Terraform adds a plugin's
     /// standard error to its own log, at the level `debug`.
     pub(crate) fn log_filter(&self, environment: &pravo_files::Environment) -> Option<&str> {
-        let is_served = matches!(self.command, Command::Provider(Provider::Serve(_)));
-        let of_terraform = || {
-            let levels = ["TF_LOG_PROVIDER", "TF_LOG"].map(|name| environment.text(name));
-            let level = levels
-                .into_iter()
-                .flatten()
-                .find(|level| !level.is_empty())?;
-            match level.to_ascii_lowercase().as_str() {
-                "off" | "error" | "warn" | "info" => None,
-                "debug" => Some("http=info,provider=debug"),
-                // Terraform takes every other value for `trace`.
-                _ => Some("http=info,provider=trace"),
-            }
-        };
-        self.global
-            .log
-            .as_deref()
-            .or_else(|| is_served.then(of_terraform)?)
+        if let Some(filter) = &self.global.log {
+            return Some(filter);
+        }
+        if !matches!(self.command, Command::Provider(Provider::Serve(_))) {
+            return None;
+        }
+
+        let levels = ["TF_LOG_PROVIDER", "TF_LOG"].map(|name| environment.text(name));
+        let level = levels
+            .into_iter()
+            .flatten()
+            .find(|level| !level.is_empty())?;
+        match level.to_ascii_lowercase().as_str() {
+            "off" | "error" | "warn" | "info" => None,
+            "debug" => Some("http=info,provider=debug"),
+            // Terraform takes every other value for `trace`.
+            _ => Some("http=info,provider=trace"),
+        }
     }
 
     /// What to say about `-lock=false`. A plan takes no lock anyway.

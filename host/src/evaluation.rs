@@ -47,11 +47,9 @@ impl Evaluation {
         parameters
             .tag_files
             .extend(self.tag_files.iter().map(|file| file.0.clone()));
-        (
-            parameters.inject_variables,
-            parameters.step_limit,
-            parameters.memory_limit,
-        ) = (self.inject_vars, self.eval_steps, self.eval_memory);
+        parameters.inject_variables = self.inject_vars;
+        parameters.step_limit = self.eval_steps;
+        parameters.memory_limit = self.eval_memory;
         parameters
     }
 }

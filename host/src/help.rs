@@ -69,7 +69,8 @@ pub(crate) fn with_groups(pravo: Command) -> Command {
 
 fn grouped(command: Command, groups: &Groups) -> Command {
     let styles = command.get_styles();
-    let (header, literal) = (styles.get_header(), styles.get_literal());
+    let header = styles.get_header();
+    let literal = styles.get_literal();
     let lengths = command
         .get_subcommands()
         .map(|below| below.get_name().len());

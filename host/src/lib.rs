@@ -78,11 +78,12 @@ pub fn main() -> ExitCode {
         }
     };
     let terminal = Arc::new(invocation.cli.global.terminal());
-    notes
-        .iter()
-        .map(String::as_str)
-        .chain(invocation.cli.lock_note())
-        .for_each(|note| terminal.note(note));
+    for note in &notes {
+        terminal.note(note);
+    }
+    if let Some(note) = invocation.cli.lock_note() {
+        terminal.note(note);
+    }
     let outcome = run(&invocation.cli, &terminal, async |startup| {
         run_command(&invocation, &startup).await
     });
@@ -130,11 +131,16 @@ fn run(
         terminal.err.color,
     )?;
     // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
+    let working_directory = std::env::current_dir().ok();
+    let started_in = if cli.global.chdir.is_some() {
+        working_directory.clone()
+    } else {
+        None
+    };
     let starts = [
-        std::env::current_dir().ok(),
+        working_directory,
         std::env::var_os("PWD").map(PathBuf::from),
     ];
-    let started_in = starts[0].clone().filter(|_| cli.global.chdir.is_some());
     if let Some(directory) = cli.global.directory() {
         std::env::set_current_dir(directory)
             .map_err(|error| Failure::file("work in", directory, &error))?;
@@ -143,16 +149,12 @@ fn run(
     let directory =
         std::env::current_dir().map_err(|error| Failure::file("work in", here, &error))?;
     let environment = Environment::of_process();
-    let (trust, named) = (
-        context::trust(&environment),
-        cli.global.directory().unwrap_or(here),
-    );
-    starts.iter().flatten().try_for_each(|start| {
-        trust.check_path_to_root(
-            &start.join(named).components().collect::<PathBuf>(),
-            &directory,
-        )
-    })?;
+    let trust = context::trust(&environment);
+    let named = cli.global.directory().unwrap_or(here);
+    for start in starts.iter().flatten() {
+        let path: PathBuf = start.join(named).components().collect();
+        trust.check_path_to_root(&path, &directory)?;
+    }
     let startup = Startup {
         terminal: terminal.clone(),
         directory,

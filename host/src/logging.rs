@@ -70,7 +70,8 @@ impl Write for MaskedStderr {
 fn credentials_in_environment() -> Secrets {
     let mut secrets = Secrets::default();
     for (name, value) in std::env::vars_os() {
-        let (name, value) = (name.to_string_lossy(), value.to_string_lossy());
+        let name = name.to_string_lossy();
+        let value = value.to_string_lossy();
         // `PWD` and `KUBECONFIG` hold paths.
         if value.len() >= FRAGMENT && may_be_secret(&name, &value) && !Path::new(&*value).exists() {
             secrets.add(&(*value).into());

@@ -66,10 +66,8 @@ impl Terminal {
         let environment = std::env::var_os("NO_COLOR").is_some_and(|value| !value.is_empty());
         let dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
         let color = !no_color && !environment && !dumb;
-        let (out, err) = (
-            std::io::stdout().is_terminal(),
-            std::io::stderr().is_terminal(),
-        );
+        let out = std::io::stdout().is_terminal();
+        let err = std::io::stderr().is_terminal();
         Self {
             out: Paint {
                 color: color && out,
@@ -112,13 +110,9 @@ impl Terminal {
             let written = stdout
                 .write_all(text.as_bytes())
                 .and_then(|()| stdout.flush());
-            if let Err(error) = written.or_else(|error| {
-                if error.kind() == ErrorKind::BrokenPipe {
-                    Ok(())
-                } else {
-                    Err(error)
-                }
-            }) {
+            if let Err(error) = written
+                && error.kind() != ErrorKind::BrokenPipe
+            {
                 let _ = self.lost.set(error);
             }
         } else {

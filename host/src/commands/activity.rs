@@ -76,15 +76,19 @@ fn select_transaction(
     view: &dyn StateView,
     wanted: Option<u64>,
 ) -> Result<TransactionRecord, Failure> {
-    wanted.map(|id| existing(view, id)).transpose()?;
-    let is_wanted = |one: &TransactionRecord| match wanted {
-        Some(id) => one.id == id,
+    if let Some(id) = wanted {
+        existing(view, id)?;
+    }
+
+    let is_wanted = |transaction: &TransactionRecord| match wanted {
+        Some(id) => transaction.id == id,
         None => matches!(
-            one.command.split(' ').next(),
+            transaction.command.split(' ').next(),
             Some("apply" | "destroy" | "import" | "undo")
         ),
     };
-    view.transactions()?.into_iter().filter(is_wanted).max_by_key(|one| one.id).ok_or_else(|| {
+    let candidates = view.transactions()?.into_iter().filter(is_wanted);
+    candidates.max_by_key(|transaction| transaction.id).ok_or_else(|| {
         let what = wanted.map_or_else(|| "apply".to_owned(), |id| format!("transaction {id}"));
         let error = pravo_diag::Diagnostic::error("state.transaction", format!("the state's history has no {what}"));
         Failure::of(error.with_help("pravo state log lists the transactions, and pravo plan --activity shows what a plan does"))

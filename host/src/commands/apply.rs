@@ -195,7 +195,9 @@ impl From<Import> for ApplyOptions {
 
 pub(super) async fn run(context: &CommandContext, arguments: &ApplyOptions) -> Outcome {
     let outcome = Box::pin(plan_and_apply(context, arguments)).await;
-    if let (Err(failure), true) = (&outcome, arguments.json) {
+    if let Err(failure) = &outcome
+        && arguments.json
+    {
         for diagnostic in write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Apply) {
             context
                 .terminal
@@ -214,13 +216,8 @@ async fn plan_and_apply(context: &CommandContext, arguments: &ApplyOptions) -> O
     if let Some(file) = &arguments.file {
         let mut plan = loader.read_plan(file)?;
         let workspace = loader.open_for_plan(&mut plan).await?;
-        return carry_out_and_print_values(
-            &workspace,
-            context,
-            arguments,
-            workspace.lock_for_saved_plan(plan, &arguments.planning.policies)?,
-        )
-        .await;
+        let pending = workspace.lock_for_saved_plan(plan, &arguments.planning.policies)?;
+        return carry_out_and_print_values(&workspace, context, arguments, pending).await;
     }
     let workspace = loader.open_with(arguments.destroy)?;
     let pending = workspace
@@ -229,7 +226,9 @@ async fn plan_and_apply(context: &CommandContext, arguments: &ApplyOptions) -> O
         .await
         .map_err(Failure::from);
     context.terminal.live("");
-    if let (Err(failure), true) = (&pending, arguments.json) {
+    if let Err(failure) = &pending
+        && arguments.json
+    {
         context.terminal.json(&failed_document(failure));
     }
     carry_out_and_print_values(&workspace, context, arguments, pending?).await
@@ -243,7 +242,8 @@ async fn carry_out_and_print_values(
     arguments: &ApplyOptions,
     pending: PendingApply<'_>,
 ) -> Outcome {
-    let (plan, terminal) = (pending.plan().inner(), &context.terminal);
+    let plan = pending.plan().inner();
+    let terminal = &context.terminal;
     let has_values =
         arguments.operation == Operation::Apply && !plan.is_destroy() && !arguments.json;
     // A targeted apply publishes nothing, so the stored values may be outdated.
@@ -279,7 +279,7 @@ fn values_text(
             severity: Severity::Warning,
             ..error
         });
-        terminal.report(&Vec::from_iter(warnings), &error.sources);
+        terminal.report(&warnings.collect::<Vec<_>>(), &error.sources);
         None
     })?;
     let hidden = arguments.format(terminal).view.hidden(&values.sensitive);
@@ -414,7 +414,8 @@ struct FollowUpPrompt<'a> {
 #[async_trait]
 impl Reviewer for FollowUpPrompt<'_> {
     fn show(&self, reason: FollowUp, plan: &CheckedPlan) {
-        let (terminal, arguments) = (&self.context.terminal, self.arguments);
+        let terminal = &self.context.terminal;
+        let arguments = self.arguments;
         let round = if let FollowUp::Round(round) = reason {
             Some(round)
         } else {
@@ -504,13 +505,12 @@ fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
         applied.failed.len(),
         applied.skipped.len()
     ));
-    let lists = [("failed", &applied.failed), ("skipped", &applied.skipped)];
-    for (word, addresses) in lists
-        .into_iter()
-        .filter(|(_, addresses)| !addresses.is_empty())
-        .rev()
-    {
-        line = format!("{word}: {}\n{line}", some_of(addresses, 20));
+
+    // Each list is put in front, so the failed addresses end up first.
+    for (word, addresses) in [("skipped", &applied.skipped), ("failed", &applied.failed)] {
+        if !addresses.is_empty() {
+            line = format!("{word}: {}\n{line}", some_of(addresses, 20));
+        }
     }
     line
 }

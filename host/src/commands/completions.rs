@@ -28,7 +28,8 @@ pub struct Completions {
 }
 
 pub(super) fn run(terminal: &Terminal, arguments: &Completions) -> Outcome {
-    let (shells, mut script) = (Shells::builtins(), Vec::new());
+    let shells = Shells::builtins();
+    let mut script = Vec::new();
     let written = shells
         .completer(&arguments.shell.to_string())
         .and_then(|shell| {
@@ -102,7 +103,8 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         tag_files,
         ..Evaluation::default()
     };
-    let (terminal, directory) = (Arc::new(Terminal::new(true)), std::env::current_dir().ok()?);
+    let terminal = Arc::new(Terminal::new(true));
+    let directory = std::env::current_dir().ok()?;
     let startup = Startup {
         logins: Default::default(),
         started_in: None,

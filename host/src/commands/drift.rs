@@ -36,7 +36,9 @@ pub struct Drift {
 
 pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome {
     let outcome = check_drift(context, arguments).await;
-    if let (Err(failure), true) = (&outcome, arguments.json) {
+    if let Err(failure) = &outcome
+        && arguments.json
+    {
         let diagnostics = write_diagnostics(&failure.diagnostics, &failure.sources, Phase::Plan);
         context
             .terminal

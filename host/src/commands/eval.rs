@@ -180,7 +180,8 @@ struct EvaluatedPackage {
 
 impl EvaluatedPackage {
     fn evaluate(mut loaded: Loaded, form: EvalForm, arguments: &Eval) -> Result<Self, Failure> {
-        let (has_data, is_whole) = (loaded.has_data(), loaded.is_whole());
+        let has_data = loaded.has_data();
+        let is_whole = loaded.is_whole();
         let expressions = loaded.asked(&arguments.expressions)?;
         // JSON needs only the values, so the syntax trees can be freed early.
         let files = if form == EvalForm::Json {
@@ -262,10 +263,13 @@ impl ValuePrinter<'_> {
         if self.form == EvalForm::Cue {
             retain_fields(tree, |field| shown.shows(field));
         }
-        (shown.concrete && !ignore)
-            .then(|| found.open_failure(tree))
-            .flatten()
-            .map_or(Ok(()), Err)
+        if shown.concrete
+            && !ignore
+            && let Some(failure) = found.open_failure(tree)
+        {
+            return Err(failure);
+        }
+        Ok(())
     }
 
     fn print(&mut self, text: &str) {

@@ -161,10 +161,11 @@ fn format_stdin(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     if !arguments.check {
         terminal.print(&formatted);
     }
-    let differing: Vec<PathBuf> = (formatted != text)
-        .then(|| path.to_owned())
-        .into_iter()
-        .collect();
+    let differing = if formatted == text {
+        Vec::new()
+    } else {
+        vec![path.to_owned()]
+    };
     Ok(report_unformatted(terminal, arguments, &differing))
 }
 
@@ -213,12 +214,10 @@ fn collect_files(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
             .map_err(|error| Failure::file("read", &directory, &error))?
         {
             let entry = entry.map_err(|error| Failure::file("read", &directory, &error))?;
-            let (path, kind) = (
-                entry.path(),
-                entry
-                    .file_type()
-                    .map_err(|error| Failure::file("read", &directory, &error))?,
-            );
+            let path = entry.path();
+            let kind = entry
+                .file_type()
+                .map_err(|error| Failure::file("read", &directory, &error))?;
             let name = entry.file_name().to_string_lossy().into_owned();
             if kind.is_dir() && !is_left_out(&name) {
                 open.push(path);

@@ -145,7 +145,10 @@ fn generate(
     if packages.is_empty() {
         context.terminal.line("cue.mod/gen is up to date.");
     } else if only_checks {
-        let paths = Vec::from_iter(packages.iter().map(|package| package.import_path.as_str()));
+        let paths: Vec<_> = packages
+            .iter()
+            .map(|package| package.import_path.as_str())
+            .collect();
         let error = Diagnostic::error("module.gen", "cue.mod/gen is out of date")
             .with_detail(paths.join("\n"));
         return Err(Failure::of(error.with_help("run pravo mod gen")));
@@ -166,7 +169,8 @@ fn publish(
     is_dry_run: bool,
 ) -> Result<(), Failure> {
     let publication = module.prepare(version)?;
-    let (release, reference) = (&publication.release, &publication.reference);
+    let release = &publication.release;
+    let reference = &publication.reference;
     if publication.is_published {
         context.terminal.line(&format!(
             "{release} is already at {reference}, with the same contents."

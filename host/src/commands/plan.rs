@@ -50,10 +50,9 @@ pub struct Plan {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
-    arguments
-        .out
-        .as_deref()
-        .map_or(Ok(()), |file| check_plan_destination(&context.base, file))?;
+    if let Some(file) = &arguments.out {
+        check_plan_destination(&context.base, file)?;
+    }
     if let Some(file) = &arguments.generate_config_out {
         match generate::write(context, arguments, file).await {
             Ok(true) => {}

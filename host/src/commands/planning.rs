@@ -162,10 +162,16 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: PlanForma
         ));
     }
     terminal.report(&plan.blocked, &plan.sources);
-    let violations = Vec::from_iter(checked.violations());
+
+    // The violations of each policy are reported together, with the sources of that policy.
+    let violations: Vec<_> = checked.violations().collect();
     for of_policy in violations.chunk_by(|(_, one), (_, other)| std::ptr::eq(*one, *other)) {
-        let errors = Vec::from_iter(of_policy.iter().map(|(error, _)| (*error).clone()));
-        terminal.report(&errors, of_policy[0].1);
+        let errors: Vec<_> = of_policy
+            .iter()
+            .map(|(error, _)| (*error).clone())
+            .collect();
+        let (_, sources) = of_policy[0];
+        terminal.report(&errors, sources);
     }
 }
 

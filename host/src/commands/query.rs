@@ -62,14 +62,12 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         ));
     }
     let limit = arguments.limit as usize;
-    let (front_end, list) = (
-        workspace.loaded().front_end(),
-        ListRequest {
-            config,
-            include_objects: arguments.import,
-            limit,
-        },
-    );
+    let front_end = workspace.loaded().front_end();
+    let list = ListRequest {
+        config,
+        include_objects: arguments.import,
+        limit,
+    };
     let engine = Engine::new(&front_end, workspace.providers());
     let listing = engine
         .query(

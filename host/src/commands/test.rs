@@ -95,7 +95,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
             })),
         },
     )?;
-    let (terminal, mut reports) = (&context.terminal, Vec::new());
+    let terminal = &context.terminal;
+    let mut reports = Vec::new();
     terminal.report(&suite.misplaced_files(), &SourceMap::new());
     tokio::task::block_in_place(|| {
         suite.run(|report| {
@@ -164,7 +165,8 @@ fn refuse_patterns(context: &CommandContext, files: &[PathBuf]) -> Result<(), Fa
     if !files.iter().any(|file| file.ends_with("...")) {
         return Ok(());
     }
-    let (here, base) = (context.directory(), &context.base);
+    let here = context.directory();
+    let base = &context.base;
     let inputs = Inputs::parse_within(here, files, &base.scope(), Pattern::PackagesAndRoots)?;
     let commands: Vec<String> = inputs
         .packages
@@ -198,7 +200,7 @@ fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {
     (!directories.is_empty()).then(|| {
         let summary = format!(
             "the recordings in {} can contain secrets",
-            Vec::from_iter(directories).join(" and ")
+            directories.into_iter().collect::<Vec<_>>().join(" and ")
         );
         Diagnostic::warning("test.recording", summary).with_help(
             "they have the bodies of all requests and responses; check them before you commit them",
@@ -238,11 +240,9 @@ pub(crate) fn check_leftovers(
 }
 
 async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
-    let (terminal, leftovers, mut done) = (
-        &context.terminal,
-        Leftover::all(&context.base)?,
-        Done::Success,
-    );
+    let terminal = &context.terminal;
+    let leftovers = Leftover::all(&context.base)?;
+    let mut done = Done::Success;
     if leftovers.is_empty() {
         terminal.line("There is nothing to clean up.");
     }

@@ -35,13 +35,11 @@ pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
     options.targets.push(arguments.address.clone());
     let checked = workspace.plan(&options).await?;
     context.terminal.live("");
-    let (plan, view) = (
-        checked.inner(),
-        View {
-            paint: context.terminal.out,
-            show_sensitive: arguments.planning.show_sensitive,
-        },
-    );
+    let plan = checked.inner();
+    let view = View {
+        paint: context.terminal.out,
+        show_sensitive: arguments.planning.show_sensitive,
+    };
     if !plan.document.has_changes() {
         context.terminal.line(&format!(
             "No changes are planned for {} or its dependencies.",

@@ -140,23 +140,23 @@ impl Workspace {
 
     /// Starts conversations with the specification.
     pub fn conversations(&self) -> impl Conversations + use<> {
-        let (root, providers) = (self.loaded.root().clone(), self.loaded.providers().clone());
+        let root = self.loaded.root().clone();
+        let providers = self.loaded.providers().clone();
         move || started(root.start(&|package| providers.schema(package)))
     }
 
     /// Starts conversations whose output is the value of an expression.
     pub fn asking(&self, expression: &str) -> impl Conversations + use<> {
-        let (root, providers, expression) = (
-            self.loaded.root().clone(),
-            self.loaded.providers().clone(),
-            expression.to_owned(),
-        );
+        let root = self.loaded.root().clone();
+        let providers = self.loaded.providers().clone();
+        let expression = expression.to_owned();
         move || started(root.ask(&|package| providers.schema(package), &expression))
     }
 
     /// Starts the conversation of an apply on another thread.
     pub fn conversation_ahead(&self) -> impl Conversations + use<> {
-        let (conversations, ahead) = (self.conversations(), self.conversations());
+        let conversations = self.conversations();
+        let ahead = self.conversations();
         let thread = std::thread::Builder::new()
             .name("evaluation".to_owned())
             .stack_size(8 << 20)

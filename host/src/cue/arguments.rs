@@ -81,7 +81,9 @@ impl Inputs {
         pattern: Pattern,
     ) -> Result<Self, Failure> {
         let mut inputs = Self::default();
-        let (mut form, mut is_schema) = (None, false);
+        // A prefix that is an argument of its own, as in `json: a b`, applies to the files after it.
+        let mut form = None;
+        let mut is_schema = false;
         for argument in arguments {
             let text = argument.to_str().unwrap_or("");
             let (scope, name) = match text.split_once(':') {
@@ -105,7 +107,10 @@ impl Inputs {
             } else {
                 Source::File(path.clone())
             };
-            let by_name = Encoding::of(&path).filter(|_| !path.is_dir());
+            let by_name = match Encoding::of(&path) {
+                Some(_) if path.is_dir() => None,
+                encoding => encoding,
+            };
             if std::mem::take(&mut is_schema) {
                 inputs.json_schemas.push(source.clone());
                 inputs.data.push((
@@ -116,7 +121,9 @@ impl Inputs {
                 ));
                 continue;
             }
-            inputs.plain_data.extend(form.map(|_| source.clone()));
+            if form.is_some() {
+                inputs.plain_data.push(source.clone());
+            }
             match form.or(by_name).or((name == "-").then_some(Encoding::Cue)) {
                 Some(Encoding::Cue) => inputs.files.push(source),
                 Some(encoding) => inputs.data.push((source, encoding)),
@@ -265,12 +272,12 @@ fn collect_package_directories(
                 .unwrap_or("")
                 .to_owned()
         };
-        if wants_roots && is_initialised(&directory)
-            || !is_foreign
-                && names
-                    .iter()
-                    .any(|(path, is_directory)| !is_directory && package_of(path).is_some())
-        {
+        let has_package = || {
+            names
+                .iter()
+                .any(|(path, is_directory)| !is_directory && package_of(path).is_some())
+        };
+        if (wants_roots && is_initialised(&directory)) || (!is_foreign && has_package()) {
             found.push(directory.clone());
         }
         for (path, _) in names

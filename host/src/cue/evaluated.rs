@@ -81,7 +81,8 @@ impl Evaluated {
         sources: SourceMap,
         wrong: Vec<Diagnostic>,
     ) -> Result<Self, Failure> {
-        let (root, asked) = (session.root(), session.asked());
+        let root = session.root();
+        let asked = session.asked();
         let mut evaluated = Self {
             session,
             root,

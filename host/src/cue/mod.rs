@@ -108,7 +108,8 @@ impl Loaded {
             ));
         }
         let by_files = inputs.packages.is_empty();
-        let (mut loaded, mut usage) = (Vec::new(), TagUsage::default());
+        let mut loaded = Vec::new();
+        let mut usage = TagUsage::default();
         for named in inputs
             .packages
             .iter()
@@ -227,7 +228,8 @@ impl Loaded {
         let is_specification = !root.requirements().is_empty()
             || root.has_terraform()
             || files.iter().flat_map(File::body).any(is_setting);
-        let (data, schemas) = (Arc::default(), Arc::default());
+        let data = Arc::default();
+        let schemas = Arc::default();
         Ok(Self {
             files,
             data,

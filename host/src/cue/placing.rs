@@ -185,15 +185,14 @@ fn context(package: &Loaded, document: &File, index: usize, count: usize) -> Fil
 
 fn list_of_documents(documents: Vec<File>) -> Option<File> {
     let span = documents.first()?.span;
-    let (open, close, comments) = Default::default();
     let elements = documents.into_iter().map(value_of).collect();
     Some(file_of(Expression::List(Box::new(List {
         span,
-        open,
+        open: Default::default(),
         elements,
         without_commas: false,
-        close,
-        comments,
+        close: Default::default(),
+        comments: Default::default(),
     }))))
 }
 
@@ -232,17 +231,17 @@ fn value_of(file: File) -> Expression {
 
 /// Wraps the value of a file in a single field with this label.
 fn nest_under(file: File, label: Label) -> File {
-    let (span, value) = (file.span, value_of(file));
-    let (colon, comments) = (Default::default(), Default::default());
+    let span = file.span;
+    let value = value_of(file);
     let field = Field {
         span,
         label,
         alias: None,
         constraint: None,
-        colon,
+        colon: Default::default(),
         value,
         attributes: Vec::new(),
-        comments,
+        comments: Default::default(),
     };
     File {
         span,
@@ -253,7 +252,8 @@ fn nest_under(file: File, label: Label) -> File {
 }
 
 fn structure(span: pravo_diag::Span, declarations: Vec<Declaration>) -> Expression {
-    let (open, close) = (Some(Default::default()), Some(Default::default()));
+    let open = Some(Default::default());
+    let close = Some(Default::default());
     Expression::Struct(Box::new(Struct {
         span,
         open,
@@ -271,7 +271,8 @@ fn parse_static_labels(text: &str) -> Result<Vec<Label>, Failure> {
     if !parsed.diagnostics.is_empty() {
         return Err(Failure::new(parsed.diagnostics, sources));
     }
-    let (mut labels, mut declarations) = (Vec::new(), parsed.file.declarations);
+    let mut labels = Vec::new();
+    let mut declarations = parsed.file.declarations;
     while let Some(Declaration::Field(field)) = declarations.pop() {
         labels.push(field.label);
         declarations = match field.value {
@@ -284,7 +285,8 @@ fn parse_static_labels(text: &str) -> Result<Vec<Label>, Failure> {
 
 /// Evaluates an expression in the scope of the data to get a label.
 fn compute_label(package: &Loaded, value: &File, text: &str) -> Result<Label, Failure> {
-    let (files, schemas) = (Default::default(), Default::default());
+    let files = Default::default();
+    let schemas = Default::default();
     let mut data = Loaded {
         files,
         schemas,

@@ -25,26 +25,40 @@ pub(super) fn read(
         );
         Arc::make_mut(&mut package.files).extend(Arc::unwrap_or_clone(beside.files));
     }
-    let mut data = Vec::new();
+
+    let mut data_files = Vec::new();
     for (source, encoding) in &inputs.data {
         let documents = documents(reader, source, *encoding)?;
-        let says_schema =
+        let looks_like_schema =
             !inputs.plain_data.contains(source) && documents.first().is_some_and(is_json_schema);
-        data.push((source, says_schema, documents));
+        data_files.push(DataFile {
+            source,
+            looks_like_schema,
+            documents,
+        });
     }
+
     // If there is no data to check, a schema is treated as data itself.
-    let has_data = data.iter().any(|(_, says_schema, _)| !says_schema);
-    for (_, _, documents) in data.extract_if(.., |(source, says_schema, _)| {
-        inputs.json_schemas.contains(source) || *says_schema && has_data
-    }) {
-        for schema in &documents {
-            Arc::make_mut(&mut package.files).push(reader.json_schema(schema)?);
+    let has_data = data_files.iter().any(|file| !file.looks_like_schema);
+    let mut data = Vec::new();
+    for file in data_files {
+        if inputs.json_schemas.contains(file.source) || (file.looks_like_schema && has_data) {
+            for schema in &file.documents {
+                Arc::make_mut(&mut package.files).push(reader.json_schema(schema)?);
+            }
+        } else {
+            data.push(file.documents);
         }
     }
-    Ok((
-        package,
-        data.into_iter().map(|(.., documents)| documents).collect(),
-    ))
+    Ok((package, data))
+}
+
+/// A data file that has been read.
+struct DataFile<'a> {
+    source: &'a Source,
+    /// Whether the file has no format prefix, and its first document is a JSON Schema.
+    looks_like_schema: bool,
+    documents: Vec<File>,
 }
 
 /// Builds a package from the files that were named.

@@ -82,7 +82,11 @@ impl Observer for LiveLine {
     }
 
     fn steps(&self, done: usize, total: usize) {
-        self.update(|progress| (progress.done, progress.total, progress.reads) = (done, total, 0));
+        self.update(|progress| {
+            progress.done = done;
+            progress.total = total;
+            progress.reads = 0;
+        });
     }
 
     fn stopping(&self, running: &[Address]) {
@@ -97,7 +101,7 @@ impl Observer for LiveLine {
 impl RunProgress {
     fn text(&self) -> String {
         let parts = [self.title.clone(), self.count(), self.activity()];
-        Vec::from_iter(parts.into_iter().flatten()).join(", ")
+        parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
     }
 
     /// Reads have no total, because a plan finds out what to read as it goes.

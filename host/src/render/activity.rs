@@ -32,7 +32,12 @@ pub(crate) fn to_text(report: &Report) -> String {
     if report.providers.is_empty() {
         return "No provider used the network or a file.\n".to_owned();
     }
-    Vec::from_iter(report.providers.iter().map(describe_provider)).join("\n")
+    report
+        .providers
+        .iter()
+        .map(describe_provider)
+        .collect::<Vec<_>>()
+        .join("\n")
 }
 
 fn describe_provider(activity: &ProviderActivity) -> String {
@@ -47,7 +52,11 @@ fn describe_provider(activity: &ProviderActivity) -> String {
         Sandbox::Gateway => "a Terraform provider behind the gateway",
         Sandbox::Process => "a Terraform provider without the gateway",
     };
-    let instances = Vec::from_iter(instances.iter().map(String::as_str)).join(", ");
+    let instances = instances
+        .iter()
+        .map(String::as_str)
+        .collect::<Vec<_>>()
+        .join(", ");
     let mut lines = vec![
         format!(
             "{}: {}, {sandbox}",
@@ -64,21 +73,27 @@ fn describe_provider(activity: &ProviderActivity) -> String {
         ),
     ];
     for (kind, title) in SECTIONS {
-        let events = Vec::from_iter(events.iter().filter(|event| event.kind == kind));
+        let events: Vec<_> = events.iter().filter(|event| event.kind == kind).collect();
         let total = events
             .iter()
             .map(|event| event.count)
             .fold(0, u64::saturating_add);
-        lines.extend((total > 0).then(|| format!("  {title}: {total}")));
+        if total > 0 {
+            lines.push(format!("  {title}: {total}"));
+        }
         lines.extend(events.into_iter().map(event_line));
     }
-    let unobserved = Vec::from_iter(activity.unobserved().into_iter().map(|kind| match kind {
-        "tcp" => "what it sent over TCP".to_owned(),
-        other => format!("its {other}"),
-    }));
-    lines.extend(
-        (!unobserved.is_empty()).then(|| format!("  Not observed: {}", unobserved.join(" and "))),
-    );
+    let unobserved: Vec<_> = activity
+        .unobserved()
+        .into_iter()
+        .map(|kind| match kind {
+            "tcp" => "what it sent over TCP".to_owned(),
+            other => format!("its {other}"),
+        })
+        .collect();
+    if !unobserved.is_empty() {
+        lines.push(format!("  Not observed: {}", unobserved.join(" and ")));
+    }
     lines.iter().map(|line| plain_line(line) + "\n").collect()
 }
 

@@ -37,7 +37,8 @@ pub fn plan_document(plan: &PlanDocument, diagnostics: Vec<Json>, view: View) ->
         .iter()
         .map(|drift| drift_json(drift, view, &paths))
         .collect();
-    let (summary, graph) = (plan.summary, plan.graph);
+    let summary = plan.summary;
+    let graph = plan.graph;
     document.insert("changes".into(), Json::Array(changes));
     document.insert("drift".into(), Json::Array(drift));
     document.insert("summary".into(), json!({ "add": summary.add, "change": summary.change, "destroy": summary.destroy, "import": summary.import }));

@@ -58,10 +58,8 @@ impl PlanEntry {
         reason: Option<ShownReason>,
         format: PlanFormat,
     ) -> Self {
-        let (hidden, forces) = (
-            format.view.hidden(&change.sensitive),
-            Marks::new(&change.replace_paths),
-        );
+        let hidden = format.view.hidden(&change.sensitive);
+        let forces = Marks::new(&change.replace_paths);
         let (before, after) = match change.action {
             Action::Delete | Action::DeleteDeposed | Action::Forget => {
                 (&change.before, &Value::Null)
@@ -69,15 +67,13 @@ impl PlanEntry {
             Action::Create | Action::Read | Action::NoOp => (&Value::Null, &change.after),
             _ => (&change.before, &change.after),
         };
-        let (type_name, body) = (
-            change.type_name.as_str(),
-            Body {
-                before,
-                after,
-                hidden: &hidden,
-                forces: &forces,
-            },
-        );
+        let type_name = change.type_name.as_str();
+        let body = Body {
+            before,
+            after,
+            hidden: &hidden,
+            forces: &forces,
+        };
         let mut entry = Self::of_object(
             sign(change.action),
             change.action_name(),
@@ -88,8 +84,8 @@ impl PlanEntry {
         let names = |address| format.wording.names(address, change.kind, type_name);
         let (address, label) = names(&change.address);
         entry.subject = plain_line(&address);
-        (entry.headers, entry.is_import) =
-            (headers(change, format.wording), change.import.is_some());
+        entry.headers = headers(change, format.wording);
+        entry.is_import = change.import.is_some();
         if is_restored(change, format) {
             let subject = format
                 .wording
@@ -99,11 +95,11 @@ impl PlanEntry {
             ))];
         } else if is_brief_import(change, format) {
             let source = identity(type_name, body).map(|identity| format!(" from {identity}"));
-            entry
-                .headers
-                .last_mut()
-                .into_iter()
-                .for_each(|header| header.extend(source.as_deref()));
+            if let Some(header) = entry.headers.last_mut()
+                && let Some(source) = source
+            {
+                header.push_str(&source);
+            }
             return entry;
         }
         entry.about.extend(
@@ -134,16 +130,15 @@ impl PlanEntry {
                     .iter()
                     .map(|previous| format!("moved from {}", plain_line(&names(previous).0))),
             );
-            entry
-                .about
-                .extend(change.import.iter().map(|_| "imported".to_owned()));
+            if change.import.is_some() {
+                entry.about.push("imported".to_owned());
+            }
         }
         if change.action != Action::NoOp || change.import.is_some() {
-            let remarks = unlisted_identity(type_name, body).into_iter().chain(
-                entry
-                    .reason_remark(change)
-                    .filter(|_| !is_restored(change, format)),
-            );
+            let mut remarks: Vec<String> = unlisted_identity(type_name, body).into_iter().collect();
+            if !is_restored(change, format) {
+                remarks.extend(entry.reason_remark(change));
+            }
             entry.opening = Some(opening(keyword(change.kind), type_name, &label, remarks));
         }
         if change.action == Action::Update
@@ -303,7 +298,11 @@ impl PlanEntry {
 
     /// The address that the apply acts on.
     pub fn target(&self) -> Option<&Address> {
-        self.address.as_ref().filter(|_| self.verb != DRIFT)
+        if self.verb == DRIFT {
+            None
+        } else {
+            self.address.as_ref()
+        }
     }
 
     /// The reason with its details.
@@ -337,7 +336,9 @@ impl PlanEntry {
             }
             None => lines.extend(self.body.lines(2)),
         }
-        lines.extend((!self.is_compact).then(Line::default));
+        if !self.is_compact {
+            lines.push(Line::default());
+        }
         lines
     }
 
@@ -465,11 +466,11 @@ fn identity(type_name: &str, body: Body<'_>) -> Option<String> {
 
 /// The identity of an object that has no `id` to show.
 fn unlisted_identity(type_name: &str, body: Body<'_>) -> Option<String> {
-    identity(type_name, body).filter(|_| {
-        [body.before, body.after]
-            .iter()
-            .all(|side| side.attribute("id").as_str().is_none())
-    })
+    let identity = identity(type_name, body)?;
+    let has_id = [body.before, body.after]
+        .iter()
+        .any(|side| side.attribute("id").as_str().is_some());
+    if has_id { None } else { Some(identity) }
 }
 
 fn opening(
@@ -508,12 +509,11 @@ fn sign(action: Action) -> Sign {
 
 /// The headers of a change, without their `#`. A move and an import come before the change itself.
 pub(super) fn headers(change: &ResourceChange, wording: Wording) -> Vec<String> {
-    let (kind, type_name) = (change.kind, change.type_name.as_str());
+    let kind = change.kind;
+    let type_name = change.type_name.as_str();
     let name = |address| wording.names(address, kind, type_name).0;
-    let (address, subject) = (
-        name(&change.address),
-        wording.subject(&change.address, kind, type_name),
-    );
+    let address = name(&change.address);
+    let subject = wording.subject(&change.address, kind, type_name);
     let own = |what: &str| Some(format!("{subject} {what}"));
     let action = match change.action {
         Action::NoOp => None,

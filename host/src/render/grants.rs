@@ -51,7 +51,13 @@ pub(crate) fn to_text(instances: &Instances, is_project: bool, with_requests: bo
     if instances.is_empty() {
         return "// The plan started no provider.\n".to_owned();
     }
-    let key = |address: &str| entry_name(address).filter(|_| is_project);
+    let key = |address: &str| {
+        if is_project {
+            entry_name(address)
+        } else {
+            None
+        }
+    };
     let section = |(address, grants): (&String, &InstanceGrants)| {
         // The provider blocks of a project's modules share the entry of their package.
         let mut used = grants.used.clone();
@@ -83,17 +89,20 @@ pub(crate) fn to_text(instances: &Instances, is_project: bool, with_requests: bo
             }
         }
     };
-    Vec::from_iter(instances.iter().map(section)).join("\n")
+    instances.iter().map(section).collect::<Vec<_>>().join("\n")
 }
 
 /// The name of a `provider` block in `$terraform.$allow`, such as `aws.west`. The aliases of a
 /// module have none of their own.
 fn entry_name(address: &str) -> Option<String> {
     let segments = address.parse::<Address>().ok()?.segments();
-    let names = Vec::from_iter(segments.iter().filter_map(|segment| match segment {
-        Segment::Field(name) => Some(name.as_str()),
-        _ => None,
-    }));
+    let names: Vec<_> = segments
+        .iter()
+        .filter_map(|segment| match segment {
+            Segment::Field(name) => Some(name.as_str()),
+            _ => None,
+        })
+        .collect();
     match names.iter().position(|name| *name == PROVIDER_GROUP)? {
         0 => Some(names.get(1..)?.join(".")),
         group => names.get(group + 1).map(ToString::to_string),
@@ -124,7 +133,10 @@ fn comment(address: &str, grants: &InstanceGrants) -> String {
 /// Comments on what is new in the proposed lists, and on what they may lack.
 fn gaps(proposal: &Proposal) -> String {
     let unseen = proposal.unseen.iter().map(|(name, operations)| {
-        let operations = Vec::from_iter(operations.iter().map(|operation| operation.name()));
+        let operations: Vec<_> = operations
+            .iter()
+            .map(|operation| operation.name())
+            .collect();
         format!("Not seen yet for {name}: {}.", operations.join(", "))
     });
     let omitted = proposal

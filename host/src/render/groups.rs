@@ -22,7 +22,8 @@ pub(crate) fn nested<'a>(
     addresses: impl IntoIterator<Item = &'a Address>,
     mut spell: impl FnMut(NestedLine<'a>) -> String,
 ) -> String {
-    let (mut out, mut open) = (String::new(), Vec::new());
+    let mut out = String::new();
+    let mut open = Vec::new();
     let mut write = |depth: usize, line| out.extend([&"  ".repeat(depth + 1), &spell(line), "\n"]);
     for address in addresses.into_iter().map(Some).chain([None]) {
         let groups = address.map(enclosing).unwrap_or_default();

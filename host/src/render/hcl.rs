@@ -13,7 +13,8 @@ pub(crate) fn expression(value: &Value) -> String {
 }
 
 fn indented(value: &Value, indent: &str) -> String {
-    let (inner, ty) = (format!("{indent}  "), value.ty());
+    let inner = format!("{indent}  ");
+    let ty = value.ty();
     let text = match value.data() {
         Data::Unknown(_) => return "(known after apply)".to_owned(),
         _ if value.marks().hides() => return "(sensitive value)".to_owned(),
@@ -28,7 +29,7 @@ fn indented(value: &Value, indent: &str) -> String {
             let line = |element| format!("{inner}{},\n", indented(element, &inner));
             format!(
                 "[\n{}{indent}]",
-                String::from_iter(elements.iter().map(line))
+                elements.iter().map(line).collect::<String>()
             )
         }
         Data::Mapping(entries) if entries.is_empty() => "{}".to_owned(),
@@ -36,7 +37,7 @@ fn indented(value: &Value, indent: &str) -> String {
             let lines = entries.iter().map(|(name, entry)| {
                 format!("{inner}{} = {}\n", quote(name), indented(entry, &inner))
             });
-            format!("{{\n{}{indent}}}", String::from_iter(lines))
+            format!("{{\n{}{indent}}}", lines.collect::<String>())
         }
     };
     match ty {
@@ -51,7 +52,8 @@ pub(crate) fn type_text(ty: &Type) -> String {
 }
 
 fn indented_type(ty: &Type, indent: &str) -> String {
-    let (inner, name) = (format!("{indent}    "), keyword(ty));
+    let inner = format!("{indent}    ");
+    let name = keyword(ty);
     let line = |label: &str, part| format!("{inner}{label}{},\n", indented_type(part, &inner));
     let (open, lines, close): (_, String, _) = match ty {
         Type::List(element) | Type::Set(element) | Type::Map(element) => match **element {
@@ -122,5 +124,5 @@ fn heredoc(text: &str, indent: &str) -> String {
     let lines = text
         .split('\n')
         .map(|line| format!("{indent}{}\n", plain_line(line)));
-    format!("{start}{end}\n{}{indent}{end}", String::from_iter(lines))
+    format!("{start}{end}\n{}{indent}{end}", lines.collect::<String>())
 }

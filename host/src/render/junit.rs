@@ -16,7 +16,7 @@ pub(crate) fn document(reports: &[TestReport]) -> String {
         .for_each(|report| files.entry(&report.file).or_default().push(report));
     let mut out = format!(
         "<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n<testsuites {}>\n",
-        counts(&Vec::from_iter(reports))
+        counts(&reports.iter().collect::<Vec<_>>())
     );
     for (file, reports) in files {
         let _ = writeln!(
@@ -54,14 +54,12 @@ fn counts(reports: &[&TestReport]) -> String {
 }
 
 fn write_case(out: &mut String, report: &TestReport) {
-    let (file, name) = (
-        escape(&report.file),
-        escape(if report.name.is_empty() {
-            &report.file
-        } else {
-            &report.name
-        }),
-    );
+    let file = escape(&report.file);
+    let name = escape(if report.name.is_empty() {
+        &report.file
+    } else {
+        &report.name
+    });
     let _ = write!(
         out,
         "    <testcase name=\"{name}\" classname=\"{file}\" file=\"{file}\" time=\"{:.3}\">",

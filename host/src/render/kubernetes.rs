@@ -51,18 +51,6 @@ pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value
     if after.is_null() {
         return (essentials(before), Value::Null);
     }
-    let side =
-        |attributes: &Value, manifest: Option<&Value>, object: Option<&Value>, is_planned: bool| {
-            filter_map_members(attributes, |name, value| match name {
-                "manifest" => manifest.cloned(),
-                "object" => object.cloned(),
-                _ if INTERNAL.contains(&name) => None,
-                _ if ABOUT_THE_PLAN.contains(&name) => {
-                    (is_planned && !value.is_unknown()).then(|| value.clone())
-                }
-                _ => Some(value.clone()),
-            })
-        };
     let [old_object, new_object] =
         [before, after].map(|side| without_server_fields(side.attribute("object")));
     let is_known = old_object.as_map().is_some() && new_object.as_map().is_some();
@@ -73,23 +61,43 @@ pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value
     if is_takeover && is_known && can_replace_manifests(body, [&old_object, &new_object]) {
         let new_object = without_unknowns(&old_object, &new_object, body.hidden.member("object"));
         return (
-            side(before, None, Some(&old_object), false),
-            side(after, None, Some(&new_object), true),
+            reduced_side(before, None, Some(&old_object), false),
+            reduced_side(after, None, Some(&new_object), true),
         );
     }
-    let (old, new) = (before.attribute("manifest"), planned_manifest(body));
+    let old = before.attribute("manifest");
+    let new = planned_manifest(body);
     let is_forced_by_object =
         !forces.member("object").is_empty() && forces.member("manifest").is_empty();
     let shows_object = is_forced_by_object || is_known && *old == new;
     (
-        side(
+        reduced_side(
             before,
             Some(old),
             shows_object.then_some(&old_object),
             false,
         ),
-        side(after, Some(&new), shows_object.then_some(&new_object), true),
+        reduced_side(after, Some(&new), shows_object.then_some(&new_object), true),
     )
+}
+
+/// One side of a change, with `manifest` and `object` replaced by the given values or left out.
+/// The attributes that describe a plan are kept only on the planned side.
+fn reduced_side(
+    attributes: &Value,
+    manifest: Option<&Value>,
+    object: Option<&Value>,
+    is_planned: bool,
+) -> Value {
+    filter_map_members(attributes, |name, value| match name {
+        "manifest" => manifest.cloned(),
+        "object" => object.cloned(),
+        _ if INTERNAL.contains(&name) => None,
+        _ if ABOUT_THE_PLAN.contains(&name) => {
+            (is_planned && !value.is_unknown()).then(|| value.clone())
+        }
+        _ => Some(value.clone()),
+    })
 }
 
 /// What the fields of the manifest are after an update, in the shape of the attributes. It includes
@@ -196,17 +204,7 @@ pub(super) fn essentials(attributes: &Value) -> Value {
 
 /// The `id`, or else `Kind/namespace/name` as far as these are known and not sensitive.
 pub(super) fn identity(attributes: &Value, hidden: &Marks) -> Option<String> {
-    let text = |path: &[&str]| {
-        let step = |(value, hidden), name: &&str| {
-            Some((Value::attribute(value, name), Marks::member(hidden, name)))
-                .filter(|_| !hidden.here())
-        };
-        path.iter()
-            .try_fold((attributes, hidden), step)
-            .filter(|(_, hidden)| !hidden.here())?
-            .0
-            .as_str()
-    };
+    let text = |path: &[&str]| public_string(attributes, hidden, path);
     let from = |attribute: &str| {
         let parts = [
             text(&[attribute, "kind"]),
@@ -219,6 +217,18 @@ pub(super) fn identity(attributes: &Value, hidden: &Marks) -> Option<String> {
         .map(str::to_owned)
         .or_else(|| from("manifest"))
         .map(|identity| plain_line(&identity))
+}
+
+/// The string at `path` within a value, unless it or a value around it is sensitive.
+fn public_string<'v>(mut value: &'v Value, mut hidden: &Marks, path: &[&str]) -> Option<&'v str> {
+    for name in path {
+        if hidden.here() {
+            return None;
+        }
+        value = value.attribute(name);
+        hidden = hidden.member(name);
+    }
+    if hidden.here() { None } else { value.as_str() }
 }
 
 /// The part of an identity that the address does not repeat. An address in a bundle has the kind
@@ -239,9 +249,10 @@ pub(super) fn beyond_address(identity: String, address: &Address) -> Option<Stri
     if (has(kind) || kind.split_once('.').is_some_and(|(kind, _)| has(kind)))
         && (has(name) || has(rest))
     {
-        return namespace
-            .filter(|_| !has(rest))
-            .map(|namespace| format!("in {namespace}"));
+        if has(rest) {
+            return None;
+        }
+        return namespace.map(|namespace| format!("in {namespace}"));
     }
     Some(identity)
 }

@@ -88,9 +88,11 @@ fn markdown(
         usize::MAX,
         DESTRUCTIVE_BYTES,
     );
-    items.extend(
-        (unlisted > 0).then(|| format!("- **and {unlisted} more deletions or replacements**\n")),
-    );
+    if unlisted > 0 {
+        items.push_str(&format!(
+            "- **and {unlisted} more deletions or replacements**\n"
+        ));
+    }
     let room =
         |blocks: &[String]| COMMENT_BYTES.saturating_sub(blocks.iter().map(String::len).sum());
     let (most_items, most_bytes) = if format.summary {
@@ -253,11 +255,18 @@ fn details(entries: &[PlanEntry], totals: &[String], most_bytes: usize) -> (Stri
         usize::MAX,
         most_bytes.saturating_sub(totals.len()),
     );
-    let mut shown = lines.iter().map(Vec::len).sum::<usize>() - left_out;
-    let complete = lines
-        .iter()
-        .map_while(|entry| shown.checked_sub(entry.len()).map(|rest| shown = rest))
-        .count();
+
+    // Count the entries whose lines have all found room.
+    let mut remaining = lines.iter().map(Vec::len).sum::<usize>() - left_out;
+    let mut complete = 0;
+    for entry in &lines {
+        if entry.len() > remaining {
+            break;
+        }
+        remaining -= entry.len();
+        complete += 1;
+    }
+
     diff.extend([if left_out > 0 { "…\n\n" } else { "" }, &totals]);
     let fence = backticks(&diff, 3);
     let note = if left_out > 0 {
@@ -311,7 +320,8 @@ fn fitting(
     most_lines: usize,
     most_bytes: usize,
 ) -> (String, usize) {
-    let (mut lines, mut text) = (lines.enumerate().peekable(), String::new());
+    let mut lines = lines.enumerate().peekable();
+    let mut text = String::new();
     while let Some((_, line)) =
         lines.next_if(|(index, line)| *index < most_lines && text.len() + line.len() < most_bytes)
     {
@@ -325,10 +335,8 @@ fn code_span(text: &str) -> String {
         &plain_line(&text.replace(char::is_control, " ")),
         CODE_BYTES,
     );
-    let (delimiter, padding) = (
-        backticks(&text, 1),
-        if text.contains('`') { " " } else { "" },
-    );
+    let delimiter = backticks(&text, 1);
+    let padding = if text.contains('`') { " " } else { "" };
     format!("{delimiter}{padding}{text}{padding}{delimiter}")
 }
 

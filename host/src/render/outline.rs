@@ -158,7 +158,8 @@ fn merge_identical(entries: Vec<PlanEntry>, format: PlanFormat) -> Vec<PlanEntry
     let mut sets: HashMap<(Vec<_>, bool), Vec<usize>> = HashMap::new();
     // Any further header reports a move, which the merged entry would lose.
     let can_merge = |entry: &PlanEntry| {
-        entry.sign == Sign::Change && entry.headers.len() == 1 + usize::from(entry.is_import)
+        let usual_headers = if entry.is_import { 2 } else { 1 };
+        entry.sign == Sign::Change && entry.headers.len() == usual_headers
     };
     for (index, entry) in entries
         .iter()
@@ -202,10 +203,8 @@ fn merged(first: &PlanEntry, addresses: Vec<String>, format: PlanFormat) -> Plan
         .then(|| "imported".to_owned())
         .into_iter()
         .collect();
-    let (headers, details) = (
-        vec![format!("{subject} {what}: {}", first.details)],
-        first.details.clone(),
-    );
+    let headers = vec![format!("{subject} {what}: {}", first.details)];
+    let details = first.details.clone();
     let PlanEntry {
         sign, verb, reason, ..
     } = *first;
@@ -237,16 +236,17 @@ fn move_entries(moves: &[&ResourceChange], format: PlanFormat) -> Vec<PlanEntry>
             .or_default()
             .push(change);
     }
-    let (mut entries, mut single) = (Vec::new(), Vec::new());
+    let mut entries = Vec::new();
+    let mut single = Vec::new();
     for (group, changes) in groups {
         // A group has no address in Terraform.
-        match group.filter(|_| changes.len() >= LEAST_FOLDED && format.wording.addresses.is_none())
-        {
-            Some((from, to)) => entries.push(many_moves(
+        let can_fold = changes.len() >= LEAST_FOLDED && format.wording.addresses.is_none();
+        match group {
+            Some((from, to)) if can_fold => entries.push(many_moves(
                 counted(changes.len(), "resource"),
                 format!("{from}.* to {to}.*"),
             )),
-            None => single.extend(changes),
+            _ => single.extend(changes),
         }
     }
     single.sort_by_key(|change| &change.address);
@@ -309,7 +309,8 @@ fn many_moves(subject: String, route: String) -> PlanEntry {
 
 /// The two addresses without the end that they have in common, if they have one.
 fn moved_group(from: &Address, to: &Address) -> Option<(Address, Address)> {
-    let (mut from, mut to) = (from.segments(), to.segments());
+    let mut from = from.segments();
+    let mut to = to.segments();
     let length = to.len();
     while from.len() > 1 && to.len() > 1 && from.last() == to.last() {
         from.pop();

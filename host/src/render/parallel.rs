@@ -9,7 +9,7 @@ const STACK: usize = 8 << 20;
 
 /// Maps the items, in order. If no thread can be started, this one does all the work.
 pub(super) fn map<T: Sync, R: Send>(items: &[T], render: impl Fn(&T) -> R + Sync) -> Vec<R> {
-    let render_all = |items: &[T]| Vec::from_iter(items.iter().map(&render));
+    let render_all = |items: &[T]| items.iter().map(&render).collect::<Vec<_>>();
     if items.len() < LEAST_SHARED {
         return render_all(items);
     }

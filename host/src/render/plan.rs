@@ -240,7 +240,8 @@ pub(super) fn totals(
     values: ValueChanges<'_>,
     format: PlanFormat,
 ) -> Vec<String> {
-    let (wording, paint) = (format.wording, format.view.paint);
+    let wording = format.wording;
+    let paint = format.view.paint;
     let mut lines = values.summary_lines(paint);
     if plan.has_changes() || !values.is_empty() {
         let actions = if plan.invocations.is_empty() {
@@ -259,7 +260,7 @@ pub(super) fn totals(
         ));
     }
     if !values.extra_reads.is_empty() {
-        let reasons = Vec::from_iter(values.extra_reads.iter().map(ToString::to_string));
+        let reasons: Vec<_> = values.extra_reads.iter().map(ToString::to_string).collect();
         lines.push(format!("Refresh: {}.", plain_line(&reasons.join("; "))));
     }
     if values.never_read > 0 {

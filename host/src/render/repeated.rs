@@ -28,16 +28,22 @@ struct ErrorCause<'d> {
 
 /// Adds advice to diagnostics, and replaces each group of repeated errors with its first and a count.
 pub(crate) fn advise_once(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic> {
-    let (mut notes, mut dropped) = (HashMap::new(), HashSet::<usize>::new());
+    let mut notes = HashMap::new();
+    let mut dropped = HashSet::<usize>::new();
     for group in groups(diagnostics, sources) {
-        let errors = Vec::from_iter(group.iter().map(|index| &diagnostics[*index]));
+        let errors: Vec<_> = group.iter().map(|index| &diagnostics[*index]).collect();
         if let Some(note) = note(&errors) {
             notes.insert(group[0], note);
             dropped.extend(&group[1..]);
         }
     }
-    let kept = Vec::from_iter((0..diagnostics.len()).filter(|index| !dropped.contains(index)));
-    let shown = Vec::from_iter(kept.iter().map(|index| diagnostics[*index].clone()));
+    let kept: Vec<_> = (0..diagnostics.len())
+        .filter(|index| !dropped.contains(index))
+        .collect();
+    let shown: Vec<_> = kept
+        .iter()
+        .map(|index| diagnostics[*index].clone())
+        .collect();
     let mut advised = pravo_specification::advise(&shown, sources);
     for (position, index) in kept.iter().enumerate() {
         let Some(note) = notes.get(index) else {
@@ -74,7 +80,7 @@ fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
     let mut groups = HashMap::<ErrorCause<'_>, Vec<usize>>::new();
     for (index, error) in errors().filter(|(_, error)| !error.labels.is_empty()) {
         let spans = error.labels.iter().map(|label| label.span);
-        let places = Vec::from_iter(spans.filter(|span| uses[span] > MOST_IDENTICAL));
+        let places: Vec<_> = spans.filter(|span| uses[span] > MOST_IDENTICAL).collect();
         // The values may differ only if the same code of the user's is at fault.
         let message = message(error, !places.iter().any(is_written));
         groups
@@ -107,7 +113,10 @@ fn message(error: &Diagnostic, with_values: bool) -> String {
         return [front, back].concat();
     }
     // CUE quotes its values, but providers need not.
-    let own = Vec::from_iter(words(&error.path).filter(|_| !error.code.starts_with("cue.")));
+    let mut own = Vec::new();
+    if !error.code.starts_with("cue.") {
+        own.extend(words(&error.path));
+    }
     let text = [front, back].concat();
     let unquoted = text.split('"').step_by(2).flat_map(words);
     unquoted
@@ -133,18 +142,18 @@ fn can_fold(diagnostic: &Diagnostic) -> bool {
 
 /// The line that stands for a group, unless the group is small enough to be shown.
 fn note(errors: &[&Diagnostic]) -> Option<String> {
-    let (first, count) = (errors.first()?, errors.len());
+    let first = errors.first()?;
+    let count = errors.len();
     let is_same_text = errors
         .iter()
         .all(|one| message(one, true) == message(first, true));
     let is_identical = is_same_text && errors.iter().all(|one| one.labels == first.labels);
-    if count
-        <= if is_identical {
-            MOST_IDENTICAL
-        } else {
-            MOST_SIMILAR
-        }
-    {
+    let most_shown = if is_identical {
+        MOST_IDENTICAL
+    } else {
+        MOST_SIMILAR
+    };
+    if count <= most_shown {
         return None;
     }
     let what = if is_same_text {
@@ -152,7 +161,7 @@ fn note(errors: &[&Diagnostic]) -> Option<String> {
     } else {
         "With varying values, this occurs"
     };
-    let paths = Vec::from_iter(errors.iter().map(|one| &one.path));
+    let paths: Vec<_> = errors.iter().map(|one| &one.path).collect();
     Some(if paths.iter().all(|path| **path == first.path) {
         format!("{what} {count} times.")
     } else {

@@ -157,7 +157,9 @@ fn completed(operation: Operation) -> Option<&'static str> {
 /// A duration in whole seconds: `0s`, `1m10s`, `2h0m5s`.
 pub fn seconds(elapsed: Duration) -> String {
     let all = elapsed.as_secs();
-    let (hours, minutes, seconds) = (all / 3600, all / 60 % 60, all % 60);
+    let hours = all / 3600;
+    let minutes = all / 60 % 60;
+    let seconds = all % 60;
     match (hours, minutes) {
         (0, 0) => format!("{seconds}s"),
         (0, _) => format!("{minutes}m{seconds}s"),

@@ -114,7 +114,9 @@ impl<'s> SchemaPage<'s> {
             docs(Kind::Resource),
             path,
         );
-        if let Some(resource) = resource.filter(|_| path.is_empty()) {
+        if let Some(resource) = resource
+            && path.is_empty()
+        {
             self.lifecycle(resource);
         }
         self.replacing = None;
@@ -147,7 +149,9 @@ impl<'s> SchemaPage<'s> {
             schema.docs(Documented::Configuration),
             path,
         );
-        if let Some(function) = schema.functions.get(name).filter(|_| path.is_empty()) {
+        if let Some(function) = schema.functions.get(name)
+            && path.is_empty()
+        {
             self.function(name, function);
         }
     }

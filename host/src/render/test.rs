@@ -27,7 +27,8 @@ impl TestTotals {
                 .filter(|report| report.outcome == outcome)
                 .count()
         };
-        let (passed, failed) = (count(Outcome::Passed), count(Outcome::Failed));
+        let passed = count(Outcome::Passed);
+        let failed = count(Outcome::Failed);
         Self {
             passed,
             failed,

@@ -65,11 +65,9 @@ pub fn plain_line(line: &str) -> String {
 
 /// Formats the name of a member, in quotes unless it is an identifier.
 pub fn label(name: &str) -> String {
-    let mut chars = name.chars();
-    let first = chars
-        .next()
-        .is_some_and(|c| c.is_alphabetic() || c == '_' || c == '$');
-    if first
+    let starts_like_identifier =
+        name.starts_with(|c: char| c.is_alphabetic() || c == '_' || c == '$');
+    if starts_like_identifier
         && name
             .chars()
             .all(|c| c.is_alphanumeric() || matches!(c, '_' | '$'))

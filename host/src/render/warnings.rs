@@ -67,7 +67,7 @@ fn folded(first: &Diagnostic, group: &[ProviderWarning]) -> Diagnostic {
         return first.clone();
     };
     let [summary, detail, _] = text;
-    let mut places = Vec::from_iter(group.iter().map(|remark| remark.place.as_str()));
+    let mut places: Vec<_> = group.iter().map(|remark| remark.place.as_str()).collect();
     places.sort_by_key(|place| (place.len(), *place));
     let unnamed = places.len().saturating_sub(MOST_NAMED);
     places.truncate(MOST_NAMED);

@@ -57,9 +57,9 @@ fn write_chains(
     view: View,
 ) {
     let mut planned: BTreeMap<&Address, Vec<&ResourceChange>> = BTreeMap::new();
-    changes
-        .iter()
-        .for_each(|change| planned.entry(&change.address).or_default().push(change));
+    for change in changes {
+        planned.entry(&change.address).or_default().push(change);
+    }
     let follows = |address: &Address| {
         let all = dependencies
             .get(address)
@@ -111,12 +111,15 @@ fn write_cause(
         for line in deletion.terraform.iter().chain(&deletion.lines) {
             let _ = writeln!(out, "    {line}");
         }
-    } else if let Some(reason) = if gone {
-        Some("its object has been deleted outside of pravo")
     } else {
-        explanation(change.reason)
-    } {
-        let _ = writeln!(out, "    {reason}");
+        let reason = if gone {
+            Some("its object has been deleted outside of pravo")
+        } else {
+            explanation(change.reason)
+        };
+        if let Some(reason) = reason {
+            let _ = writeln!(out, "    {reason}");
+        }
     }
     let (before, after) = differing(change, view);
     if !before.is_null() {

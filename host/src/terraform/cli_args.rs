@@ -24,7 +24,8 @@ pub(crate) fn expand(
     environment: &Environment,
 ) -> Result<(Invocation, Vec<String>), String> {
     let (names, _) = innermost(&invocation.matches);
-    let (own, command) = (variable_of(&names), names.join(" "));
+    let own = variable_of(&names);
+    let command = names.join(" ");
     let is_set = |variable: &&str| {
         environment
             .get(variable)
@@ -45,10 +46,8 @@ pub(crate) fn expand(
     }));
 
     let added = words(&variables, environment).map_err(|error| format!("Error: {error}"))?;
-    let (mut arguments, position) = (
-        invocation.arguments.clone(),
-        after_command(&Invocation::definition(), &invocation.arguments, &names),
-    );
+    let mut arguments = invocation.arguments.clone();
+    let position = after_command(&Invocation::definition(), &invocation.arguments, &names);
     arguments.splice(position..position, added.into_iter().map(OsString::from));
     let expanded = Invocation::parse(Invocation::lenient_definition, arguments)
         .map_err(|error| crate::elsewhere::explain(&error));
@@ -88,28 +87,31 @@ fn is_in_project(invocation: &Invocation, environment: &Environment) -> bool {
 /// The position after the name of the innermost command. The value of a global option may look like
 /// such a name.
 fn after_command(definition: &Command, arguments: &[OsString], names: &[&str]) -> usize {
-    let takes_next = |argument: &OsString| {
-        definition
-            .get_arguments()
-            .filter(|option| option.get_action().takes_values() && !option.is_require_equals_set())
-            .any(|option| {
-                let long = option
-                    .get_long()
-                    .into_iter()
-                    .chain(option.get_all_aliases().unwrap_or_default())
-                    .map(|name| format!("--{name}"));
-                long.chain(option.get_short().map(|letter| format!("-{letter}")))
-                    .any(|spelling| *argument == *spelling)
-            })
-    };
-    let mut positions = (1..)
-        .zip(arguments.iter().zip(arguments.iter().skip(1)))
-        .filter(|(_, (before, _))| !takes_next(before));
-    let found = names
-        .iter()
-        .filter_map(|name| positions.find(|(_, (_, argument))| argument == name))
-        .last();
-    found.map_or(arguments.len(), |(position, _)| position + 1)
+    let mut positions = (1..arguments.len())
+        .filter(|&position| !takes_next_argument(definition, &arguments[position - 1]));
+    let mut end = arguments.len();
+    for name in names {
+        if let Some(position) = positions.find(|&position| arguments[position] == **name) {
+            end = position + 1;
+        }
+    }
+    end
+}
+
+/// Whether `argument` is a global option whose value is the next argument.
+fn takes_next_argument(definition: &Command, argument: &OsString) -> bool {
+    definition
+        .get_arguments()
+        .filter(|option| option.get_action().takes_values() && !option.is_require_equals_set())
+        .any(|option| {
+            let long = option
+                .get_long()
+                .into_iter()
+                .chain(option.get_all_aliases().unwrap_or_default())
+                .map(|name| format!("--{name}"));
+            long.chain(option.get_short().map(|letter| format!("-{letter}")))
+                .any(|spelling| *argument == *spelling)
+        })
 }
 
 #[cfg(test)]

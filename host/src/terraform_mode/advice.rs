@@ -50,7 +50,8 @@ const MAX_WORDS: usize = 5;
 
 /// What a message has in double quotes comes from the user, and stays as it is.
 pub(super) fn rewrite(text: &str, program: &str) -> String {
-    let (mut result, mut is_quoted) = (String::new(), false);
+    let mut result = String::new();
+    let mut is_quoted = false;
     for part in text.split_inclusive('"') {
         if is_quoted {
             result.push_str(part);
@@ -77,10 +78,10 @@ fn rewrite_unquoted(text: &str, program: &str) -> String {
     for part in parts {
         let (clause, rest) = part.split_at(part.find([',', ';', '\n']).unwrap_or(part.len()));
         let starts_word = !result.ends_with(|c: char| c.is_alphanumeric() || "./-".contains(c));
-        match counterpart(clause).filter(|_| starts_word) {
-            Some(command) => result.extend([program, " ", &command]),
-            None if has_command(clause) => result.extend(["pravo ", clause]),
-            None => result.extend(["pravo ", &rewrite_options(clause)]),
+        match counterpart(clause) {
+            Some(command) if starts_word => result.extend([program, " ", &command]),
+            _ if has_command(clause) => result.extend(["pravo ", clause]),
+            _ => result.extend(["pravo ", &rewrite_options(clause)]),
         }
         result.push_str(&rewrite_options(rest));
     }

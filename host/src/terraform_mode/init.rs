@@ -24,7 +24,8 @@ pub(super) struct Init {
 impl Init {
     /// `install` is the command line of `pravo init`.
     pub(super) async fn run(self, startup: &Startup, install: &Invocation) -> Outcome {
-        let (loader, terminal) = (startup.enter()?.base, &startup.terminal);
+        let loader = startup.enter()?.base;
+        let terminal = &startup.terminal;
         let migrates = self.backend == Some(BackendChange::Migrate);
         if migrates && !self.is_approved {
             confirm(
@@ -81,10 +82,14 @@ fn is_unsupported(error: &Diagnostic) -> bool {
 
 /// Tools run `init` before they read a project's outputs, for which the backend is enough.
 fn initialise_for_reading(startup: &Startup, failure: &Failure) -> Done {
-    let warnings = Vec::from_iter(failure.diagnostics.iter().map(|error| Diagnostic {
-        severity: Severity::Warning,
-        ..error.clone()
-    }));
+    let warnings: Vec<_> = failure
+        .diagnostics
+        .iter()
+        .map(|error| Diagnostic {
+            severity: Severity::Warning,
+            ..error.clone()
+        })
+        .collect();
     startup.terminal.report(&warnings, &failure.sources);
     startup.terminal.line(
         "\nOnly the backend has been initialized. pravo can read the state, but cannot plan this code.",

@@ -77,7 +77,8 @@ impl Program {
 
 /// Runs the command line of this process, if the mode is on.
 pub(crate) fn main() -> Option<ExitCode> {
-    let (mut arguments, environment) = (std::env::args_os(), Environment::of_process());
+    let mut arguments = std::env::args_os();
+    let environment = Environment::of_process();
     let program = match Program::named(arguments.next()?.as_ref()) {
         Some(program) => Ok(program),
         None => options::variable(&environment, VARIABLE)
@@ -174,11 +175,14 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
         terragrunt::check(startup)?;
         return crate::run_command(invocation, startup).await;
     }
-    let (status, command) = (context.base.tfstate_status()?, &invocation.cli.command);
+    let status = context.base.tfstate_status()?;
+    let command = &invocation.cli.command;
     // In a synced state, `state rm` resolves a conflict. Taking the lock finds any other problem.
     let is_repair =
         status.is_synced && matches!((&task, command), (StateTask::Run, Command::State(_)));
-    if let Some(problem) = status.problem.filter(|_| !is_repair) {
+    if let Some(problem) = status.problem
+        && !is_repair
+    {
         return Err(problem.into());
     }
     if matches!(command, Command::Apply(_))

@@ -45,7 +45,8 @@ pub(super) struct TerraformOptions {
 
 impl TerraformOptions {
     pub(super) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Self, Failure> {
-        let (mut options, mut arguments) = (Self::default(), arguments.into_iter());
+        let mut options = Self::default();
+        let mut arguments = arguments.into_iter();
         while let Some(argument) = arguments.next() {
             if argument == "--" {
                 break;
@@ -88,10 +89,13 @@ impl TerraformOptions {
     /// Takes the occurrences of an option that have this value. Returns whether the last one is
     /// among them.
     pub(super) fn take_value(&mut self, name: &str, value: &str) -> bool {
-        let last = self.given.iter().rfind(|given| given.0 == name);
-        let is_last = last.is_some_and(|given| given.1 == value);
+        let last = self
+            .given
+            .iter()
+            .rfind(|(given_name, _)| given_name == name);
+        let is_last = last.is_some_and(|(_, given_value)| given_value == value);
         self.given
-            .retain(|given| given.0 != name || given.1 != value);
+            .retain(|(given_name, given_value)| given_name != name || given_value != value);
         is_last
     }
 

@@ -31,7 +31,8 @@ pub(super) async fn ask_for_variables(startup: &mut Startup) -> Result<(), Failu
 }
 
 async fn ask(startup: &Startup, variable: &Variable) -> Option<String> {
-    let (terminal, interrupt) = (&startup.terminal, &startup.interrupt);
+    let terminal = &startup.terminal;
+    let interrupt = &startup.interrupt;
     let bold = |text: &str| terminal.err.paint(Color::Bold, text).into_owned();
     let kind = if variable.ephemeral {
         " (ephemeral)"

@@ -23,18 +23,19 @@ pub(super) enum Refresh {
 impl Refresh {
     pub(super) async fn run(self, startup: &Startup) -> Outcome {
         if self != Self::Record {
-            match (self, step(startup, &["drift"]).await?) {
-                (Self::Detect, done) | (_, done @ Done::Failed) => return Ok(done),
-                (Self::Show, _) => return Ok(Done::Success),
-                _ => {
-                    confirm(
-                        startup,
-                        "Do you want to update the state and its outputs?",
-                        "-auto-approve",
-                    )
-                    .await?
-                }
+            let done = step(startup, &["drift"]).await?;
+            if self == Self::Detect || done == Done::Failed {
+                return Ok(done);
             }
+            if self == Self::Show {
+                return Ok(Done::Success);
+            }
+            confirm(
+                startup,
+                "Do you want to update the state and its outputs?",
+                "-auto-approve",
+            )
+            .await?;
         }
         match step(startup, &["drift", "--accept"]).await? {
             Done::Failed => Ok(Done::Failed),

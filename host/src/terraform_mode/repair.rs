@@ -14,7 +14,8 @@ pub(super) struct Taint {
 
 impl Taint {
     pub(super) async fn run(self, context: &CommandContext) -> Outcome {
-        let (loader, text) = (&context.base, self.address.as_str());
+        let loader = &context.base;
+        let text = self.address.as_str();
         let mut address = addresses::parse(text).map_err(|error| refusal(error, ""))?;
         if addresses::depends_on_root(text)
             && let Some(meaning) = loader.resolve_addresses(&[text], None)?.remove(text)
@@ -51,7 +52,8 @@ impl Unlock {
             confirm(startup, "Do you really want to force-unlock?", "-force").await?;
         }
         let loader = startup.enter()?.base;
-        let (state, is_synced) = (loader.open_state()?.into_store(), loader.syncs_tfstate()?);
+        let state = loader.open_state()?.into_store();
+        let is_synced = loader.syncs_tfstate()?;
         let status = state.lock_status()?;
         let is_own = match &status {
             Some(status) if status.holder.origin.run == self.id => Some(true),

@@ -182,7 +182,9 @@ impl TestPrinter<'_> {
     }
 
     fn report(&mut self, report: &TestReport) {
-        let (path, name, status) = (&report.file, &report.name, TestStatus::of(report));
+        let path = &report.file;
+        let name = &report.name;
+        let status = TestStatus::of(report);
         if self
             .file
             .as_ref()
@@ -207,7 +209,8 @@ impl TestPrinter<'_> {
                 json!({"@testfile": path, "@testrun": name, "test_run": run}),
             );
         }
-        for (_, plan) in report.plans.iter().filter(|_| !self.is_json) {
+
+        if !self.is_json {
             let format = PlanFormat {
                 wording: self.terminal.wording,
                 ..PlanFormat::new(View {
@@ -215,9 +218,11 @@ impl TestPrinter<'_> {
                     show_sensitive: false,
                 })
             };
-            let values = ValueChanges::of(plan.inner());
-            self.terminal
-                .print(&changes_text(plan.document(), values, format));
+            for (_, plan) in &report.plans {
+                let values = ValueChanges::of(plan.inner());
+                self.terminal
+                    .print(&changes_text(plan.document(), values, format));
+            }
         }
         for failure in &report.failures {
             for error in &failure.errors {

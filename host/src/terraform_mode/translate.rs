@@ -74,7 +74,7 @@ pub(super) fn request(
         .collect::<Result<Vec<_>, _>>()
         .map_err(|_| refusal("an argument is not UTF-8", ""))?;
     let names = take_command(&mut arguments);
-    let command = Vec::from_iter(names.iter().map(String::as_str));
+    let command: Vec<_> = names.iter().map(String::as_str).collect();
     let added = cli_args::words(
         &[&cli_args::variable_of(&command), cli_args::GENERAL],
         environment,
@@ -124,7 +124,7 @@ pub(super) fn request(
 /// Takes the name of the command, and that of its subcommand.
 fn take_command(arguments: &mut Vec<String>) -> Vec<String> {
     let mut words = arguments.extract_if(.., |argument| !argument.starts_with('-'));
-    let mut names = Vec::from_iter(words.next());
+    let mut names: Vec<String> = words.next().into_iter().collect();
     if names == ["state"] || names == ["workspace"] || names == ["providers"] {
         names.extend(words.next());
     }

@@ -49,7 +49,10 @@ impl Validate {
             loader.validate(false).await?
         };
         // Once it is merged, such code stops the colleagues who share the state.
-        let mut refused = Vec::from_iter(found.iter_mut().filter(|one| one.code == INCOMPATIBLE));
+        let mut refused: Vec<_> = found
+            .iter_mut()
+            .filter(|one| one.code == INCOMPATIBLE)
+            .collect();
         if refused.iter().any(|one| one.detail == ONLY_IN_A_ROOT) && !loader.is_known_root()? {
             refused.retain(|one| one.detail != ONLY_IN_A_ROOT);
         }
@@ -75,7 +78,7 @@ fn print_json(startup: &Startup, checked: ValidationResult) -> Outcome {
         "valid": is_valid,
         "error_count": errors,
         "warning_count": diagnostics.len() - errors,
-        "diagnostics": Vec::from_iter(described),
+        "diagnostics": described.collect::<Vec<_>>(),
     }));
     Ok(if is_valid {
         Done::Success

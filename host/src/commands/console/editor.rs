@@ -36,7 +36,10 @@ impl<'w> LineEditor<'w> {
                 .build(),
         )
         .ok()?;
-        editor.set_helper(Some(NameCompleter(workspace, languages)));
+        editor.set_helper(Some(NameCompleter {
+            workspace,
+            languages,
+        }));
         let history = root.join(".pravo/console-history");
         // The console also works without a history, for example in a read-only root.
         let _ = editor.load_history(&history);
@@ -56,7 +59,10 @@ impl<'w> LineEditor<'w> {
 }
 
 /// The names that an expression can use.
-struct NameCompleter<'w>(&'w Workspace, Languages);
+struct NameCompleter<'w> {
+    workspace: &'w Workspace,
+    languages: Languages,
+}
 
 /// The import paths of the packages that an expression can use without an import.
 fn package_paths() -> impl Iterator<Item = &'static str> {
@@ -69,7 +75,7 @@ fn package_name(path: &str) -> &str {
 
 impl NameCompleter<'_> {
     fn top_level_names(&self) -> Vec<String> {
-        self.0
+        self.workspace
             .root()
             .field_names()
             .into_iter()
@@ -79,7 +85,7 @@ impl NameCompleter<'_> {
 
     /// The fields of a value, or the functions of a standard package.
     fn member_names(&self, operand: &str) -> Vec<String> {
-        match tokio::runtime::Handle::current().block_on(self.0.evaluate(operand)) {
+        match tokio::runtime::Handle::current().block_on(self.workspace.evaluate(operand)) {
             // The names of a sensitive value's fields are part of the secret.
             Ok(found) if found.sensitive.contains(&pravo_model::Path::root()) => Vec::new(),
             Ok(found) => match &found.value {
@@ -112,38 +118,43 @@ impl rustyline::completion::Completer for NameCompleter<'_> {
         _: &rustyline::Context<'_>,
     ) -> rustyline::Result<(usize, Vec<String>)> {
         let reference = reference_before(line.get(..position).unwrap_or_default());
-        let (operand, begun) = reference
-            .rsplit_once('.')
-            .map_or((None, reference), |(operand, begun)| (Some(operand), begun));
-        let mut names = hcl::names(self.0, operand);
-        if self.1 != Languages::Hcl {
+        let (operand, prefix) = match reference.rsplit_once('.') {
+            Some((operand, prefix)) => (Some(operand), prefix),
+            None => (None, reference),
+        };
+
+        let mut names = hcl::names(self.workspace, operand);
+        if self.languages != Languages::Hcl {
             names.extend(operand.map_or_else(
                 || self.top_level_names(),
                 |operand| self.member_names(operand),
             ));
         }
-        names.retain(|name| name.starts_with(begun));
+        names.retain(|name| name.starts_with(prefix));
         names.sort();
         names.dedup();
-        Ok((position - begun.len(), names))
+        Ok((position - prefix.len(), names))
     }
 }
 
 /// The reference at the end of a string, such as `servers["a"].na`.
 fn reference_before(text: &str) -> &str {
+    // The text is scanned backwards. Any character can occur between brackets.
     let mut depth = 0_usize;
-    let is_outside = |c: char| {
-        let outside =
-            depth == 0 && !c.is_alphanumeric() && !matches!(c, '_' | '$' | '#' | '.' | ']');
-        depth = (depth + usize::from(c == ']')).saturating_sub(usize::from(c == '['));
-        outside
-    };
-    text.rsplit(is_outside).next().unwrap_or_default()
+    for (index, c) in text.char_indices().rev() {
+        match c {
+            ']' => depth += 1,
+            '[' if depth > 0 => depth -= 1,
+            _ if depth > 0 || c.is_alphanumeric() || matches!(c, '_' | '$' | '#' | '.') => {}
+            _ => return &text[index + c.len_utf8()..],
+        }
+    }
+    text
 }
 
 impl Validator for NameCompleter<'_> {
     fn validate(&self, context: &mut ValidationContext<'_>) -> rustyline::Result<ValidationResult> {
-        Ok(if self.1.is_unfinished(context.input()) {
+        Ok(if self.languages.is_unfinished(context.input()) {
             ValidationResult::Incomplete
         } else {
             ValidationResult::Valid(None)

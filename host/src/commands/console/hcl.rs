@@ -52,8 +52,13 @@ pub(super) fn names(workspace: &Workspace, operand: Option<&str>) -> Vec<String>
         .map(|operand| format!("{operand}."))
         .unwrap_or_default();
     let next = |name: String| Some(name.strip_prefix(&start)?.split('.').next()?.to_owned());
-    let names = Vec::from_iter(declared.filter_map(next));
-    let Some(operand) = operand.filter(|_| names.is_empty()) else {
+    let names: Vec<_> = declared.filter_map(next).collect();
+    if !names.is_empty() {
+        return names;
+    }
+
+    // Nothing is declared below the operand, so complete the attributes of its value.
+    let Some(operand) = operand else {
         return names;
     };
     match tokio::runtime::Handle::current().block_on(workspace.evaluate_hcl(operand)) {

@@ -97,7 +97,8 @@ fn skip_character(text: &str) -> &str {
 
 /// Reads the next entry from a pipe. Returns `None` at the end of the input.
 pub(super) async fn read_piped(context: &CommandContext, languages: Languages) -> Option<String> {
-    let (mut entry, mut nesting) = (String::new(), OpenDelimiters::default());
+    let mut entry = String::new();
+    let mut nesting = OpenDelimiters::default();
     while let Some(line) = context.terminal.ask("", &context.interrupt).await {
         entry.push_str(&line);
         if !nesting.continues_after(&line)

@@ -111,7 +111,8 @@ pub(crate) async fn run_like_terraform(context: &CommandContext) -> Outcome {
 impl ConsoleSession<'_> {
     /// Prints the result or the errors of each entry.
     async fn read_eval_print(&self) -> Outcome {
-        let (context, is_typed) = (self.context, std::io::stdin().is_terminal());
+        let context = self.context;
+        let is_typed = std::io::stdin().is_terminal();
         let mut editor = is_typed
             .then(|| LineEditor::new(&self.workspace, self.languages, context.directory()))
             .flatten();

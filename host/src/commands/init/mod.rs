@@ -70,25 +70,23 @@ pub struct Init {
 }
 
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
-    let (terminal, mut loader) = (&context.terminal, context.loader(&arguments.evaluation));
+    let terminal = &context.terminal;
+    let mut loader = context.loader(&arguments.evaluation);
     if arguments.without_state || arguments.for_validation {
         loader = loader.without_state();
     }
     let loader = &loader;
     let mut options = InitOptions::default();
-    (options.upgrade, options.upgraded) = (
-        arguments.upgrade && arguments.providers.is_empty(),
-        arguments.providers.clone(),
-    );
-    (options.provider_dirs, options.platforms) =
-        (arguments.provider_dirs.clone(), arguments.platforms.clone());
-    (options.prune, options.check) = (arguments.prune, arguments.check);
+    options.upgrade = arguments.upgrade && arguments.providers.is_empty();
+    options.upgraded = arguments.providers.clone();
+    options.provider_dirs = arguments.provider_dirs.clone();
+    options.platforms = arguments.platforms.clone();
+    options.prune = arguments.prune;
+    options.check = arguments.check;
     options.keeps_terraform_lock = arguments.keep_terraform_lock;
     let mut installation = resolve(context, loader, arguments, &options).await?;
-    let (before, lock) = (
-        installation.previous.clone().unwrap_or_default(),
-        installation.approved.lock(),
-    );
+    let before = installation.previous.clone().unwrap_or_default();
+    let lock = installation.approved.lock();
     if arguments.check && !before.covers(&lock) {
         return Err(report::outdated(installation.previous.as_ref(), &lock));
     }
@@ -114,10 +112,11 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         return Ok(Done::Failed);
     }
     installation.fill_cache(loader).await?;
-    if arguments.check
-        && let lines @ [_, ..] = &*connections::unapproved(loader, &lock).await
-    {
-        return Err(report::needs_init(report::OUTDATED, lines));
+    if arguments.check {
+        let unapproved = connections::unapproved(loader, &lock).await;
+        if !unapproved.is_empty() {
+            return Err(report::needs_init(report::OUTDATED, &unapproved));
+        }
     }
     let has_new_providers = !arguments.check && installation.write_lock(loader)?;
     let proposals = inputs::propose(loader, &installation.approved);
@@ -158,14 +157,14 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         };
         terminal.note(&format!("{heading}\n  {}", unused.join("\n  ")));
     }
+    let has_changed = has_new_providers || has_new_inputs || has_new_connections;
     terminal.line(
-        match (
-            !installation.has_imports && lock == LockFile::default(),
-            has_new_providers || has_new_inputs || has_new_connections,
-        ) {
-            (true, _) => "The specification imports no providers.",
-            (false, true) => "\npravo.lock was written. Keep it in version control.",
-            (false, false) => "\npravo.lock is up to date.",
+        if !installation.has_imports && lock == LockFile::default() {
+            "The specification imports no providers."
+        } else if has_changed {
+            "\npravo.lock was written. Keep it in version control."
+        } else {
+            "\npravo.lock is up to date."
         },
     );
     Ok(Done::Success)
@@ -319,7 +318,8 @@ pub(crate) async fn approve_connections(
     data: connections::Data,
     without_asking: bool,
 ) -> Result<bool, Failure> {
-    let (mut lock, mut has_changed) = (lock.clone(), false);
+    let mut lock = lock.clone();
+    let mut has_changed = false;
     for _ in 0..MAX_ROUNDS {
         let Some(connections) = Connections::propose_with(loader, &lock, data).await? else {
             break;

@@ -11,49 +11,60 @@ const MAX_NAMES: usize = 200;
 
 /// Describes each module, and the version that it had before.
 pub(super) fn describe(lock: &LockFile, before: &LockFile) -> String {
-    let of_cue = |(name, LockedModule { version, digest }): (&String, &LockedModule)| {
-        let was = before
-            .modules()
-            .get(name)
-            .filter(|was| was.version != *version)
-            .map(|was| format!("  was {}\n", was.version));
-        format!(
-            "{} {version} (module {:.12})\n{}",
-            name.split('@').next().unwrap_or(name),
-            digest.hex(),
-            was.unwrap_or_default()
-        )
-    };
     let previous = by_call(before);
-    let of_terraform = |pin: &LockedTree| {
-        let replaced = pin
-            .calls
-            .iter()
-            .filter_map(|call| previous.get(call.as_str()))
-            .filter(|was| was.hash != pin.hash || !was.is_release_of(pin));
-        let line = |was: &&LockedTree| {
+    let of_cue = lock
+        .modules()
+        .iter()
+        .map(|(name, module)| describe_cue_module(name, module, before));
+    let of_terraform = lock
+        .terraform_modules()
+        .iter()
+        .map(|pin| describe_terraform_module(pin, &previous));
+    of_cue.chain(of_terraform).collect()
+}
+
+/// Describes a CUE module, and its version in the `before` lock file if that differs.
+fn describe_cue_module(name: &str, module: &LockedModule, before: &LockFile) -> String {
+    let LockedModule { version, digest } = module;
+    let was = before
+        .modules()
+        .get(name)
+        .filter(|was| was.version != *version)
+        .map(|was| format!("  was {}\n", was.version));
+    format!(
+        "{} {version} (module {:.12})\n{}",
+        name.split('@').next().unwrap_or(name),
+        digest.hex(),
+        was.unwrap_or_default()
+    )
+}
+
+/// Describes a Terraform module with its calls, and the releases that it replaces. `previous` has
+/// the module that was locked for each call.
+fn describe_terraform_module(pin: &LockedTree, previous: &BTreeMap<&str, &LockedTree>) -> String {
+    let mut replaced = BTreeSet::new();
+    for was in pin
+        .calls
+        .iter()
+        .filter_map(|call| previous.get(call.as_str()))
+    {
+        if was.hash != pin.hash || !was.is_release_of(pin) {
             let remark = if was.is_release_of(pin) {
                 ", whose files have changed since"
             } else {
                 ""
             };
-            format!("  was {}{remark}\n", describe_release(was))
-        };
-        let calls = one_line(
-            &Vec::from_iter(pin.calls.iter().map(String::as_str)).join(", "),
-            MAX_NAMES,
-        );
-        format!(
-            "{}\n  called as {calls}\n{}",
-            describe_release(pin),
-            String::from_iter(replaced.map(line).collect::<BTreeSet<_>>())
-        )
-    };
-    lock.modules()
-        .iter()
-        .map(of_cue)
-        .chain(lock.terraform_modules().iter().map(of_terraform))
-        .collect()
+            replaced.insert(format!("  was {}{remark}\n", describe_release(was)));
+        }
+    }
+
+    let calls: Vec<&str> = pin.calls.iter().map(String::as_str).collect();
+    let calls = one_line(&calls.join(", "), MAX_NAMES);
+    format!(
+        "{}\n  called as {calls}\n{}",
+        describe_release(pin),
+        replaced.into_iter().collect::<String>()
+    )
 }
 
 /// A line for each module whose entry would change.

@@ -39,7 +39,8 @@ pub(super) fn describe(installation: &Installation) -> Option<String> {
 
 /// How the approvals in two lock files differ.
 pub(super) fn changes(before: &LockFile, wanted: &LockFile) -> BTreeSet<String> {
-    let (before, wanted) = (before.commands(), wanted.commands());
+    let before = before.commands();
+    let wanted = wanted.commands();
     let grants =
         (before.allow != wanted.allow).then(|| format!("the $allow of {LOCAL_EXEC} has changed"));
     before

@@ -118,17 +118,16 @@ fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
     );
     lines.extend_from_slice(&provider.notes);
     let needs = needs(provider, before);
-    let line = |need: ProviderNeed| {
-        format!(
+    for need in signer(provider, before).into_iter().chain(needs) {
+        lines.push(format!(
             "{need} ({})",
             if need.is_approved {
                 "approved"
             } else {
                 "not approved yet"
             }
-        )
-    };
-    lines.extend(signer(provider, before).into_iter().chain(needs).map(line));
+        ));
+    }
     let kept = provider.renewed_hosts.net.iter();
     lines.extend(kept.map(|host| format!("keeps the approved host {host}")));
     lines.extend(root_access(provider));
@@ -163,7 +162,11 @@ fn declined(provider: &ResolvedProvider) -> Option<String> {
         .locked
         .needs
         .beyond(&provider.asked);
-    let declined = Vec::from_iter(declined.iter().map(|need| need.summary())).join(", ");
+    let declined = declined
+        .iter()
+        .map(|need| need.summary())
+        .collect::<Vec<_>>()
+        .join(", ");
     (!declined.is_empty()).then(|| format!("does not get what $allow replaces: {declined}"))
 }
 
@@ -356,12 +359,11 @@ pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
 /// A line for each entry and approval that the code does not ask for. `unchanged` is the lock file if
 /// it is only checked, and so keeps its modules and provisioners too.
 pub(super) fn unused(resolution: &Resolution, unchanged: Option<&LockFile>) -> Vec<String> {
-    let mut lines = Vec::from_iter(
-        resolution
-            .unused
-            .iter()
-            .map(|name| format!("{} is not used", name.escape_debug())),
-    );
+    let mut lines: Vec<_> = resolution
+        .unused
+        .iter()
+        .map(|name| format!("{} is not used", name.escape_debug()))
+        .collect();
     for provider in &resolution.providers {
         lines.extend(
             provider
@@ -451,10 +453,10 @@ fn needs_approval(new: &Grants) -> String {
 }
 
 fn gateway_change(before: &LockedBinary, after: &LockedBinary) -> Option<String> {
-    let is = after
-        .gateway
-        .as_ref()
-        .filter(|_| before.gateway != after.gateway)?;
+    if before.gateway == after.gateway {
+        return None;
+    }
+    let is = after.gateway.as_ref()?;
     let Some(was) = &before.gateway else {
         return Some("is not approved behind the gateway".to_owned());
     };

@@ -27,7 +27,8 @@ pub(crate) struct New {
 }
 
 pub(super) fn run(startup: &Startup, New { path, template }: &New) -> Outcome {
-    let (template, terminal) = (Template::named(*template), &startup.terminal);
+    let template = Template::named(*template);
+    let terminal = &startup.terminal;
     create_directory(path)?;
     check_empty(path)?;
     create(&path.join(".gitignore"), &template.gitignore())?;

@@ -41,21 +41,19 @@ pub(super) fn run(
 }
 
 pub(super) fn update_sdk(context: &CommandContext, directory: &Path, force: bool) -> Outcome {
-    context
-        .terminal
-        .line(&match build::open(context, directory)?
-            .update_sdk(force)
-            .map_err(Failure::of)?
-        {
-            SdkUpdate::NotNeeded => "This project needs no copy of the SDK: every build uses the \
+    let update = build::open(context, directory)?
+        .update_sdk(force)
+        .map_err(Failure::of)?;
+    context.terminal.line(&match update {
+        SdkUpdate::NotNeeded => "This project needs no copy of the SDK: every build uses the \
                                      one in pravo."
-                .to_owned(),
-            SdkUpdate::Unchanged => "pravo-sdk/ is up to date.".to_owned(),
-            SdkUpdate::Created => "Copied the SDK to pravo-sdk/. Make sure that the project \
+            .to_owned(),
+        SdkUpdate::Unchanged => "pravo-sdk/ is up to date.".to_owned(),
+        SdkUpdate::Created => "Copied the SDK to pravo-sdk/. Make sure that the project \
                                    depends on it, as one from pravo provider new does."
-                .to_owned(),
-            SdkUpdate::Updated(1) => "Updated 1 file in pravo-sdk/.".to_owned(),
-            SdkUpdate::Updated(files) => format!("Updated {files} files in pravo-sdk/."),
-        });
+            .to_owned(),
+        SdkUpdate::Updated(1) => "Updated 1 file in pravo-sdk/.".to_owned(),
+        SdkUpdate::Updated(files) => format!("Updated {files} files in pravo-sdk/."),
+    });
     Ok(Done::Success)
 }

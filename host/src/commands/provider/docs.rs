@@ -24,16 +24,17 @@ pub(super) async fn run(
     topic: Option<&str>,
     markup: Markup,
 ) -> Outcome {
-    let (title, schema, provider) = open(context, name).await?;
+    let OpenedProvider {
+        title,
+        schema,
+        provider,
+    } = open(context, name).await?;
     let mut page = SchemaPage::new(&schema, markup);
-    match topic
-        .map(|topic| topic.split('.').collect::<Vec<_>>())
-        .as_deref()
-    {
+    let steps: Option<Vec<&str>> = topic.map(|topic| topic.split('.').collect());
+    match steps.as_deref() {
         Some([type_name, path @ ..]) => {
-            if let Some(resource) = schema
-                .get(Kind::Resource, type_name)
-                .filter(|_| path.is_empty())
+            if let Some(resource) = schema.get(Kind::Resource, type_name)
+                && path.is_empty()
             {
                 page.replacing =
                     probe_replacing_arguments(&*provider, type_name, &resource.block).await;
@@ -51,23 +52,29 @@ pub(super) async fn run(
     Ok(Done::Success)
 }
 
-/// Returns a provider's name, its schema, and an instance that does not use the root's
-/// configuration.
-async fn open(
-    context: &CommandContext,
-    name: &str,
-) -> Result<(String, Arc<ProviderSchema>, Arc<dyn Provider>), Failure> {
-    if let Some((package, providers, allow)) = inspect::binary(context, name)? {
+/// A provider whose documentation is shown.
+struct OpenedProvider {
+    /// The short name of its package.
+    title: String,
+    schema: Arc<ProviderSchema>,
+    /// An instance that does not use the root's configuration.
+    provider: Arc<dyn Provider>,
+}
+
+/// Starts the provider that `name` refers to: one of the root's binaries, or a component.
+async fn open(context: &CommandContext, name: &str) -> Result<OpenedProvider, Failure> {
+    if let Some(binary) = inspect::binary(context, name)? {
         let binding = ProviderBinding {
-            package: package.to_string(),
-            allow: allow.canonical(),
+            package: binary.package.to_string(),
+            allow: binary.allow.canonical(),
         };
-        return Ok((
-            package.short(),
-            providers.schema(&binding.package)?,
-            providers.shared().start(&binding).await?,
-        ));
+        return Ok(OpenedProvider {
+            title: binary.package.short(),
+            schema: binary.providers.schema(&binding.package)?,
+            provider: binary.providers.shared().start(&binding).await?,
+        });
     }
+
     let (manifest, provider) = inspect::start(context, name, &inspect::component(context, name)?)?;
     let schema = provider.schema().await?;
     // A component can plan only once it is configured. It has no grants here, so this may fail, and
@@ -75,7 +82,11 @@ async fn open(
     _ = provider
         .configure(&object(&schema.provider, |_| Value::Null, &Value::Null))
         .await;
-    Ok((manifest.package.short(), schema, provider))
+    Ok(OpenedProvider {
+        title: manifest.package.short(),
+        schema,
+        provider,
+    })
 }
 
 /// Finds the arguments that force a replacement. Most schemas do not include this, so the provider
@@ -87,11 +98,9 @@ async fn probe_replacing_arguments(
     block: &Block,
 ) -> Option<BTreeSet<Name>> {
     let id = Value::String("id".to_owned());
-    let (prior, config, proposed) = (
-        object(block, sample, &id),
-        object(block, |_| Value::Unknown, &Value::Null),
-        object(block, |_| Value::Unknown, &id),
-    );
+    let prior = object(block, sample, &id);
+    let config = object(block, |_| Value::Unknown, &Value::Null);
+    let proposed = object(block, |_| Value::Unknown, &id);
     let requests = [PlanRequest {
         prior,
         config,
@@ -103,9 +112,10 @@ async fn probe_replacing_arguments(
         .ok()?
         .ok()?
         .pop()?;
-    let planned = reply
-        .value
-        .filter(|_| !reply.diagnostics.iter().any(|diagnostic| diagnostic.error))?;
+    if reply.diagnostics.iter().any(|diagnostic| diagnostic.error) {
+        return None;
+    }
+    let planned = reply.value?;
     let names = planned
         .requires_replace
         .into_iter()

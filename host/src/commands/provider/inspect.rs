@@ -26,7 +26,10 @@ pub(super) async fn run(
     json: bool,
     cue: bool,
 ) -> Outcome {
-    if let Some((package, providers, _)) = binary(context, provider)? {
+    if let Some(BinaryProvider {
+        package, providers, ..
+    }) = binary(context, provider)?
+    {
         let schema = providers.schema(&package.to_string())?;
         context.terminal.print(&match (json, cue) {
             (true, _) => format!(
@@ -96,15 +99,27 @@ fn package(name: &str) -> Option<Package> {
     name.parse().or_else(|_| Package::from_short(name)).ok()
 }
 
-/// If the name refers to one of the root's binary providers, returns its package, the root's
-/// providers, and an `$allow` with which it may start.
+/// A Terraform provider of the root, with what is needed to start it.
+pub(super) struct BinaryProvider {
+    pub(super) package: Package,
+    /// The root's providers, including this one.
+    pub(super) providers: ProviderSet,
+    /// An `$allow` with which the provider may start.
+    pub(super) allow: InstanceAllow,
+}
+
+/// Looks up one of the root's binary providers by name. `None` if the name refers to anything else.
 pub(super) fn binary(
     context: &CommandContext,
     name: &str,
-) -> Result<Option<(Package, ProviderSet, InstanceAllow)>, Failure> {
-    let Some(package) = package(name).filter(|_| !context.directory().join(name).is_file()) else {
+) -> Result<Option<BinaryProvider>, Failure> {
+    let Some(package) = package(name) else {
         return Ok(None);
     };
+    // A file with this name takes precedence over the package.
+    if context.directory().join(name).is_file() {
+        return Ok(None);
+    }
     let installed = inventory(&context.base)?
         .binary(&package)
         .map_err(|error| registry_failure(&error))?;
@@ -125,11 +140,12 @@ pub(super) fn binary(
         package: package.to_string(),
         ..Requirement::default()
     });
-    Ok(Some((
+    let providers = ProviderSet::load(&context.base, wanted.into_iter().collect())?;
+    Ok(Some(BinaryProvider {
         package,
-        ProviderSet::load(&context.base, wanted.into_iter().collect())?,
+        providers,
         allow,
-    )))
+    }))
 }
 
 /// Returns the bytes of a component, which may be a file, an address in a registry, a package in the

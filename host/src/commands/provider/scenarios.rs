@@ -303,10 +303,8 @@ impl<'a> Scenario<'a> {
 
     /// Forgets an object, imports it again, and checks that it then matches its configuration.
     fn import(&mut self, stage: &Path) -> Result<(), Failure> {
-        let (address, file) = (
-            stage.file_name().unwrap_or_default().to_string_lossy(),
-            stage.join("id"),
-        );
+        let address = stage.file_name().unwrap_or_default().to_string_lossy();
+        let file = stage.join("id");
         let field = pravo_files::read_text(&file, 4096)
             .map_err(|error| Failure::file("read", &file, &error))?;
         let fork = self.fork()?;
@@ -543,14 +541,17 @@ fn copy_tree(from: &Path, to: &Path, skipped: &[&str]) -> io::Result<()> {
     fs::create_dir_all(to)?;
     for entry in fs::read_dir(from)? {
         let entry = entry?;
-        match entry.file_name() {
-            name if skipped
-                .iter()
-                .any(|own| name.to_string_lossy().starts_with(own)) => {}
-            name if entry.file_type()?.is_dir() => {
-                copy_tree(&entry.path(), &to.join(name), skipped)?
-            }
-            name => drop(fs::copy(entry.path(), to.join(name))?),
+        let name = entry.file_name();
+        if skipped
+            .iter()
+            .any(|prefix| name.to_string_lossy().starts_with(prefix))
+        {
+            continue;
+        }
+        if entry.file_type()?.is_dir() {
+            copy_tree(&entry.path(), &to.join(name), skipped)?;
+        } else {
+            fs::copy(entry.path(), to.join(name))?;
         }
     }
     Ok(())

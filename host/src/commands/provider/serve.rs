@@ -130,7 +130,8 @@ async fn confirm(
     installation: &ServedInstallation,
     approve: bool,
 ) -> bool {
-    let (terminal, before) = (&context.terminal, &installation.previous);
+    let terminal = &context.terminal;
+    let before = &installation.previous;
     let (shown, state) = if approve {
         (&installation.approved, "approved")
     } else {
@@ -156,14 +157,14 @@ async fn confirm(
 }
 
 fn summary(installation: &ServedInstallation, installed: &Installed) -> String {
-    let (package, mirror) = (installation.package(), installed.mirror.display());
+    let package = installation.package();
+    let mirror = installed.mirror.display();
     let init = installed.init_command;
-    let mut lines = Vec::from_iter(
-        installed
-            .unsupported
-            .iter()
-            .map(|one| format!("  cannot serve {}, because {}", one.type_name, one.reason)),
-    );
+    let mut lines: Vec<_> = installed
+        .unsupported
+        .iter()
+        .map(|one| format!("  cannot serve {}, because {}", one.type_name, one.reason))
+        .collect();
     lines.push(format!("\n{} is installed in {mirror}.", package.short()));
     lines.extend_from_slice(&installed.notes);
     if installed.has_new_lock {

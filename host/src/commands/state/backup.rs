@@ -20,12 +20,10 @@ pub(super) fn backup(
     options: BackupOptions,
     file: &Path,
 ) -> Outcome {
-    let (
-        Backup {
-            bytes, last, gap, ..
-        },
-        state,
-    ) = (root.backup(options)?, root.store());
+    let Backup {
+        bytes, last, gap, ..
+    } = root.backup(options)?;
+    let state = root.store();
     let written = match u64::try_from(bytes.len()) {
         Ok(..=MAX_BYTES) => pravo_files::create_new_private(file, &bytes),
         _ => Err(std::io::ErrorKind::FileTooLarge.into()),

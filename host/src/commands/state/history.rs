@@ -37,10 +37,8 @@ impl LoggedTransaction {
         if record.ended.is_none() {
             count_written_records(view, &mut record)?;
         }
-        let (before, id) = (
-            TransactionId(record.id.saturating_sub(1)),
-            TransactionId(record.id),
-        );
+        let before = TransactionId(record.id.saturating_sub(1));
+        let id = TransactionId(record.id);
         let written = view
             .history(before, id)?
             .into_iter()
@@ -173,10 +171,8 @@ fn count_written_records(
     view: &dyn StateView,
     transaction: &mut TransactionRecord,
 ) -> Result<(), Failure> {
-    let (before, id) = (
-        TransactionId(transaction.id.saturating_sub(1)),
-        TransactionId(transaction.id),
-    );
+    let before = TransactionId(transaction.id.saturating_sub(1));
+    let id = TransactionId(transaction.id);
     let written: BTreeSet<Address> = view
         .history(before, id)?
         .into_iter()
@@ -214,7 +210,8 @@ pub(super) fn diff(
             format!("transaction {from} is later than {to}: name the earlier one first"),
         ));
     }
-    let (from, to) = (existing(view, from)?, existing(view, to)?);
+    let from = existing(view, from)?;
+    let to = existing(view, to)?;
     let moved: BTreeMap<Address, Address> = view
         .moves(from, to)?
         .into_iter()
@@ -267,7 +264,8 @@ fn diff_text(
             .and_then(|record| record.object.as_ref())
             .map_or(Value::Null, attributes)
     };
-    let (old, new) = (object(before), object(after));
+    let old = object(before);
+    let new = object(after);
     if what == "was changed" && old == new {
         return String::new();
     }

@@ -54,10 +54,12 @@ fn age(text: &str) -> Result<Duration, String> {
 
 pub(super) fn run(context: &CommandContext, state: &RootState, arguments: &Arguments) -> Outcome {
     let mut request = Prune::default();
-    (request.before, request.older_than, request.dry_run) =
-        (arguments.before, arguments.older_than, arguments.dry_run);
+    request.before = arguments.before;
+    request.older_than = arguments.older_than;
+    request.dry_run = arguments.dry_run;
     request.secret = arguments.purge.as_deref().map(read_secret).transpose()?;
-    let (pruned, location) = (state.prune(&mut request)?, &state.settings().location);
+    let pruned = state.prune(&mut request)?;
+    let location = &state.settings().location;
     context
         .terminal
         .line(&summary(&request, &pruned, location).join("\n"));

@@ -19,12 +19,14 @@ fn say(context: &CommandContext, line: &str) -> Outcome {
 }
 
 pub(super) fn lock(context: &CommandContext, state: &State, json: bool) -> Outcome {
-    let line = match state.lock_status()? {
-        status if json => {
-            let mut document = head("lock");
-            document.insert("lock".into(), json!(status));
-            Json::Object(document).to_string()
-        }
+    let status = state.lock_status()?;
+    if json {
+        let mut document = head("lock");
+        document.insert("lock".into(), json!(status));
+        return say(context, &Json::Object(document).to_string());
+    }
+
+    let line = match status {
         None => "The state is not locked.".to_owned(),
         Some(status) => {
             let lapsed = if status.lapsed {
@@ -61,7 +63,8 @@ pub(super) fn recover(
     discard: bool,
     show_sensitive: bool,
 ) -> Outcome {
-    let ((files, left), schemas) = (state.recover(discard)?, Schemas::new(&context.base));
+    let (files, left) = state.recover(discard)?;
+    let schemas = Schemas::new(&context.base);
     let line = match (left.is_empty(), discard) {
         (true, _) if !files.own.is_empty() => "The kept results of this state are recorded.",
         (true, _) if !files.foreign.is_empty() => "No results were kept for this state.",
@@ -104,7 +107,8 @@ pub(super) fn rekey(context: &CommandContext, state: &RootState, decrypt: bool) 
 }
 
 pub(super) async fn move_to(context: &CommandContext, state: &RootState, store: &str) -> Outcome {
-    let (target, state) = (state.move_to(store).await?, state.store());
+    let target = state.move_to(store).await?;
+    let state = state.store();
     let plain = if state.keys().is_empty() && !target.keys().is_empty() {
         " It is not encrypted."
     } else {

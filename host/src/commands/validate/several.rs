@@ -79,9 +79,10 @@ impl MultiRootValidation<'_> {
                 .unwrap_or(failed),
             loaded => loaded,
         };
+        // A root may supply what its packages leave open.
+        let default_concrete = if user.is_some() { Some(false) } else { None };
         let arguments = Validate {
-            // A root may supply what its packages leave open.
-            concrete: self.arguments.concrete.or(user.map(|_| false)),
+            concrete: self.arguments.concrete.or(default_concrete),
             ..self.arguments.clone()
         };
         let checked = loaded.and_then(|loaded| plain(self.context, &arguments, vec![loaded]));

@@ -39,7 +39,8 @@ impl Targets {
             &loader.scope(),
             Pattern::PackagesAndRoots,
         )?;
-        let (mut targets, mut seen) = (Self::default(), BTreeSet::new());
+        let mut targets = Self::default();
+        let mut seen = BTreeSet::new();
         if !inputs.files.is_empty() || !inputs.data.is_empty() {
             return Ok(targets);
         }
@@ -54,11 +55,12 @@ impl Targets {
             if !seen.insert((directory.clone(), name.clone())) {
                 continue;
             }
-            match name
-                .is_none()
-                .then(|| root_in(&directory, loader))
-                .flatten()
-            {
+            let root = if name.is_none() {
+                root_in(&directory, loader)
+            } else {
+                None
+            };
+            match root {
                 Some(root) => targets.roots.push(root),
                 None => targets.packages.push(Named { directory, name }),
             }
@@ -107,7 +109,8 @@ fn root_in(directory: &Path, base: &Loader) -> Option<FoundRoot> {
 }
 
 fn looks_like_root(root: &Root) -> bool {
-    let (fields, has_providers) = (root.field_names(), !root.requirements().is_empty());
+    let fields = root.field_names();
+    let has_providers = !root.requirements().is_empty();
     let is_regular = |name: &String| !name.starts_with(['#', '_']);
     fields.contains("$settings")
         || (has_providers || root.has_terraform()) && fields.iter().any(is_regular)

@@ -65,14 +65,18 @@ enum ElementKey<'i> {
 
 /// Matches elements by their names, then by their values, and then by similarity.
 pub(super) fn align<'i>(old: &'i [DiffValue<'i>], new: &'i [DiffValue<'i>]) -> Alignment<'i> {
+    // A name that occurs twice in either list identifies nothing.
     let ambiguous: HashSet<ElementName<'i>> =
         repeated_names(old).chain(repeated_names(new)).collect();
-    let names = |list: &'i [DiffValue<'i>]| {
+    let unique_names = |list: &'i [DiffValue<'i>]| {
         list.iter()
             .map(|item| names(item).find(|name| !ambiguous.contains(name)))
             .collect::<Vec<_>>()
     };
-    let (old_names, new_names) = (names(old), names(new));
+    let old_names = unique_names(old);
+    let new_names = unique_names(new);
+
+    // Match the elements that are in the same order in both lists.
     let keys = |list: &'i [DiffValue<'i>], names: &[Option<ElementName<'i>>]| {
         list.iter()
             .zip(names)
@@ -139,7 +143,8 @@ impl Aligner<'_> {
             })
             .collect();
         let is_one_for_one = removed.len() == 1 && new.len() == 1;
-        let (mut removed, mut pending) = (removed.as_slice(), Vec::new());
+        let mut removed = removed.as_slice();
+        let mut pending = Vec::new();
         for index in new {
             if let Some(from) = new_names[index].and_then(|name| self.old_indexes.get(&name)) {
                 pending.push(Edit::Move(*from, index));
@@ -227,9 +232,8 @@ fn names<'i>(item: &'i DiffValue<'i>) -> impl Iterator<Item = ElementName<'i>> {
                 Shape::String(_) | Shape::Token(_) | Shape::Leaf(Value::Number(_))
             )
     };
-    let members = item
-        .members()
-        .filter(|_| !item.is_hidden)
+    let members = if item.is_hidden { None } else { item.members() };
+    let members = members
         .into_iter()
         .flatten()
         .filter(|(_, member)| can_name(member));

@@ -32,7 +32,8 @@ pub(super) fn attributes(
     style: DiffStyle,
 ) -> Diff {
     let none = Members::new();
-    let (mut diff, mut unchanged) = (Diff::default(), 0);
+    let mut diff = Diff::default();
+    let mut unchanged = 0;
     for (name, old, new) in paired(
         before.members().unwrap_or(&none),
         after.members().unwrap_or(&none),
@@ -43,10 +44,8 @@ pub(super) fn attributes(
             whole::is_shown_attribute
         };
         let is_same = is_same_attribute(old, new, style);
-        let (old, new) = (
-            old.filter(|item| is_shown(item, style)),
-            new.filter(|item| is_shown(item, style)),
-        );
+        let old = old.filter(|item| is_shown(item, style));
+        let new = new.filter(|item| is_shown(item, style));
         if old.is_none() && new.is_none() {
             continue;
         }
@@ -171,10 +170,8 @@ fn changed_block([opening, closing]: [&str; 2], nodes: Vec<DiffNode>) -> Option<
 
 /// A scalar that changes, or a value that is replaced by one of a different kind.
 fn replaced(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) -> Vec<DiffNode> {
-    let (old, new) = (
-        whole::node(old, Sign::Remove, style),
-        whole::node(new, Sign::Add, style),
-    );
+    let old = whole::node(old, Sign::Remove, style);
+    let new = whole::node(new, Sign::Add, style);
     let forces = old.forces || new.forces;
     let is_one_line = |node: &DiffNode| node.block.is_none() && node.remark.is_none();
     let node = match (is_one_line(&old), is_one_line(&new)) {
@@ -202,9 +199,10 @@ fn compare_members<'i>(
     let mut nodes = Vec::new();
     for (name, old, new) in paired(old, new) {
         if !is_same(old, new) {
-            let remark = old
-                .filter(|_| new.is_none())
-                .and_then(|old| becomes(old, outcome.attribute(name), style));
+            let remark = match (old, new) {
+                (Some(old), None) => becomes(old, outcome.attribute(name), style),
+                _ => None,
+            };
             let changed =
                 compare_member(NodePosition::Member(label(name)), old, new, style).into_iter();
             nodes.extend(changed.map(|node| DiffNode {
@@ -249,7 +247,8 @@ fn compare_lists(
         .edits
         .iter()
         .any(|edit| matches!(edit, Edit::Add(_) | Edit::Remove(_)));
-    let (mut nodes, mut same) = (Vec::new(), Vec::new());
+    let mut nodes = Vec::new();
+    let mut same = Vec::new();
     for edit in &alignment.edits {
         let changed = match *edit {
             Edit::Remove(from) => {
@@ -266,7 +265,9 @@ fn compare_lists(
             ),
             Edit::Pair(from, to) | Edit::Move(from, to) => {
                 let changed = compare_element(old, new, (from, to), &alignment, style);
-                same.extend((changed.is_empty() && needs_context).then(|| (&old[from], &new[to])));
+                if changed.is_empty() && needs_context {
+                    same.push((&old[from], &new[to]));
+                }
                 changed
             }
         };
@@ -303,7 +304,8 @@ fn compare_element(
     style: DiffStyle,
 ) -> Vec<DiffNode> {
     let is_alone = old.len() == 1 && new.len() == 1;
-    let (old, new) = (&old[from], &new[to]);
+    let old = &old[from];
+    let new = &new[to];
     if old == new {
         return Vec::new();
     }
@@ -314,11 +316,10 @@ fn compare_element(
         CONTEXT_MEMBERS
     };
     let place = NodePosition::Path(selector.unwrap_or_else(|| format!("[{to}]")));
-    let Some((before, after)) = old
-        .members()
-        .zip(new.members())
-        .filter(|_| !old.is_hidden && !new.is_hidden)
-    else {
+    if old.is_hidden || new.is_hidden {
+        return compare_member(place, Some(old), Some(new), style);
+    }
+    let (Some(before), Some(after)) = (old.members(), new.members()) else {
         return compare_member(place, Some(old), Some(new), style);
     };
     let is_same = |old, new| is_same_attribute(old, new, style);

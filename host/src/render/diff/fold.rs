@@ -71,7 +71,8 @@ fn kept(nodes: &[DiffNode], heights: &[usize], share: usize, lines: usize) -> Ve
     if nodes.iter().all(|node| node.path().is_some()) {
         order.sort_by_key(|&index| (nodes[index].sign != Sign::Remove, heights[index]));
     }
-    let (mut kept, mut used) = (vec![false; nodes.len()], 0);
+    let mut kept = vec![false; nodes.len()];
+    let mut used = 0;
     for index in order {
         used += heights[index].min(share);
         kept[index] = used <= lines || nodes[index].shows_forcing();

@@ -101,17 +101,12 @@ fn changed_lines(old: &str, new: &str) -> Vec<DiffNode> {
     let operations = capture_diff_slices(Algorithm::Myers, &old, &new);
     let mut nodes = Vec::new();
     for (index, operation) in operations.iter().enumerate() {
-        let (old, new) = (&old[operation.old_range()], &new[operation.new_range()]);
+        let old = &old[operation.old_range()];
+        let new = &new[operation.new_range()];
         if let DiffOp::Equal { len, .. } = *operation {
             // A single line is kept, because a count would be no shorter.
-            let far = Some(far_from_change(
-                len,
-                NEAR_LINES,
-                index > 0,
-                index + 1 < operations.len(),
-            ))
-            .filter(|far| far.len() > 1)
-            .unwrap_or_default();
+            let far = far_from_change(len, NEAR_LINES, index > 0, index + 1 < operations.len());
+            let far = if far.len() > 1 { far } else { 0..0 };
             nodes.extend(
                 new[..far.start]
                     .iter()

@@ -235,13 +235,11 @@ impl Diff {
                 node.text,
                 if node.block.is_none() { comma } else { "" }
             );
-            for remark in node
-                .forces
-                .then_some("forces replacement")
-                .into_iter()
-                .chain(node.remark.as_deref())
-            {
-                text.extend([" # ", remark]);
+            if node.forces {
+                text.extend([" # ", "forces replacement"]);
+            }
+            if let Some(remark) = &node.remark {
+                text.extend([" # ", remark.as_str()]);
             }
             lines.push(Line {
                 indent,

@@ -31,7 +31,10 @@ pub(super) fn attributes(object: &DiffValue<'_>, style: DiffStyle) -> Diff {
 
 pub(super) fn is_shown_attribute(item: &DiffValue<'_>, style: DiffStyle) -> bool {
     let is_empty = item.is_unset() || item.members().is_some_and(Members::is_empty);
-    !(item.is_null() || style.shortens() && is_empty && !item.is_hidden)
+    if item.is_null() {
+        return false;
+    }
+    !style.shortens() || !is_empty || item.is_hidden
 }
 
 /// A value with the same sign on all of its parts.
@@ -100,9 +103,11 @@ fn shown_members<'i>(
 
 fn string(text: &str, depth: usize, sign: Sign, style: DiffStyle) -> DiffNode {
     // YAML is readable as it is.
-    let document = (style != DiffStyle::Plain)
-        .then(|| embedded::json(text, depth + 1))
-        .flatten();
+    let document = if style == DiffStyle::Plain {
+        None
+    } else {
+        embedded::json(text, depth + 1)
+    };
     match document {
         Some(document) if text.trim().len() > "{}".len() => {
             node(&document.root, sign, style.for_document())
@@ -121,7 +126,12 @@ fn collection(
     if nodes.is_empty() {
         return DiffNode::new(sign, format!("{opening}{closing}"));
     }
-    match one_line(&nodes).filter(|_| style != DiffStyle::Plain) {
+    let line = if style == DiffStyle::Plain {
+        None
+    } else {
+        one_line(&nodes)
+    };
+    match line {
         Some(line) if opening == "{" => DiffNode::new(sign, format!("{{ {line} }}")),
         Some(line) => DiffNode::new(sign, format!("[{line}]")),
         None => DiffNode::with_block(sign, opening, nodes, closing),

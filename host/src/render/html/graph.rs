@@ -59,7 +59,7 @@ pub(super) fn data(plan: &Plan, entries: &[PlanEntry]) -> Option<Json> {
             vertices.connect(vertex, dependencies);
         }
     }
-    let paths = Vec::from_iter(addresses.map(|address| address.map(path)));
+    let paths: Vec<_> = addresses.map(|address| address.map(path)).collect();
     (!vertices.entries.is_empty()).then(|| json!({ "paths": paths, "needs": vertices.needs }))
 }
 

@@ -47,7 +47,9 @@ pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
         include_str!("page.html"),
         title = escape(title.trim_end_matches('.')),
         provenance = plan.provenance().map(provenance).unwrap_or_default(),
-        totals = String::from_iter(totals.map(|line| element("p", "total", line))),
+        totals = totals
+            .map(|line| element("p", "total", line))
+            .collect::<String>(),
         notices = notices(plan, format),
         counts = counts(&entries),
         destructive = section("Deletions and replacements", destructive),
@@ -135,7 +137,7 @@ fn section(title: &'static str, entries: &[PlanEntry]) -> String {
         "<section class=\"entries\"><h2>{title} <small>{}</small></h2>\n\
          <div class=\"card\">\n{}</div></section>",
         entries.len(),
-        String::from_iter(entries.iter().map(details))
+        entries.iter().map(details).collect::<String>()
     )
 }
 
@@ -146,7 +148,7 @@ fn details(entry: &PlanEntry) -> String {
         element("span", "about", &entry.about.join(", ")),
         element("span", "cause", &entry.cause()),
     ];
-    let lines = Vec::from_iter(entry.lines().iter().map(diff_line));
+    let lines: Vec<_> = entry.lines().iter().map(diff_line).collect();
     format!(
         "<details class=\"{}\"><summary>{}</summary>\n<pre>{}</pre></details>\n",
         Tone::of(entry).class(),

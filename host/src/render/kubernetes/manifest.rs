@@ -70,8 +70,9 @@ pub(super) fn with_namespace_of(old: &Value, new: &Value) -> Value {
     let namespace = member(old.attribute("metadata"), "namespace")
         .map(|namespace| ("namespace".into(), namespace.clone()));
     filter_map_members(new, |name, value| {
-        let Some(metadata) = value.as_map().filter(|_| name == "metadata") else {
-            return Some(value.clone());
+        let metadata = match value.as_map() {
+            Some(metadata) if name == "metadata" => metadata,
+            _ => return Some(value.clone()),
         };
         let others = metadata
             .iter()
@@ -127,13 +128,12 @@ fn counterparts<'v>(elements: &[Value], list: &'v Value) -> Vec<&'v Value> {
                 .get(index)
                 .filter(|other| others.len() == elements.len() && other.attribute("name") == name)
         };
-        named
-            .get(name)
-            .copied()
-            .flatten()
-            .filter(|_| !name.is_null())
-            .or_else(by_index)
-            .unwrap_or(&Value::Null)
+        let by_name = if name.is_null() {
+            None
+        } else {
+            named.get(name).copied().flatten()
+        };
+        by_name.or_else(by_index).unwrap_or(&Value::Null)
     };
     elements.iter().enumerate().map(counterpart).collect()
 }

@@ -8,7 +8,8 @@ use crate::render::text::plain_line;
 const FENCE: &str = "```";
 
 pub(super) fn lines(description: &str) -> Vec<String> {
-    let (mut lines, mut is_code) = (Vec::new(), false);
+    let mut lines = Vec::new();
+    let mut is_code = false;
     for line in description.trim().lines() {
         let line = plain_line(&line.replace('\t', "    "));
         if let Some(info) = line.trim_start().strip_prefix(FENCE) {
@@ -28,7 +29,8 @@ pub(super) fn lines(description: &str) -> Vec<String> {
 
 fn prose(line: &str) -> String {
     let is_underline = !line.is_empty() && line.chars().all(|c| "-= ".contains(c));
-    let (mut escaped, mut rest) = (String::from(if is_underline { "\\" } else { "" }), line);
+    let mut escaped = String::from(if is_underline { "\\" } else { "" });
+    let mut rest = line;
     if is_underline {
         rest = rest.trim_start();
     }
@@ -62,13 +64,18 @@ fn code_span(text: &str) -> Option<&str> {
             .take_while(|byte| *byte == b'`')
             .count()
     };
-    let (opening, mut end) = (run(0), run(0));
+    let opening = run(0);
+    let mut end = run(0);
     loop {
         end += text.get(end..)?.find('`')?;
         let closing = run(end);
         end += closing;
         if closing == opening {
-            return text.get(..end).filter(|_| opening < FENCE.len());
+            return if opening < FENCE.len() {
+                text.get(..end)
+            } else {
+                None
+            };
         }
     }
 }

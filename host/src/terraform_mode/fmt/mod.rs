@@ -111,7 +111,9 @@ impl Fmt {
         terminal: &Terminal,
         reports: impl IntoIterator<Item = Result<FormatReport, Failure>>,
     ) -> ExitCode {
-        let (mut has_failed, mut differs, mut held_back) = (false, false, String::new());
+        let mut has_failed = false;
+        let mut differs = false;
+        let mut held_back = String::new();
         for report in reports {
             match report {
                 Ok(report) if self.checks => {
@@ -160,7 +162,8 @@ impl Fmt {
     }
 
     fn report(&self, shown: &Path, old: &[u8], new: &str) -> FormatReport {
-        let (differs, name) = (old != new.as_bytes(), shown.display());
+        let differs = old != new.as_bytes();
+        let name = shown.display();
         let mut output = String::new();
         if differs && self.lists {
             output.push_str(&format!("{name}\n"));

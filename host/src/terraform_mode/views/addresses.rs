@@ -12,7 +12,7 @@ use crate::exit::Failure;
 
 pub(super) fn list(loader: &Loader, wanted: &[String]) -> Result<String, Failure> {
     let listing = loader.project_state()?.listing()?;
-    let mut paths = Vec::from_iter(listing.records.iter().map(|listed| &listed.path));
+    let mut paths: Vec<_> = listing.records.iter().map(|listed| &listed.path).collect();
     paths.sort_by_cached_key(|path| order(path));
     let line = |path: &&InstancePath| format!("{path}\n");
     if wanted.is_empty() {
@@ -20,7 +20,11 @@ pub(super) fn list(loader: &Loader, wanted: &[String]) -> Result<String, Failure
     }
     let selected = |text: &String| {
         let target = parse(text)?;
-        let lines = String::from_iter(paths.iter().filter(|path| selects(&target, path)).map(line));
+        let lines: String = paths
+            .iter()
+            .filter(|path| selects(&target, path))
+            .map(line)
+            .collect();
         if lines.is_empty() {
             Err(not_found(text))
         } else {

@@ -56,7 +56,8 @@ pub(super) fn of_resources(
     moved: &MovedAddresses<'_>,
     types: &ResourceTypes<'_>,
 ) -> Result<Vec<ObjectChange>, Failure> {
-    let (mut changes, mut changed) = (Vec::new(), HashSet::new());
+    let mut changes = Vec::new();
+    let mut changed = HashSet::new();
 
     for change in &plan.document.changes {
         if change.kind == Kind::Resource || change.action == Action::Read {
@@ -69,11 +70,14 @@ pub(super) fn of_resources(
                 entry.reason = reason.map(|reason| reason.action_reason.clone());
             }
             changes.push(entry);
-            changed.extend(change.deposed.is_none().then_some(&change.address));
+            if change.deposed.is_none() {
+                changed.insert(&change.address);
+            }
         }
     }
     for listed in &listing.prior.records {
-        let (address, kind) = (&listed.record.address, listed.record.head.kind);
+        let address = &listed.record.address;
+        let kind = listed.record.head.kind;
         if kind == Kind::Resource && plan.covers(address) && !changed.contains(address) {
             let current = types
                 .objects(listed)?
@@ -182,7 +186,8 @@ impl ObjectChange {
 
     fn move_to(&mut self, path: &InstancePath) {
         self.previous_address = Some(self.before.path.to_string());
-        (self.before.path, self.after.path) = (path.clone(), path.clone());
+        self.before.path = path.clone();
+        self.after.path = path.clone();
     }
 
     /// Its entry among the planned values. That of a forgotten object has no attributes.
@@ -257,7 +262,8 @@ pub(super) fn of_outputs(plan: &Plan, listing: &PlanListing) -> Json {
         .iter()
         .map(|change| (change.name.as_str(), change.action.name()))
         .collect();
-    let (prior, planned) = (&listing.prior_outputs.0, &listing.planned_outputs.0);
+    let prior = &listing.prior_outputs.0;
+    let planned = &listing.planned_outputs.0;
     let names = planned
         .keys()
         .map(|name| name.as_str())
@@ -285,5 +291,6 @@ pub(super) fn of_outputs(plan: &Plan, listing: &PlanListing) -> Json {
         }
         (name, change)
     };
-    BTreeSet::from_iter(names).into_iter().map(entry).collect()
+    let names: BTreeSet<&str> = names.collect();
+    names.into_iter().map(entry).collect()
 }

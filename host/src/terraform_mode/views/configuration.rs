@@ -57,8 +57,10 @@ impl ConfigurationWriter<'_> {
     ) -> Result<Json, Failure> {
         let module = &tree.module;
         self.add_providers(tree, path, &mut keys)?;
-        let (mut outputs, mut resources, mut calls, mut variables) =
-            (Map::new(), Vec::new(), Map::new(), Map::new());
+        let mut outputs = Map::new();
+        let mut resources = Vec::new();
+        let mut calls = Map::new();
+        let mut variables = Map::new();
         for (name, output) in &module.outputs {
             outputs.insert(name.to_string(), self.output(output)?);
         }
@@ -67,7 +69,8 @@ impl ConfigurationWriter<'_> {
         }
         let children = tree.children.values().zip(tree.origins.values());
         for (call, (child, origin)) in module.calls.values().zip(children) {
-            let (mut path, mut passed) = (path.clone(), keys.clone());
+            let mut path = path.clone();
+            let mut passed = keys.clone();
             path.0.push((call.name.clone(), None));
             passed.retain(|(_, alias), _| alias.is_none());
             passed.extend(call.providers.iter().filter_map(|(inner, outer)| {
@@ -101,7 +104,8 @@ impl ConfigurationWriter<'_> {
             alias: None,
         });
         for name in module.providers.keys().cloned().chain(defaults) {
-            let (slot, block) = (slot(tree, &name), module.providers.get(&name));
+            let slot = slot(tree, &name);
+            let block = module.providers.get(&name);
             let expressions = match block.filter(|block| !block.is_proxy) {
                 Some(block) => self
                     .expressions
@@ -115,7 +119,7 @@ impl ConfigurationWriter<'_> {
                 "name": &*name.local,
                 "full_name": provider_name(&slot.0, self.project),
                 "alias": name.alias.as_deref(),
-                "version_constraint": Vec::from_iter(versions.map(|(text, _)| text.as_str())).join(", "),
+                "version_constraint": versions.map(|(text, _)| text.as_str()).collect::<Vec<_>>().join(", "),
                 "module_address": path.to_string(),
                 "expressions": expressions,
             });

@@ -58,10 +58,8 @@ pub(super) enum OutputFormat {
 }
 
 pub(super) async fn print(startup: &Startup, view: View) -> Outcome {
-    let (loader, terminal) = (
-        startup.enter()?.loader(&Evaluation::default()),
-        &startup.terminal,
-    );
+    let loader = startup.enter()?.loader(&Evaluation::default());
+    let terminal = &startup.terminal;
     match view {
         View::Plan(file) => terminal.json(&plan::document(&loader, &file).await?),
         View::State => terminal.json(&state::current(&loader)?),

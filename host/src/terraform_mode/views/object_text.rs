@@ -66,7 +66,8 @@ impl<'a> ObjectPart<'a> {
     fn members(self) -> impl Iterator<Item = (&'a Name, Self)> {
         let entries = self.value.as_map().into_iter().flatten();
         entries.map(move |(name, value)| {
-            let (ty, marks) = (member_type(self.ty, name), self.marks.member(name));
+            let ty = member_type(self.ty, name);
+            let marks = self.marks.member(name);
             (name, Self { value, ty, marks })
         })
     }
@@ -85,7 +86,8 @@ impl<'a> ObjectPart<'a> {
         if self.is_sensitive() {
             return format!("{{\n{inner}# (sensitive value)\n{indent}}}");
         }
-        let (mut attributes, mut blocks) = (Vec::new(), String::new());
+        let mut attributes = Vec::new();
+        let mut blocks = String::new();
         for (name, member) in self.members().filter(|(_, member)| !member.value.is_null()) {
             let Some(nested) = schema.blocks.get(name) else {
                 attributes.push((self.key(name), member));
@@ -127,18 +129,20 @@ impl<'a> ObjectPart<'a> {
                     .trim()
                     .split('\n')
                     .map(|line| format!("{inner}{}\n", plain_line(line)));
-                format!("<<-EOT\n{}{indent}EOT", String::from_iter(lines))
+                format!("<<-EOT\n{}{indent}EOT", lines.collect::<String>())
             }
             Value::String(text) => quote(text),
             Value::List(elements) if !elements.is_empty() => {
                 let lines = self
                     .elements()
                     .map(|one| format!("{inner}{},\n", one.expression(&inner)));
-                format!("[\n{}{indent}]", String::from_iter(lines))
+                format!("[\n{}{indent}]", lines.collect::<String>())
             }
             Value::Map(_) => {
-                let members =
-                    Vec::from_iter(self.members().map(|(name, one)| (self.key(name), one)));
+                let members: Vec<_> = self
+                    .members()
+                    .map(|(name, one)| (self.key(name), one))
+                    .collect();
                 braces(&aligned(&members, &inner), indent)
             }
             other => to_json(other).to_string(),

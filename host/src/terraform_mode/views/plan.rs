@@ -24,15 +24,13 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     require_expressible(&plan, file)?;
     let workspace = loader.open_for_plan(&mut plan).await?;
     let listing = workspace.list_plan(&plan).await?;
-    let (prior, types) = (
-        &listing.prior,
-        ResourceTypes::new(loader, &listing.prior.tree),
-    );
+    let prior = &listing.prior;
+    let types = ResourceTypes::new(loader, &listing.prior.tree);
 
     let moved = changes::moved_before_removal(&plan, prior);
     let changes = changes::of_resources(&plan, &listing, &moved, &types)?;
     let mut planned = ModuleValues::default();
-    let mut objects = Vec::from_iter(changes.iter().filter_map(ObjectChange::planned));
+    let mut objects: Vec<_> = changes.iter().filter_map(ObjectChange::planned).collect();
     objects.sort_by_cached_key(|object| object.path.to_string());
     for object in objects {
         planned.add(&object.path.module, object.entry());

@@ -50,12 +50,16 @@ pub(super) fn document(
     if listing.records.is_empty() && outputs.0.is_empty() {
         return Ok(None);
     }
-    let mut records = Vec::from_iter(listing.records.iter().map(|listed| {
-        (
-            moved.get(&listed.record.address).unwrap_or(&listed.path),
-            listed,
-        )
-    }));
+    let mut records: Vec<_> = listing
+        .records
+        .iter()
+        .map(|listed| {
+            (
+                moved.get(&listed.record.address).unwrap_or(&listed.path),
+                listed,
+            )
+        })
+        .collect();
     records.sort_by_cached_key(|(path, _)| addresses::order(path));
     let mut root = ModuleValues::default();
     for (path, listed) in records {
@@ -84,7 +88,8 @@ pub(super) struct ModuleValues {
 
 impl ModuleValues {
     pub(super) fn add(&mut self, path: &ModulePath, entry: Json) {
-        let (mut module, mut reached) = (self, ModulePath::default());
+        let mut module = self;
+        let mut reached = ModulePath::default();
         for call in &path.0 {
             reached.0.push(call.clone());
             module = module.children.entry(reached.to_string()).or_default();

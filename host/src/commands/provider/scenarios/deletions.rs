@@ -45,10 +45,8 @@ impl Scenario<'_> {
         if let Some(error) = plan.errors().next() {
             self.cannot_tell("every object", &error.summary);
         }
-        let (package, kept) = (
-            self.current.manifest.package.to_string(),
-            listed_in(&self.original.join(KEPT))?,
-        );
+        let package = self.current.manifest.package.to_string();
+        let kept = listed_in(&self.original.join(KEPT))?;
         let mut addresses = Vec::new();
         for change in plan.changes.iter().filter(|change| {
             change.provider == package
@@ -156,7 +154,7 @@ impl Scenario<'_> {
         let path = fork.path().join(&deletions.file);
         fs::write(&path, &deletions.state)
             .map_err(|error| Failure::file("write", &path, &error))?;
-        let mut left = Vec::from_iter(deletions.addresses.iter().map(String::as_str));
+        let mut left: Vec<_> = deletions.addresses.iter().map(String::as_str).collect();
         let mut report = CommandReport::default();
         for pause in PAUSES {
             thread::sleep(Duration::from_secs(pause));

@@ -69,7 +69,10 @@ impl CommandReport {
 impl ReportedChange {
     /// The attributes that differ, each on a further line. Sensitive values are hidden already.
     pub fn differences(&self) -> String {
-        let after = self.after.as_object().filter(|_| self.before.is_object());
+        if !self.before.is_object() {
+            return String::new();
+        }
+        let after = self.after.as_object();
         after
             .into_iter()
             .flatten()

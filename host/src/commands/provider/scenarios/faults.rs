@@ -111,23 +111,28 @@ impl FaultInjection<'_> {
             .0
             .iter()
             .filter(|other| self.recording.with_request(other).next().is_none());
-        Vec::from_iter(
-            before
-                .iter()
-                .chain([&failed])
-                .chain(after)
-                .chain(others)
-                .map(Json::to_string),
-        )
-        .join("\n")
+        before
+            .iter()
+            .chain([&failed])
+            .chain(after)
+            .chain(others)
+            .map(Json::to_string)
+            .collect::<Vec<_>>()
+            .join("\n")
     }
 
     /// What the provider did wrong, if anything.
     pub(super) fn finding(&self, ending: CommandEnding, sent: &Recording) -> Option<String> {
-        let (exchange, recording) = (self.exchange(), self.recording);
+        let exchange = self.exchange();
+        let recording = self.recording;
         let is_lost = self.fault == Fault::LostResponse;
         let is_missing = |write: &&Json| {
-            let unanswered = usize::from(is_lost && write["request"] == exchange["request"]);
+            // A write whose response was lost has still taken effect.
+            let unanswered = if is_lost && write["request"] == exchange["request"] {
+                1
+            } else {
+                0
+            };
             is_write(write) && sent.successes(write) + unanswered < recording.successes(write)
         };
         let harm = match (ending, recording.0.iter().find(is_missing)) {

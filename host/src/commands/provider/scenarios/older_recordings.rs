@@ -24,7 +24,10 @@ pub(super) fn complete<'a>(
     }
     fs::write(
         copy,
-        Vec::from_iter(all.iter().map(Json::to_string)).join("\n"),
+        all.iter()
+            .map(Json::to_string)
+            .collect::<Vec<_>>()
+            .join("\n"),
     )
 }
 

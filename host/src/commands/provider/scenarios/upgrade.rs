@@ -36,14 +36,19 @@ pub(super) fn run(
     current: &Release,
     mode: ScenarioMode,
 ) -> Result<(), Failure> {
-    let (terminal, version) = (&context.terminal, &earlier.manifest.version);
+    let terminal = &context.terminal;
+    let version = &earlier.manifest.version;
     terminal.line(&approvals(earlier, current));
     let mode = if mode == ScenarioMode::Faults {
         ScenarioMode::Replay
     } else {
         mode
     };
-    let mut untested = BTreeSet::from_iter(earlier.schema.type_names(Kind::Resource));
+    let mut untested: BTreeSet<_> = earlier
+        .schema
+        .type_names(Kind::Resource)
+        .into_iter()
+        .collect();
     let mut skipped = 0;
     for original in scenarios {
         let name = original.file_name().unwrap_or_default().display();
@@ -80,7 +85,7 @@ pub(super) fn run(
         }
         None => {
             if !untested.is_empty() {
-                let names = Vec::from_iter(untested).join(", ");
+                let names = untested.into_iter().collect::<Vec<_>>().join(", ");
                 terminal.note(&format!("Note: no scenario tests the upgrade of {names}."));
             }
             return Ok(());
@@ -96,7 +101,8 @@ pub(super) fn run(
 
 /// What `init --upgrade` will ask those who have approved all needs of the earlier release.
 fn approvals(earlier: &Release, current: &Release) -> String {
-    let (version, approved) = (&earlier.manifest.version, &earlier.manifest.needs);
+    let version = &earlier.manifest.version;
+    let approved = &earlier.manifest.needs;
     let is_approved = |capability: &Capability| match capability {
         Capability::Fs(wanted) => approved
             .fs
@@ -172,7 +178,8 @@ impl<'a> Upgrade<'a> {
         self.scenario.step(self.scenario.original, APPLY)?;
         // Drift that the earlier release finds too is not due to the upgrade.
         self.read("drift", &["drift", "--accept"])?;
-        let (before, snapshot) = (self.stored()?, self.scenario.snapshot(&[])?);
+        let before = self.stored()?;
+        let snapshot = self.scenario.snapshot(&[])?;
         let checked = self
             .switch_to_current_release()
             .and_then(|()| self.check(&before));
@@ -201,10 +208,8 @@ impl<'a> Upgrade<'a> {
 
     fn check(&mut self, before: &StoredRecords) -> Result<(), Failure> {
         let plan = CommandReport::parse(&self.read("plan", &["plan", "--refresh=all", "--json"])?)?;
-        let (changes, mut findings) = (
-            planned_change_findings(&plan),
-            drift_findings(&plan, before),
-        );
+        let changes = planned_change_findings(&plan);
+        let mut findings = drift_findings(&plan, before);
         if changes.is_empty() {
             // This only stores the upgraded records.
             self.read("refresh", &["apply", "--auto-approve", "--refresh=all"])?;
@@ -232,8 +237,10 @@ impl<'a> Upgrade<'a> {
         before: &StoredRecords,
         plan: &CommandReport,
     ) -> Result<Vec<String>, Failure> {
-        let (after, intended) = (self.stored()?, listed_in(&self.directory.join(CHANGED))?);
-        let (mut findings, nothing) = (Vec::new(), RecordScalars::default());
+        let after = self.stored()?;
+        let intended = listed_in(&self.directory.join(CHANGED))?;
+        let mut findings = Vec::new();
+        let nothing = RecordScalars::default();
         for (record, old) in before {
             let was = record.address.to_string();
             let moved = plan

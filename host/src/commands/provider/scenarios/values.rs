@@ -28,7 +28,8 @@ struct Scalar {
 impl RecordScalars {
     /// Leaves out what the schema does not declare, which no code can refer to.
     pub fn of(record: &Record, schemas: &Schemas) -> Self {
-        let (record, mut values) = (schemas.mark(record.clone()), Self::default());
+        let record = schemas.mark(record.clone());
+        let mut values = Self::default();
         let provider = schemas.get(&record.binding.package);
         let schema = provider
             .as_ref()
@@ -42,7 +43,12 @@ impl RecordScalars {
             let unknown = Path(unknown.0.into_iter().map(as_attribute).collect());
             values.0.retain(|path, _| !unknown.contains(path));
         }
-        let volatile = Vec::from_iter(schema.volatile.iter().cloned().map(Path::attribute));
+        let volatile: Vec<_> = schema
+            .volatile
+            .iter()
+            .cloned()
+            .map(Path::attribute)
+            .collect();
         for (path, scalar) in &mut values.0 {
             scalar.is_volatile =
                 record.head.kind == Kind::Data || volatile.iter().any(|outer| outer.contains(path));

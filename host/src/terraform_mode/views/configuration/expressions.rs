@@ -82,7 +82,8 @@ impl Expressions {
         let mut objects = Vec::new();
         for body in bodies {
             let content = body.content(|_| None).map_err(Failure::of)?;
-            let (mut members, mut nested) = (Vec::new(), BTreeMap::<_, Vec<_>>::new());
+            let mut members = Vec::new();
+            let mut nested = BTreeMap::<_, Vec<_>>::new();
             for Attribute { name, value } in &content.attributes {
                 members.push((&*name.text, self.value(value, references)?));
             }
@@ -149,7 +150,7 @@ fn text(reference: &Reference<'_>, length: usize) -> String {
         StepKind::Attribute(name) => Some(format!(".{name}")),
         _ => Some(format!("[{}]", literal(step.key()?))),
     });
-    format!("{}{}", reference.root, String::from_iter(steps))
+    format!("{}{}", reference.root, steps.collect::<String>())
 }
 
 #[cfg(test)]
