@@ -14,6 +14,8 @@ pub use crate::compat::args::{Cli, Command, Global, parse};
 pub use crate::evaluation::Evaluation;
 use crate::invocation::Invocation;
 
+/// Parses `arguments` with the command line that `definition` builds, and accepts long options that
+/// have only one dash.
 pub(crate) fn matches(
     definition: fn() -> clap::Command,
     arguments: impl IntoIterator<Item = OsString>,
@@ -56,12 +58,15 @@ pub fn rewrite(arguments: impl IntoIterator<Item = OsString>) -> Vec<OsString> {
     with_second_dashes(arguments, &|name| names.contains(name))
 }
 
+/// The names and aliases of the long options of all commands, without their dashes.
 fn long_names() -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     collect_long_names(&Invocation::definition(), &mut names);
     names
 }
 
+/// Turns `-name` into `--name` wherever `is_long` accepts the name. The program's name and
+/// everything after `--` stay as they are.
 fn with_second_dashes(
     arguments: impl IntoIterator<Item = OsString>,
     is_long: &dyn Fn(&str) -> bool,
@@ -78,6 +83,7 @@ fn with_second_dashes(
     rewritten.collect()
 }
 
+/// Adds a dash to an argument of the form `-name` or `-name=VALUE`, if `is_long` accepts the name.
 fn second_dash(argument: OsString, is_long: &dyn Fn(&str) -> bool) -> OsString {
     let Some(text) = argument.to_str() else {
         return argument;
@@ -93,6 +99,7 @@ fn second_dash(argument: OsString, is_long: &dyn Fn(&str) -> bool) -> OsString {
     }
 }
 
+/// Adds the long options of a command and of all its subcommands to `names`.
 fn collect_long_names(command: &clap::Command, names: &mut BTreeSet<String>) {
     names.extend(["help".to_owned(), "version".to_owned()]);
     names.extend(

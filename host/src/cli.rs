@@ -175,8 +175,10 @@ pub(crate) enum Command {
 }
 
 impl Cli {
-    /// What to log. A served provider follows Terraform's variables, because Terraform adds a plugin's
-    /// standard error to its own log, at the level `debug`.
+    /// The filter for the log, or `None` if nothing is to be logged.
+    ///
+    /// Without `--log`, a served provider follows Terraform's variables, because Terraform adds a
+    /// plugin's standard error to its own log, at the level `debug`.
     pub(crate) fn log_filter(&self, environment: &pravo_files::Environment) -> Option<&str> {
         if let Some(filter) = &self.global.log {
             return Some(filter);
@@ -242,7 +244,7 @@ impl Command {
         }
     }
 
-    /// Whether it stops gracefully when it receives a signal. All other commands exit immediately.
+    /// Whether the command stops gracefully on a signal. All other commands exit immediately.
     pub(crate) fn stops_gracefully(&self) -> bool {
         // A recording has to destroy the real objects that it has created. A plugin gets the
         // signals that are meant for Terraform, which tells it when to stop.

@@ -37,6 +37,7 @@ pub(crate) fn explain(error: &Error) -> String {
     }
 }
 
+/// Advice for a command of Terraform, Pulumi or cue that pravo lacks.
 fn command(name: &str) -> Option<&'static str> {
     Some(match name {
         "untaint" => "pravo state untaint ADDR keeps a tainted object",

@@ -67,6 +67,8 @@ pub(crate) fn with_groups(pravo: Command) -> Command {
     })
 }
 
+/// Replaces the help of a command with one that lists its subcommands under the headings of
+/// `groups`.
 fn grouped(command: Command, groups: &Groups) -> Command {
     let styles = command.get_styles();
     let header = styles.get_header();

@@ -61,6 +61,7 @@ pub fn main() -> ExitCode {
         return code;
     }
     commands::completions::answer_shell(Invocation::definition);
+
     let parsed = match Invocation::parse(Invocation::definition, std::env::args_os()) {
         Ok(invocation) => terraform::cli_args::expand(invocation, &Environment::of_process()),
         Err(error) if error.use_stderr() => Err(elsewhere::explain(&error)),
@@ -77,6 +78,7 @@ pub fn main() -> ExitCode {
             return ExitCode::FAILURE;
         }
     };
+
     let terminal = Arc::new(invocation.cli.global.terminal());
     for note in &notes {
         terminal.note(note);
@@ -90,7 +92,8 @@ pub fn main() -> ExitCode {
     conclude(&terminal, outcome)
 }
 
-/// Each provider's process takes about a dozen descriptors, and the usual soft limit is 1,024.
+/// Raises the soft limit on open files, which is usually 1,024. Each provider's process takes about
+/// a dozen descriptors.
 fn raise_open_file_limit() {
     // The most that macOS accepts. Children inherit the limit, and some close every possible
     // descriptor, so a hard limit of a billion would stall them.
@@ -103,7 +106,8 @@ fn raise_open_file_limit() {
     }
 }
 
-/// Reports a failure, and returns the exit code.
+/// Reports a failure and any refusals of the sandbox that have not been shown, and returns the exit
+/// code. Output that could not be written to stdout turns a success into a failure.
 fn conclude(terminal: &Terminal, outcome: Outcome) -> ExitCode {
     let outcome = outcome.and_then(|done| match terminal.lost() {
         Some(error) => Err(Failure::file("write to", "stdout".as_ref(), error)),
@@ -130,6 +134,7 @@ fn run(
         cli.log_filter(&Environment::of_process()),
         terminal.err.color,
     )?;
+
     // Unlike the working directory, the shell's `PWD` still contains the links that were followed.
     let working_directory = std::env::current_dir().ok();
     let started_in = if cli.global.chdir.is_some() {
@@ -148,6 +153,7 @@ fn run(
     let here = Path::new(".");
     let directory =
         std::env::current_dir().map_err(|error| Failure::file("work in", here, &error))?;
+
     let environment = Environment::of_process();
     let trust = context::trust(&environment);
     let named = cli.global.directory().unwrap_or(here);
@@ -155,6 +161,7 @@ fn run(
         let path: PathBuf = start.join(named).components().collect();
         trust.check_path_to_root(&path, &directory)?;
     }
+
     let startup = Startup {
         terminal: terminal.clone(),
         directory,
@@ -167,6 +174,7 @@ fn run(
         variables: cli.command.variables()?,
         logins: Default::default(),
     };
+
     let runtime = tokio::runtime::Builder::new_multi_thread()
         .enable_all()
         .build();
@@ -192,6 +200,8 @@ fn run(
     outcome
 }
 
+/// Resolves the addresses on a command line, and runs its command. An error about an unknown
+/// address gets a suggestion.
 async fn run_command(invocation: &Invocation, startup: &Startup) -> Outcome {
     let command = command_in_root(
         invocation,
@@ -225,11 +235,13 @@ fn command_in_root(
 }
 
 /// Signals that follow each other this closely count as one. `timeout` signals both its child and
-/// its process group, and a wrapper such as `npm run` forwards a Ctrl-C that pravo has also received.
+/// its process group, and a wrapper such as `npm run` forwards a Ctrl-C that pravo has also
+/// received.
 const SAME_INTERRUPT: Duration = Duration::from_millis(50);
 
 /// Handles interrupts. After the first signal nothing new is started, the second cancels what is
-/// running, and the third exits the process. Commands that do not stop gracefully exit on the first.
+/// running, and the third exits the process. Commands that do not stop gracefully exit on the
+/// first.
 async fn handle_signals(terminal: Arc<Terminal>, interrupt: Interrupt, stops_gracefully: bool) {
     let (Ok(mut interrupts), Ok(mut terminations)) = (
         signal(SignalKind::interrupt()),

@@ -66,7 +66,8 @@ impl Write for MaskedStderr {
     }
 }
 
-/// A provider without the gateway reads these itself, so they are in no configuration.
+/// The values of the environment variables that may be secrets. A provider without the gateway
+/// reads these itself, so they are in no configuration from which the log could learn them.
 fn credentials_in_environment() -> Secrets {
     let mut secrets = Secrets::default();
     for (name, value) in std::env::vars_os() {

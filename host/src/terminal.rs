@@ -47,6 +47,7 @@ pub struct Terminal {
     forbids_input: bool,
     /// The mode to return to, while a secret is being typed.
     mode: Mutex<Option<Termios>>,
+    /// The live line that is on the screen, or an empty string.
     drawn: Mutex<String>,
     /// The warnings of providers that have been shown.
     remarks: Mutex<HashSet<ProviderWarning>>,
@@ -99,6 +100,8 @@ impl Terminal {
         self.drawn.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Writes text to stdout or stderr. The live line is erased before the text and redrawn after
+    /// it.
     fn write(&self, to_stdout: bool, text: &str) {
         let drawn = self.lock();
         if !drawn.is_empty() {
@@ -171,8 +174,8 @@ impl Terminal {
         }
     }
 
-    /// Keeps a provider's warning until the end of an apply, when it can be folded with others.
-    /// One that the plan has shown is dropped, and any other warning is written now.
+    /// Keeps a provider's warning until the end of an apply, when it can be folded with others. A
+    /// warning that the plan has shown is dropped, and a warning of pravo's own is written now.
     pub(crate) fn postpone(&self, warning: &Diagnostic) {
         match ProviderWarning::of(warning) {
             Some(remark) if locked(&self.remarks).contains(&remark) => {}

@@ -28,6 +28,7 @@ pub(crate) struct Activity {
     json: bool,
 }
 
+/// Prints the requests and file operations that were recorded for a transaction.
 pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
     let view = context
         .loader(&arguments.evaluation)
@@ -41,6 +42,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
         ..
     } = select_transaction(&*view, arguments.transaction)?;
     let report = stored(&*view, TransactionId(id))?;
+
     if arguments.json {
         let mut document = head("activity");
         document.insert("transaction".into(), id.into());
@@ -51,6 +53,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
         context.terminal.json(&document.into());
         return Ok(Done::Success);
     }
+
     let text = match (report, ended) {
         (Some(report), _) => activity::to_text(&report),
         (None, None) => "It has not ended, so it has stored no record.\n".to_owned(),
@@ -72,6 +75,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Activity) -> Outcome {
     Ok(Done::Success)
 }
 
+/// Finds the transaction with the ID `wanted`, or else the latest apply, destroy, import or undo.
 fn select_transaction(
     view: &dyn StateView,
     wanted: Option<u64>,

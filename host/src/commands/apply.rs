@@ -193,6 +193,8 @@ impl From<Import> for ApplyOptions {
     }
 }
 
+/// Plans and applies. With `--json`, a failure is also printed as diagnostics and a summary, so
+/// that the output always ends with a summary.
 pub(super) async fn run(context: &CommandContext, arguments: &ApplyOptions) -> Outcome {
     let outcome = Box::pin(plan_and_apply(context, arguments)).await;
     if let Err(failure) = &outcome
@@ -211,6 +213,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &ApplyOptions) -> O
     outcome
 }
 
+/// Locks the state, makes a plan or loads the saved one, and carries out that plan.
 async fn plan_and_apply(context: &CommandContext, arguments: &ApplyOptions) -> Outcome {
     let loader = loader(context, arguments);
     if let Some(file) = &arguments.file {
@@ -219,6 +222,7 @@ async fn plan_and_apply(context: &CommandContext, arguments: &ApplyOptions) -> O
         let pending = workspace.lock_for_saved_plan(plan, &arguments.planning.policies)?;
         return carry_out_and_print_values(&workspace, context, arguments, pending).await;
     }
+
     let workspace = loader.open_with(arguments.destroy)?;
     let pending = workspace
         .lock_for(arguments.operation)?
@@ -234,8 +238,8 @@ async fn plan_and_apply(context: &CommandContext, arguments: &ApplyOptions) -> O
     carry_out_and_print_values(&workspace, context, arguments, pending?).await
 }
 
-/// Carries out a plan, and prints the values that result: on a terminal those that the root
-/// publishes, and the outputs of a Terraform project.
+/// Carries out a plan. After a successful apply, prints the outputs of a Terraform project and, on
+/// a terminal, the values that the root publishes.
 async fn carry_out_and_print_values(
     workspace: &Workspace,
     context: &CommandContext,
@@ -249,6 +253,7 @@ async fn carry_out_and_print_values(
     // A targeted apply publishes nothing, so the stored values may be outdated.
     let shows_published = has_values && !plan.is_partial() && std::io::stdout().is_terminal();
     let text = |values| values_text(terminal, arguments, values);
+
     let done = carry_out(context, arguments, pending, || {
         if shows_published
             && let Some(values) = text(workspace.published_values())
@@ -258,6 +263,7 @@ async fn carry_out_and_print_values(
         }
     })
     .await?;
+
     if has_values
         && done == Done::Success
         && let Some(values) = text(workspace.project_outputs())
@@ -267,8 +273,8 @@ async fn carry_out_and_print_values(
     Ok(done)
 }
 
-/// Formats the values of an apply. It has succeeded even if they cannot be read, so that is only a
-/// warning.
+/// Formats the published values or the outputs after an apply. The apply has succeeded even if
+/// these cannot be read, so an error is reported as a warning and gives `None`.
 fn values_text(
     terminal: &Terminal,
     arguments: &ApplyOptions,
@@ -286,6 +292,7 @@ fn values_text(
     Some(members_text(&values.value, &hidden, terminal.out))
 }
 
+/// A loader for the root that prints the progress of the apply, as text or as JSON.
 fn loader(context: &CommandContext, arguments: &ApplyOptions) -> Loader {
     let observer: Arc<dyn Observer> = if arguments.json {
         Arc::new(JsonObserver::new(context.terminal.clone()))
@@ -310,6 +317,7 @@ async fn carry_out(
     if plan.is_refused() {
         return Ok(Done::Failed);
     }
+
     if !ask_for_approval(context, arguments, plan).await {
         if arguments.json {
             let skipped = plan
@@ -331,7 +339,9 @@ async fn carry_out(
         }
         return Ok(Done::Failed);
     }
+
     let is_destroy = plan.inner().is_destroy();
+    // What cannot be undone has no steps in the plan, so it is added to the skipped addresses.
     let left_out = match arguments.operation {
         Operation::Undo(_) => undo::left_out(plan),
         _ => Vec::new(),
@@ -343,12 +353,15 @@ async fn carry_out(
     applied.skipped.extend(left_out);
     applied.skipped.sort();
     applied.skipped.dedup();
+
     if applied.is_complete() {
         on_success();
     }
     report_result(context, arguments, is_destroy, &applied)
 }
 
+/// Prints a plan before it is applied. A saved plan has been reviewed already, so its changes are
+/// printed again only for `--json`, or if the plan is refused.
 fn show(context: &CommandContext, arguments: &ApplyOptions, plan: &CheckedPlan) {
     if arguments.json {
         context
@@ -380,6 +393,7 @@ async fn ask_for_approval(
     if arguments.auto_approve || arguments.file.is_some() || plan.is_empty() {
         return true;
     }
+
     let (question, explanation) = if plan.inner().is_destroy() {
         (
             "Do you really want to destroy all of these resources?",
@@ -393,6 +407,7 @@ async fn ask_for_approval(
              approve.",
         )
     };
+
     let approved = context
         .terminal
         .confirm(question, explanation, &context.interrupt)
@@ -421,6 +436,7 @@ impl Reviewer for FollowUpPrompt<'_> {
         } else {
             None
         };
+
         terminal.live("");
         terminal.report_postponed();
         if arguments.json {
@@ -491,12 +507,14 @@ fn summary(applied: &Applied, destroy: bool, paint: Paint) -> String {
             counts.added, counts.changed, counts.destroyed
         )
     };
+
     if applied.is_complete() {
         let head = paint
             .paint(Color::Green, &format!("{word} complete!"))
             .into_owned();
         return format!("{head} Resources: {done}. [txn {id}]");
     }
+
     let mut line = paint
         .paint(Color::Red, &format!("{word} incomplete!"))
         .into_owned();

@@ -88,12 +88,15 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         .collect();
     // bash splits NAME=VALUE into three words.
     let line = words.join("\0").replace("\0=\0", "=");
+
+    // Iterates over the values that the command line gives for an option.
     let values = |option: &'static str| {
         line.split('\0')
             .zip(line.split('\0').skip(1))
             .filter(move |(word, _)| *word == option)
             .map(|(_, value)| value.to_owned())
     };
+
     std::env::set_current_dir(values("-C").last().as_deref().unwrap_or(".")).ok()?;
     let tag_files = values("--tag-file")
         .map(|path| std::ffi::OsString::from(path).into())
@@ -103,6 +106,7 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         tag_files,
         ..Evaluation::default()
     };
+
     let terminal = Arc::new(Terminal::new(true));
     let directory = std::env::current_dir().ok()?;
     let startup = Startup {
@@ -118,6 +122,7 @@ fn candidates(names: fn(&Workspace) -> BTreeSet<String>) -> Option<Vec<Completio
         variables: Vec::new(),
     };
     let context = startup.enter().ok()?;
+
     let found = tokio::runtime::Runtime::new()
         .ok()?
         .block_on(async { context.open(&evaluation).map(|workspace| names(&workspace)) })

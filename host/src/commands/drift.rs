@@ -47,6 +47,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Drift) -> Outcome 
     outcome
 }
 
+/// Refreshes all resources and prints how they differ from their records. With `--accept`, the
+/// differences are also stored.
 async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     let terminal = &context.terminal;
     let workspace = context
@@ -55,6 +57,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         .open()?;
     let (report, affected) = workspace.drift(arguments.accept).await?;
     terminal.live("");
+
     let format = arguments.detail.format(terminal, arguments.show_sensitive);
     if arguments.json {
         let mut diagnostics = write_diagnostics(&report.warnings, &report.sources, Phase::Plan);
@@ -70,6 +73,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             format.view,
         ));
     } else {
+        // Drift that an earlier apply may have caused is listed last, in other words.
         let all = report.drift.iter().cloned();
         let (own, outside): (Vec<_>, Vec<_>) =
             all.partition(|drift| affected.contains(&drift.address));
@@ -82,6 +86,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
             },
         ));
     }
+
     terminal.report(&report.warnings, &report.sources);
     terminal.report(&report.errors, &report.sources);
     if !report.errors.is_empty() {
@@ -93,6 +98,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
         }
         return Ok(Done::Failed);
     }
+
     if !arguments.json {
         terminal.line(&summary_line(
             report.drift.len(),
@@ -110,6 +116,7 @@ async fn check_drift(context: &CommandContext, arguments: &Drift) -> Outcome {
     })
 }
 
+/// The last line of the text output. `accepted` is the transaction that has recorded the drift.
 fn summary_line(differing: usize, read: u64, accepted: Option<u64>) -> String {
     let records = |count: u64| {
         if count == 1 {

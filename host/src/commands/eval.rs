@@ -84,6 +84,8 @@ pub enum EvalForm {
     Def,
 }
 
+/// Evaluates the packages, files and data on the command line, and prints the result or writes it
+/// to `--outfile`.
 pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
     if arguments.files.is_empty() && arguments.expressions.is_empty() && loader.is_plain_project() {
@@ -95,6 +97,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
             "pravo output shows its outputs, and pravo validate checks it",
         )));
     }
+
     let loaded =
         Loaded::from_arguments(&loader, &arguments.files, Data::Merged, &arguments.placing)?;
     if !arguments.show_sensitive && loaded.iter().any(|loaded| loaded.has_sensitive_tag) {
@@ -106,6 +109,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
             "pravo output hides sensitive values; --show-sensitive prints them here",
         )));
     }
+
     let form = arguments
         .out
         .or_else(|| arguments.outfile.as_deref().and_then(form_of))
@@ -123,6 +127,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
         count: 0,
         written,
     };
+
     // Nothing is printed if any package has an error.
     let packages = loaded
         .into_iter()
@@ -134,6 +139,7 @@ pub(super) fn run(context: &CommandContext, arguments: &Eval) -> Outcome {
             .report(&found.dropped_defaults(), found.sources());
         printed.package(package)?;
     }
+
     if let (Some(path), Some(text)) = (file, printed.written) {
         write(path, &text, arguments.force)?;
     }
@@ -179,6 +185,8 @@ struct EvaluatedPackage {
 }
 
 impl EvaluatedPackage {
+    /// Evaluates a package and the `-e` expressions. Fails if there are errors, unless `--ignore`
+    /// shows them in CUE output.
     fn evaluate(mut loaded: Loaded, form: EvalForm, arguments: &Eval) -> Result<Self, Failure> {
         let has_data = loaded.has_data();
         let is_whole = loaded.is_whole();
@@ -222,8 +230,11 @@ impl EvaluatedPackage {
 struct ValuePrinter<'a> {
     context: &'a CommandContext,
     arguments: &'a Eval,
+    /// The output format.
     form: EvalForm,
+    /// Whether more than one package is printed.
     several: bool,
+    /// How many values have been printed.
     count: usize,
     /// The output so far, if it goes to a file.
     written: Option<String>,
@@ -249,7 +260,8 @@ impl ValuePrinter<'_> {
         }
     }
 
-    /// Removes the fields that should not be shown.
+    /// Removes the fields that should not be shown. With `--concrete`, fails if a remaining value
+    /// is not concrete.
     fn select(&self, found: &Evaluated, tree: &mut Tree) -> Result<(), Failure> {
         let Eval {
             shown,
@@ -279,6 +291,7 @@ impl ValuePrinter<'_> {
         }
     }
 
+    /// Prints the value of a package, or the values of the `-e` expressions within it.
     fn package(&mut self, mut package: EvaluatedPackage) -> Result<(), Failure> {
         if self.form == EvalForm::Def && package.is_whole && package.expressions.is_empty() {
             let tree = package.found.package()?;
@@ -286,6 +299,7 @@ impl ValuePrinter<'_> {
             self.document(&definition(&package.files, &tree, package.has_data));
             return Ok(());
         }
+
         if self.form == EvalForm::Json
             && let Some(text) = package.found.json()?
         {
@@ -297,6 +311,7 @@ impl ValuePrinter<'_> {
             }
             return Ok(());
         }
+
         if matches!(self.form, EvalForm::Yaml | EvalForm::Toml | EvalForm::Text)
             && let Some(values) = package.found.values()?
         {
@@ -307,6 +322,9 @@ impl ValuePrinter<'_> {
             }
             return Ok(());
         }
+
+        // CUE output needs a tree of each value. So does a data format if a value is not concrete,
+        // because the tree shows what is missing.
         let expressions = std::mem::take(&mut package.expressions);
         let trees = if self.form == EvalForm::Def {
             package.found.schemas()?
@@ -384,8 +402,8 @@ impl ValuePrinter<'_> {
     }
 }
 
-/// Returns the formatted value. If that would only repeat the expression, returns the reason why it
-/// has no value yet.
+/// Returns `text`, which is the formatted `tree`. If that would only repeat the expression, returns
+/// the reason why the expression has no value yet.
 fn text_or_problem(expression: Option<&Expression>, tree: &Tree, text: String) -> String {
     match (expression, tree.problem()) {
         (Some(expression), Some(problem)) if text.trim_end() == laid_out(expression) => {
@@ -410,6 +428,7 @@ fn fail_on_errors(evaluated: &Evaluated) -> Result<(), Failure> {
     }
 }
 
+/// The error for a value that a data format cannot express.
 fn unfit_failure(evaluated: &Evaluated, unfit: &Unfit) -> Failure {
     match unfit {
         Unfit::Problem(path, problem) => evaluated.failure(path, problem),

@@ -33,6 +33,8 @@ pub struct Fmt {
     pub(crate) terraform: bool,
 }
 
+/// Formats the named files and directories in place, or standard input. With `--check`, only lists
+/// the files that need formatting.
 pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     let here = [PathBuf::from(".")];
     let named = if arguments.files.is_empty() {
@@ -40,6 +42,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
     } else {
         arguments.files.as_slice()
     };
+
     let mut differing = Vec::new();
     let mut failure = Failure::default();
     let mut files = Vec::new();
@@ -49,9 +52,12 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
         }
         collect_files(path, &mut files)?;
     }
+
+    // Terraform's files are formatted only with `--terraform`, or if they are named one by one.
     let (files, skipped): (Vec<_>, Vec<_>) = files
         .into_iter()
         .partition(|file| !is_hcl(file) || arguments.terraform || named.contains(file));
+
     // A check that looks at nothing must not pass.
     if files.is_empty()
         && let Some(first) = skipped
@@ -69,6 +75,7 @@ pub(super) fn run(terminal: &Terminal, arguments: &Fmt) -> Outcome {
             error.with_help("add --terraform to format them"),
         ));
     }
+
     for file in files {
         match format_in_place(arguments, &file) {
             Ok(true) => differing.push(file),
@@ -98,7 +105,8 @@ fn report_unformatted(terminal: &Terminal, arguments: &Fmt, differing: &[PathBuf
     Done::Failed
 }
 
-/// Adds the diagnostics of another file.
+/// Adds the diagnostics of `more` to `all`. The source files of `more` get new IDs in `all`, so the
+/// labels are adjusted.
 fn merge(all: &mut Failure, more: Failure) {
     if all.diagnostics.is_empty() {
         *all = more;
@@ -122,7 +130,8 @@ fn merge(all: &mut Failure, more: Failure) {
     }
 }
 
-/// Formats a file in place, as UTF-8. Returns whether it needed formatting.
+/// Formats a file in place, as UTF-8, unless `--check` is given. Returns whether it needed
+/// formatting.
 fn format_in_place(arguments: &Fmt, file: &Path) -> Result<bool, Failure> {
     let unreadable = |error| Failure::file("read", display_path(file), &error);
     let bytes = pravo_files::read_bytes(file, MAXIMUM_BYTES).map_err(unreadable)?;
@@ -200,6 +209,7 @@ fn collect_files(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
             .unwrap_or(Path::new(".")),
         _ => path,
     };
+
     if !path.is_dir() {
         // Data files are not formatted.
         if !matches!(Encoding::of(path), Some(Encoding::Data(_))) {
@@ -207,6 +217,7 @@ fn collect_files(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
         }
         return Ok(());
     }
+
     let mut open = vec![path.to_owned()];
     let mut found = Vec::new();
     while let Some(directory) = open.pop() {
@@ -229,6 +240,7 @@ fn collect_files(path: &Path, files: &mut Vec<PathBuf>) -> Result<(), Failure> {
             }
         }
     }
+
     found.sort();
     files.append(&mut found);
     Ok(())

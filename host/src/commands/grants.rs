@@ -29,6 +29,8 @@ pub(crate) struct Grants {
     json: bool,
 }
 
+/// Plans with a full refresh, and prints the narrowest permissions that cover that plan and the
+/// recorded applies.
 pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome {
     let terminal = &context.terminal;
     let workspace = context
@@ -42,6 +44,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
     options.targets.clone_from(&arguments.targets);
     let checked = workspace.plan(&options).await;
     terminal.live("");
+
     let is_complete = checked
         .as_ref()
         .is_ok_and(|checked| checked.inner().blocked.is_empty());
@@ -59,6 +62,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
              you expect, run pravo init, and repeat this command.",
         );
     }
+
     let checked = checked?;
     let plan = checked.inner();
     terminal.report(&plan.document.warnings, &plan.sources);
@@ -67,6 +71,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
     if !plan.blocked.is_empty() {
         return Ok(Done::Failed);
     }
+
     let instances = workspace.used_grants()?;
     let is_pruned = workspace
         .view()?
@@ -82,6 +87,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Grants) -> Outcome
             arguments.requests,
         ));
     }
+
+    // Point out why the permissions may be too narrow.
     if plan.document.has_changes() || !checked.held_back().is_empty() {
         terminal.note(
             "\nNote: the plan has changes or holds resources back. Those resources may need more \

@@ -95,6 +95,7 @@ fn edge_lines(graph: &DependencyGraph) -> String {
     lines.concat()
 }
 
+/// Formats a graph for Graphviz, with a cluster for each group.
 fn dot(graph: &DependencyGraph) -> String {
     let mut out = String::from("digraph {\n  rankdir = \"LR\"\n");
     out.push_str(&nested(&graph.nodes, |line| match line {
@@ -113,6 +114,7 @@ fn dot(graph: &DependencyGraph) -> String {
     out
 }
 
+/// Formats a graph as a Mermaid flowchart. Its nodes have numbers as IDs, and addresses as labels.
 fn mermaid(graph: &DependencyGraph) -> String {
     let mut out = String::from("flowchart LR\n");
     let nodes: BTreeSet<&Address> = graph
@@ -125,6 +127,7 @@ fn mermaid(graph: &DependencyGraph) -> String {
         .enumerate()
         .map(|(number, node)| (node, number))
         .collect();
+
     let label = |address: &Address| address.as_str().replace('"', "#quot;");
     let mut groups = 0;
     out.push_str(&nested(numbers.keys().copied(), |line| match line {
@@ -135,6 +138,7 @@ fn mermaid(graph: &DependencyGraph) -> String {
         NestedLine::Node(node) => format!("n{}[\"{}\"]", numbers[node], label(node)),
         NestedLine::Close => "end".to_owned(),
     }));
+
     for (from, to) in &graph.edges {
         if let (Some(from), Some(to)) = (numbers.get(from), numbers.get(to)) {
             let _ = writeln!(out, "  n{from} --> n{to}");

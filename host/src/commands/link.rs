@@ -19,6 +19,7 @@ pub(crate) struct Link {
     path: PathBuf,
 }
 
+/// Creates a symbolic link to this program. It is not an error if that link exists already.
 pub(super) fn run(startup: &Startup, Link { path }: &Link) -> Outcome {
     let refusal = |problem, help| {
         Failure::of(
@@ -31,6 +32,7 @@ pub(super) fn run(startup: &Startup, Link { path }: &Link) -> Outcome {
             "for example: pravo link bin/terraform",
         ));
     }
+
     let failed = |error| Failure::file("create the symbolic link", path, &error);
     let program = std::env::current_exe()
         .and_then(|program| program.canonicalize())
@@ -38,7 +40,9 @@ pub(super) fn run(startup: &Startup, Link { path }: &Link) -> Outcome {
     path.parent()
         .map_or(Ok(()), std::fs::create_dir_all)
         .map_err(failed)?;
+
     match std::os::unix::fs::symlink(&program, path) {
+        // The link already leads to this program.
         Err(_) if path.canonicalize().is_ok_and(|target| target == program) => {}
         Err(error) if error.kind() == ErrorKind::AlreadyExists => {
             return Err(refusal(

@@ -36,6 +36,7 @@ use crate::context::{self, Startup};
 use crate::exit::Outcome;
 use crate::invocation::Invocation;
 
+/// Runs a command, unless the trust level forbids it.
 pub(crate) async fn dispatch(startup: &Startup, command: Command) -> Outcome {
     let trust = context::trust(&startup.environment);
     check_allowed(&trust, &command)?;

@@ -136,6 +136,8 @@ fn describe(DependencyChange { before, after }: &DependencyChange) -> String {
     ids.into_iter().map(line).collect::<Vec<_>>().join("\n")
 }
 
+/// Writes the providers' packages in `cue.mod/gen` that are out of date. With `only_checks`, fails
+/// instead if there are any.
 fn generate(
     context: &CommandContext,
     module: &MainModule,
@@ -162,6 +164,8 @@ fn generate(
     Ok(())
 }
 
+/// Publishes the module as `version`, unless the registry has the same contents already. A dry run
+/// only lists the files.
 fn publish(
     context: &CommandContext,
     module: &MainModule,

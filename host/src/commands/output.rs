@@ -37,6 +37,8 @@ pub struct Output {
     pub show_sensitive: bool,
 }
 
+/// Prints a field or an output. A stored output of a Terraform project is used if there is one.
+/// Otherwise the specification is evaluated, and if that fails, a published value may stand in.
 pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
     let path = arguments.path.as_deref();
@@ -50,11 +52,13 @@ pub(super) async fn run(context: &CommandContext, arguments: &Output) -> Outcome
             }
         },
     };
+
     let terminal = &context.terminal;
     if arguments.raw {
         terminal.print(&raw(&field.value, path.unwrap_or_default())?);
         return Ok(Done::Success);
     }
+
     let hidden = View {
         paint: terminal.out,
         show_sensitive: arguments.show_sensitive,

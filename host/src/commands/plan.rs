@@ -49,11 +49,13 @@ pub struct Plan {
     activity: bool,
 }
 
+/// Plans, prints the plan, and saves it if `--out` is given.
 pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     if let Some(file) = &arguments.out {
         check_plan_destination(&context.base, file)?;
     }
     if let Some(file) = &arguments.generate_config_out {
+        // The result says whether a plan can follow.
         match generate::write(context, arguments, file).await {
             Ok(true) => {}
             Ok(false) if arguments.detailed_exitcode => return Ok(Done::Difference),
@@ -61,6 +63,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
             Err(failure) => return Err(print_failure(context, arguments, failure, None)),
         }
     }
+
     let workspace = match open(context, arguments) {
         Ok(workspace) => workspace,
         Err(failure) => return Err(print_failure(context, arguments, failure, None)),
@@ -70,6 +73,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     let report = arguments.activity.then(|| workspace.activity());
     let checked = checked
         .map_err(|error| print_failure(context, arguments, error.into(), report.as_ref()))?;
+
     if arguments.json {
         let document = planning::document(&checked, arguments.planning.show_sensitive);
         context
@@ -89,6 +93,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
                 .print(&format!("\n{}", activity::to_text(report)));
         }
     }
+
     if checked.is_refused() || !checked.blocked().is_empty() {
         return Ok(Done::Failed);
     }
@@ -103,6 +108,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
             .terminal
             .note("\nNote: $publish differs from what other roots read; an apply publishes it.");
     }
+
     let difference =
         arguments.detailed_exitcode && !(checked.is_empty() && checked.held_back().is_empty());
     // The process is about to exit, which frees a large plan much faster.
@@ -114,6 +120,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Plan) -> Outcome {
     })
 }
 
+/// Opens the workspace with an observer that suits the output format. With `--out`, fails early if
+/// the plan could not be saved.
 fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, Failure> {
     let observer: Arc<dyn Observer> = if arguments.json {
         Arc::new(QuietObserver::new(context.terminal.clone()))
@@ -132,7 +140,7 @@ fn open(context: &CommandContext, arguments: &Plan) -> Result<Workspace, Failure
     Ok(workspace)
 }
 
-/// Prints what belongs on stdout for a plan that has failed.
+/// Prints what belongs on stdout for a plan that has failed, and returns the failure.
 fn print_failure(
     context: &CommandContext,
     arguments: &Plan,

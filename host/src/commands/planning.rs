@@ -149,6 +149,7 @@ pub(super) fn show(terminal: &Terminal, checked: &CheckedPlan, format: PlanForma
         format,
     ));
     terminal.report(&plan.document.warnings, &plan.sources);
+
     if plan.is_partial() {
         terminal.note(
             "\nNote: --target or --exclude was given; this plan does not cover the whole \
@@ -187,6 +188,7 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
             Phase::Plan,
         ));
     }
+
     let view = View {
         show_sensitive,
         ..View::default()
@@ -196,6 +198,7 @@ pub(super) fn document(checked: &CheckedPlan, show_sensitive: bool) -> Json {
         document["state"] = provenance.state.as_str().into();
         document["tags"] = provenance.tags.as_slice().into();
     }
+
     crate::render::deletions::add_to_document(
         &mut document,
         &plan.document.changes,

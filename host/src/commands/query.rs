@@ -49,6 +49,7 @@ pub struct Query {
     pub evaluation: Evaluation,
 }
 
+/// Asks a provider for the existing objects of a type, and prints them as text, JSON or CUE.
 pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome {
     let workspace = context.open(&arguments.evaluation)?;
     let config = match &arguments.filter {
@@ -61,6 +62,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
             "the filter refers to a value that is not known yet: run pravo apply first",
         ));
     }
+
     let limit = arguments.limit as usize;
     let front_end = workspace.loaded().front_end();
     let list = ListRequest {
@@ -78,6 +80,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
         )
         .await;
     let listing = listing.map_err(|failure| workspace.loaded().with_sources(failure))?;
+
     let terminal = &context.terminal;
     terminal.report(&listing.warnings, workspace.loaded().sources());
     if arguments.import {
@@ -100,6 +103,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
             )));
         }
     }
+
     match listing.objects.len() {
         0 => terminal.note(&format!("No {} was found.", arguments.type_name)),
         count if count >= limit => terminal.note(&format!(
@@ -110,6 +114,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Query) -> Outcome 
     Ok(Done::Success)
 }
 
+/// Generates a CUE file that imports each listed object that is not in the state yet.
 fn import_code(
     workspace: &Workspace,
     listing: &Listing,
@@ -127,6 +132,8 @@ fn import_code(
              and name it with --provider, or write import blocks with the listed identities",
         ));
     }
+
+    // The generated resources are called `TYPE.NAME`, and must not take the name of a record.
     let recorded = workspace
         .view()?
         .heads()?
@@ -145,6 +152,7 @@ fn import_code(
     let named: Vec<_> = new
         .map(|(object, _)| (unique(&object.name, &mut taken), object))
         .collect();
+
     let imports: Vec<_> = named
         .iter()
         .map(|(name, object)| Import {

@@ -256,6 +256,7 @@ enum Command {
 }
 
 impl State {
+    /// Whether the subcommand leaves the state unchanged. A pull request may run only those.
     pub(super) fn only_reads(&self) -> bool {
         use Command::{Diff, Graph, List, Lock, Log, Pull, Show};
         matches!(
@@ -271,6 +272,7 @@ impl State {
     }
 }
 
+/// Opens the state, and runs a subcommand of `pravo state`.
 pub(super) async fn run(
     context: &CommandContext,
     State {
@@ -289,6 +291,7 @@ pub(super) async fn run(
     ) {
         state.check_backend()?;
     }
+
     match command {
         Command::List { addresses, json } => list(context, state, &addresses, json),
         Command::Show {
@@ -397,6 +400,7 @@ fn list(context: &CommandContext, state: &RootState, wanted: &[Address], json: b
     Ok(Done::Success)
 }
 
+/// Prints one record: the current one, or as it was after the transaction `at`.
 fn show(
     context: &CommandContext,
     view: &dyn StateView,

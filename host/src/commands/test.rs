@@ -58,6 +58,7 @@ pub(crate) struct Test {
     retry_all: bool,
 }
 
+/// Runs the tests of the root and prints their results, or cleans up after earlier tests.
 pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     if arguments.real || arguments.record || arguments.clean_up {
         context::trust(context.base.environment())
@@ -66,6 +67,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     if arguments.clean_up {
         return clean_up(context, arguments.retry_all).await;
     }
+
     refuse_patterns(context, &arguments.files)?;
     check_leftovers(context, arguments.real || arguments.record)?;
     let Test {
@@ -95,6 +97,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
             })),
         },
     )?;
+
     let terminal = &context.terminal;
     let mut reports = Vec::new();
     terminal.report(&suite.misplaced_files(), &SourceMap::new());
@@ -108,6 +111,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     });
     terminal.live("");
     terminal.report(recordings_warning(&reports).as_slice(), &SourceMap::new());
+
     let totals = TestTotals::of(&reports);
     terminal.line(&if arguments.json {
         crate::render::text::plain_json(&render::to_json(&reports).to_string())
@@ -118,6 +122,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
         pravo_files::replace(file, junit::document(&reports).as_bytes())
             .map_err(|error| Failure::file("write", file, &error))?;
     }
+
     if totals.passed + totals.failed == 0 {
         return Err(Failure::message("test.skipped", "all tests were skipped"));
     }
@@ -128,7 +133,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Test) -> Outcome {
     })
 }
 
-/// Terraform's tests are run if they are named, or if the root has none in CUE.
+/// The directory with Terraform's tests, or `None` if the tests in CUE are to run. Terraform's
+/// tests run if one of their files is named, or if the root has no tests in CUE.
 fn terraform_directory(
     context: &CommandContext,
     arguments: &Test,
@@ -160,7 +166,7 @@ fn terraform_directory(
     Ok(Some(directory))
 }
 
-/// Answers `pravo test ./...` with the command for each root that has tests.
+/// Refuses a pattern such as `pravo test ./...`, and suggests a command for each root with tests.
 fn refuse_patterns(context: &CommandContext, files: &[PathBuf]) -> Result<(), Failure> {
     if !files.iter().any(|file| file.ends_with("...")) {
         return Ok(());
@@ -192,6 +198,8 @@ fn refuse_patterns(context: &CommandContext, files: &[PathBuf]) -> Result<(), Fa
     ))
 }
 
+/// A warning that the recordings which the tests have written can contain secrets, if there are
+/// any.
 fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {
     let directories: BTreeSet<String> = reports
         .iter()
@@ -208,7 +216,8 @@ fn recordings_warning(reports: &[TestReport]) -> Option<Diagnostic> {
     })
 }
 
-/// New objects could collide with those that are left.
+/// Warns about real objects that earlier tests may have left. If this run `creates_objects`, they
+/// are an error, because new objects could collide with them.
 pub(crate) fn check_leftovers(
     context: &CommandContext,
     creates_objects: bool,
@@ -239,6 +248,8 @@ pub(crate) fn check_leftovers(
     Ok(())
 }
 
+/// Destroys the objects that earlier tests have left. A failure does not stop the clean-up of the
+/// other tests.
 async fn clean_up(context: &CommandContext, retry_all: bool) -> Outcome {
     let terminal = &context.terminal;
     let leftovers = Leftover::all(&context.base)?;

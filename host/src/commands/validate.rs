@@ -47,6 +47,7 @@ pub struct Validate {
     pub json: bool,
 }
 
+/// Validates one root, several roots with their packages, or plain CUE, as the arguments say.
 pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outcome {
     let loader = context.loader(&arguments.evaluation);
     let checked = match only_root(context, arguments) {
@@ -68,6 +69,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
                 .and_then(|loaded| plain(context, arguments, loaded)),
         },
     };
+
     if arguments.json {
         let diagnostics = match &checked {
             Err(Failure {
@@ -81,6 +83,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Validate) -> Outco
         };
         print_json(context, &checked, diagnostics);
     }
+
     let what = checked?;
     if !arguments.json
         && let ValidationResult::Specification(warnings, sources) = &what
@@ -171,6 +174,7 @@ fn plain(
         } else {
             evaluated.unfinished()?
         };
+        // Without data or an explicit `--concrete`, incomplete values get only the note below.
         if wrong.is_empty() && concrete.is_none() && !has_data {
             open |= !unfinished.is_empty();
         } else {
@@ -180,6 +184,7 @@ fn plain(
             return Err(Failure::new(wrong, evaluated.sources().clone()));
         }
     }
+
     if open && !arguments.json {
         context.terminal.note(
             "Some values are not concrete: --concrete lists them, and --concrete=false accepts \

@@ -24,6 +24,7 @@ pub struct Why {
     pub planning: Planning,
 }
 
+/// Plans with the address as a target, and prints the causes of its changes.
 pub(super) async fn run(context: &CommandContext, arguments: &Why) -> Outcome {
     let observer = Arc::new(LineObserver::new(context.terminal.clone()));
     let workspace = context

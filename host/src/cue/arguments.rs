@@ -81,7 +81,8 @@ impl Inputs {
         pattern: Pattern,
     ) -> Result<Self, Failure> {
         let mut inputs = Self::default();
-        // A prefix that is an argument of its own, as in `json: a b`, applies to the files after it.
+        // A prefix that is an argument of its own, as in `json: a b`, applies to the files after
+        // it.
         let mut form = None;
         let mut is_schema = false;
         for argument in arguments {
@@ -97,6 +98,7 @@ impl Inputs {
                     continue;
                 }
             }
+
             let path = if scope.is_some() {
                 PathBuf::from(name)
             } else {
@@ -111,6 +113,7 @@ impl Inputs {
                 Some(_) if path.is_dir() => None,
                 encoding => encoding,
             };
+
             if std::mem::take(&mut is_schema) {
                 inputs.json_schemas.push(source.clone());
                 inputs.data.push((
@@ -121,6 +124,7 @@ impl Inputs {
                 ));
                 continue;
             }
+
             if form.is_some() {
                 inputs.plain_data.push(source.clone());
             }
@@ -146,6 +150,7 @@ impl Inputs {
                 form = None;
             }
         }
+
         if arguments.is_empty() {
             inputs.packages.push(Named {
                 directory: directory.to_owned(),
@@ -190,6 +195,7 @@ fn packages(
         Some((place, name)) if !place.is_empty() => (place, Some(name.to_owned())),
         _ => (text, None),
     };
+
     let imported = if place.starts_with(['.', '/']) {
         None
     } else {
@@ -199,6 +205,7 @@ fn packages(
         .as_ref()
         .and_then(|_| place.split('@').next()?.rsplit('/').next());
     let place = imported.unwrap_or_else(|| PathBuf::from(place));
+
     if place.file_name().is_none_or(|last| last != "...") {
         let directory = directory.join(place);
         // If the directory has several packages, an import path selects the one with the same name.
@@ -208,6 +215,7 @@ fn packages(
         });
         return Ok(vec![Named { directory, name }]);
     }
+
     let top = place
         .parent()
         .filter(|parent| !parent.as_os_str().is_empty())
@@ -250,6 +258,7 @@ fn collect_package_directories(
     pattern: Pattern,
     found: &mut Vec<PathBuf>,
 ) -> Result<(), Failure> {
+    // Each directory to visit comes with whether it belongs to another CUE module.
     let mut open = vec![(directory.to_owned(), false)];
     let wants_roots = pattern == Pattern::PackagesAndRoots;
     while let Some((directory, is_foreign)) = open.pop() {
@@ -259,6 +268,7 @@ fn collect_package_directories(
                 format!("the pattern matches more than {MAXIMUM_DIRECTORIES} directories"),
             ));
         }
+
         let entries = std::fs::read_dir(&directory)
             .map_err(|error| Failure::file("read", &directory, &error))?;
         let mut names: Vec<(PathBuf, bool)> = entries
@@ -280,6 +290,7 @@ fn collect_package_directories(
         if (wants_roots && is_initialised(&directory)) || (!is_foreign && has_package()) {
             found.push(directory.clone());
         }
+
         for (path, _) in names
             .into_iter()
             .rev()

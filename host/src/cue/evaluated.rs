@@ -98,6 +98,7 @@ impl Evaluated {
         Ok(evaluated)
     }
 
+    /// Evaluates the expressions, and the whole package if all of it is to be checked.
     fn run(&mut self) -> Result<(), Failure> {
         self.session.skip_copies();
         self.session.note_unfinished_defaults();
@@ -111,12 +112,15 @@ impl Evaluated {
         self.settle()
     }
 
-    /// Unlike data, a tree shows what is particular to a copy, such as whether it is closed.
+    /// Evaluates the copies that `run` has skipped. Unlike data, a tree shows what is particular to
+    /// a copy, such as whether it is closed.
     fn evaluate_copies(&mut self) -> Result<(), Failure> {
         self.session.want_copies();
         self.settle()
     }
 
+    /// Runs the session until it is done. There are no providers, so the answer to each of its
+    /// questions is unknown.
     fn settle(&mut self) -> Result<(), Failure> {
         loop {
             match self.session.run() {
@@ -273,6 +277,7 @@ impl Evaluated {
             .filter_map(|(node, _)| self.session.error(node))
             .map(told)
             .collect();
+
         let mut seen = Vec::new();
         found.retain(|diagnostic| {
             let new = !seen.contains(diagnostic);

@@ -78,6 +78,7 @@ impl Loaded {
         )
     }
 
+    /// Like [`Self::from_arguments`], with the given reader and options.
     pub(crate) fn read_with(
         reader: Reader,
         loader: &Loader,
@@ -94,6 +95,7 @@ impl Loaded {
         )?;
         placing.check(inputs.data.len())?;
         let reader = inputs.places().fold(reader, Reader::allowing);
+
         if arguments.is_empty() {
             return Self::here(loader, reader, options).map(|loaded| vec![loaded]);
         }
@@ -107,9 +109,11 @@ impl Loaded {
                 .with_help(help),
             ));
         }
+
         let by_files = inputs.packages.is_empty();
         let mut loaded = Vec::new();
         let mut usage = TagUsage::default();
+        // Without any package, the loop runs once with `None`, for the named files.
         for named in inputs
             .packages
             .iter()
@@ -132,6 +136,7 @@ impl Loaded {
             let one = Self::of(&loader, Root::of(reader, package, options)?, options)?;
             loaded.extend(Self { by_files, ..one }.with(documents, data, placing)?);
         }
+
         let unused = usage.unused(reader.tags());
         if unused.is_empty() {
             Ok(loaded)
@@ -190,6 +195,7 @@ impl Loaded {
                 Diagnostic::error("cue.arguments", "there is data, but no schema").with_help(help),
             ));
         }
+
         self.schemas = placing.schemas(&mut self.sources)?.into();
         let mut placed = Vec::new();
         for documents in data_files {
@@ -210,6 +216,8 @@ impl Loaded {
             .collect())
     }
 
+    /// Loads the packages that a parsed root imports, including those that are generated from the
+    /// schemas of its providers.
     fn of(loader: &Loader, root: Root, options: &Options) -> Result<Self, Failure> {
         let mut sources = root.sources().clone();
         let providers = (!root.requirements().is_empty())
@@ -222,6 +230,7 @@ impl Loaded {
         let imported = root.packages(&mut sources, &schema);
         let imported =
             imported.map_err(|diagnostics| Failure::new(diagnostics, sources.clone()))?;
+
         let Package {
             import_path, files, ..
         } = root.package().clone();

@@ -68,7 +68,7 @@ pub(super) fn parse(
 }
 
 impl Placing {
-    /// Fails if these options are given without any data file.
+    /// Fails if `--schema` or `--path` is given although `data`, the number of data files, is zero.
     pub(crate) fn check(&self, data: usize) -> Result<(), Failure> {
         if data > 0 || self.schemas.is_empty() && self.path.is_empty() {
             return Ok(());
@@ -129,6 +129,7 @@ impl Placing {
                 _ => groups.push((labels, vec![document])),
             }
         }
+
         let placed = groups.into_iter().filter_map(|(labels, mut documents)| {
             let value = if self.list {
                 list_of_documents(documents)
@@ -140,6 +141,8 @@ impl Placing {
         Ok(placed.collect())
     }
 
+    /// The labels that the `--path` options give for a document. Expressions are evaluated in
+    /// `scope`.
     fn labels(&self, package: &Loaded, scope: &File) -> Result<Vec<Label>, Failure> {
         let mut labels = Vec::new();
         for text in &self.path {
@@ -183,6 +186,7 @@ fn context(package: &Loaded, document: &File, index: usize, count: usize) -> Fil
     context
 }
 
+/// Combines documents into a file whose value is a list. `None` if there are no documents.
 fn list_of_documents(documents: Vec<File>) -> Option<File> {
     let span = documents.first()?.span;
     let elements = documents.into_iter().map(value_of).collect();
@@ -206,6 +210,7 @@ fn string(span: pravo_diag::Span, text: &str) -> Literal {
     }
 }
 
+/// A file that consists of one embedded expression.
 fn file_of(value: Expression) -> File {
     let span = value.span();
     let declarations = vec![Declaration::Embedding(Box::new(Embedding {
@@ -221,6 +226,7 @@ fn file_of(value: Expression) -> File {
     }
 }
 
+/// The value of a file as an expression: its only embedding, or else a struct of its declarations.
 fn value_of(file: File) -> Expression {
     match <[Declaration; 1]>::try_from(file.declarations) {
         Ok([Declaration::Embedding(embedding)]) => embedding.value,

@@ -43,12 +43,14 @@ impl LiveLine {
         line
     }
 
+    /// The latest progress message of the operation on an address, if there is one.
     pub(super) fn message(&self, address: &Address) -> Option<String> {
         let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         let message = progress.running.get(address)?;
         (!message.is_empty()).then(|| message.clone())
     }
 
+    /// Changes the progress, and redraws the live line.
     fn update(&self, change: impl FnOnce(&mut RunProgress)) {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
         change(&mut progress);
@@ -104,7 +106,8 @@ impl RunProgress {
         parts.into_iter().flatten().collect::<Vec<_>>().join(", ")
     }
 
-    /// Reads have no total, because a plan finds out what to read as it goes.
+    /// The number of finished steps during an apply, and otherwise the number of reads. Reads have
+    /// no total, because a plan finds out what to read as it goes.
     fn count(&self) -> Option<String> {
         if self.done < self.total {
             Some(format!("{} of {} done", self.done, self.total))

@@ -40,6 +40,7 @@ pub(crate) fn to_text(report: &Report) -> String {
         .join("\n")
 }
 
+/// Describes what one provider did: a heading, and its events by kind.
 fn describe_provider(activity: &ProviderActivity) -> String {
     let ProviderActivity {
         provider,
@@ -72,6 +73,7 @@ fn describe_provider(activity: &ProviderActivity) -> String {
             provider.hash.as_deref().unwrap_or("not pinned")
         ),
     ];
+
     for (kind, title) in SECTIONS {
         let events: Vec<_> = events.iter().filter(|event| event.kind == kind).collect();
         let total = events
@@ -83,6 +85,7 @@ fn describe_provider(activity: &ProviderActivity) -> String {
         }
         lines.extend(events.into_iter().map(event_line));
     }
+
     let unobserved: Vec<_> = activity
         .unobserved()
         .into_iter()

@@ -51,6 +51,7 @@ impl<'a> ReasonIndex<'a> {
         }
     }
 
+    /// The reason to show for a change. `None` unless it is a deletion with an explanation.
     pub fn of(&self, change: &ResourceChange, wording: Wording) -> Option<ShownReason> {
         if change.action != Action::Delete {
             return None;
@@ -88,6 +89,8 @@ impl<'a> ReasonIndex<'a> {
         })
     }
 
+    /// Formats the steps of an explanation, indented by their depth. `address` is the first
+    /// deletion that it explains.
     fn lines(&self, explanation: &Explanation, address: &Address) -> Vec<String> {
         let steps = match self.extent {
             ExplanationExtent::Brief => shallowest(&explanation.steps),
@@ -118,7 +121,8 @@ impl<'a> ReasonIndex<'a> {
     }
 }
 
-/// The steps that are closest to the deletion, in their order. Each keeps the one that it explains.
+/// The steps that are closest to the deletion, in their original order. A step is kept only if all
+/// shallower steps are, so it never lacks the step that it explains.
 fn shallowest(steps: &[ReasonStep]) -> Vec<&ReasonStep> {
     let mut kept: Vec<(usize, &ReasonStep)> = steps.iter().enumerate().collect();
     kept.sort_by_key(|(position, step)| (step.depth, *position));

@@ -65,6 +65,7 @@ impl DiffStyle {
         matches!(self, DiffStyle::Brief | DiffStyle::Schemaless)
     }
 
+    /// The style for a JSON or YAML document within a string, which has no schema.
     fn for_document(self) -> Self {
         if self == DiffStyle::Brief {
             DiffStyle::Schemaless

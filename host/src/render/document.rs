@@ -63,6 +63,7 @@ pub fn plan_document(plan: &PlanDocument, diagnostics: Vec<Json>, view: View) ->
     Json::Object(document)
 }
 
+/// A change as an element of a plan's `changes`. `paths` converts a list of paths to JSON.
 fn change_json(
     change: &ResourceChange,
     view: View,

@@ -17,7 +17,8 @@ use super::text::{label, plain_line, quote, some_of};
 /// Addresses are wrapped at this column.
 const WIDTH: usize = 120;
 
-/// All text is already escaped.
+/// What a plan shows about one object or value, or about several objects with the same change. All
+/// text is already escaped.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PlanEntry {
     pub sign: Sign,
@@ -74,6 +75,7 @@ impl PlanEntry {
             hidden: &hidden,
             forces: &forces,
         };
+
         let mut entry = Self::of_object(
             sign(change.action),
             change.action_name(),
@@ -86,6 +88,7 @@ impl PlanEntry {
         entry.subject = plain_line(&address);
         entry.headers = headers(change, format.wording);
         entry.is_import = change.import.is_some();
+
         if is_restored(change, format) {
             let subject = format
                 .wording
@@ -102,6 +105,7 @@ impl PlanEntry {
             }
             return entry;
         }
+
         entry.about.extend(
             change
                 .deposed
@@ -123,6 +127,7 @@ impl PlanEntry {
             }
             None => (entry.reason, entry.details) = cause(change, &entry.body, &hidden, format),
         }
+
         if change.action != Action::NoOp {
             entry.about.extend(
                 change
@@ -134,6 +139,7 @@ impl PlanEntry {
                 entry.about.push("imported".to_owned());
             }
         }
+
         if change.action != Action::NoOp || change.import.is_some() {
             let mut remarks: Vec<String> = unlisted_identity(type_name, body).into_iter().collect();
             if !is_restored(change, format) {
@@ -141,6 +147,8 @@ impl PlanEntry {
             }
             entry.opening = Some(opening(keyword(change.kind), type_name, &label, remarks));
         }
+
+        // An update of a Kubernetes object may have nothing to show, so a note says why.
         if change.action == Action::Update
             && entry.body.changes().next().is_none()
             && kubernetes::is_object(type_name, body)
@@ -156,6 +164,7 @@ impl PlanEntry {
         entry
     }
 
+    /// The entry for an object that has changed or disappeared since it was recorded.
     pub fn of_drift(drift: &Drift, format: PlanFormat) -> Self {
         let Drift {
             address,
@@ -176,10 +185,12 @@ impl PlanEntry {
             (false, false) => ("changed", "changed outside of pravo in"),
             (false, true) => ("changed", "changed during or after an apply in"),
         };
+
         let mut diff = diff(type_name, body, None, format);
         if !after.is_null() && diff.changes().next().is_none() {
             diff = Diff::between(body, DiffStyle::Schemaless);
         }
+
         let (name, label) = format.wording.names(address, drift.kind, type_name);
         let subject = format.wording.subject(address, drift.kind, type_name);
         Self {
@@ -215,6 +226,7 @@ impl PlanEntry {
         }
     }
 
+    /// The entry for a provider action that the apply will invoke.
     pub fn of_invocation(invocation: &Invocation, format: PlanFormat) -> Self {
         let Invocation {
             address,
@@ -248,6 +260,7 @@ impl PlanEntry {
         }
     }
 
+    /// An entry with only its sign, its verb, and what identifies the object.
     fn of_object(
         sign: Sign,
         verb: &'static str,
@@ -296,7 +309,7 @@ impl PlanEntry {
             )
     }
 
-    /// The address that the apply acts on.
+    /// The address that the apply acts on. Drift has none, because it has already happened.
     pub fn target(&self) -> Option<&Address> {
         if self.verb == DRIFT {
             None
@@ -312,6 +325,7 @@ impl PlanEntry {
             .to_owned()
     }
 
+    /// The entry in full: its headers, causes and addresses, and then its body.
     pub fn lines(&self) -> Vec<Line> {
         let header = |text| Line {
             color: Some(Color::Bold),
@@ -365,6 +379,7 @@ impl PlanEntry {
         .collect()
     }
 
+    /// Lists the addresses of a merged entry, with commas, wrapped at [`WIDTH`].
     fn address_lines(&self, indent: usize) -> Vec<Line> {
         let mut lines: Vec<Line> = Vec::new();
         for (index, address) in self.addresses.iter().enumerate() {
@@ -437,6 +452,8 @@ fn diff(
     )
 }
 
+/// Lists the attributes of an object without signs. A Kubernetes object shows only the essential
+/// ones, unless the format is full.
 fn unchanged(type_name: &str, body: Body<'_>, format: PlanFormat) -> Diff {
     if format.full || !kubernetes::is_object(type_name, body) {
         return Diff::unchanged(latest(body), body.hidden, format.style());
@@ -473,6 +490,8 @@ fn unlisted_identity(type_name: &str, body: Body<'_>) -> Option<String> {
     if has_id { None } else { Some(identity) }
 }
 
+/// The line that opens a body, such as `resource "TYPE" "ADDRESS" {`, with each remark as a
+/// comment.
 fn opening(
     keyword: &str,
     type_name: &str,
@@ -514,6 +533,7 @@ pub(super) fn headers(change: &ResourceChange, wording: Wording) -> Vec<String> 
     let name = |address| wording.names(address, kind, type_name).0;
     let address = name(&change.address);
     let subject = wording.subject(&change.address, kind, type_name);
+
     let own = |what: &str| Some(format!("{subject} {what}"));
     let action = match change.action {
         Action::NoOp => None,
@@ -528,6 +548,7 @@ pub(super) fn headers(change: &ResourceChange, wording: Wording) -> Vec<String> 
         )),
         Action::Forget => own("will no longer be managed by pravo, but will not be destroyed"),
     };
+
     let moved = change
         .previous
         .as_ref()

@@ -13,6 +13,8 @@ use super::text::{counted, label, plain_line};
 
 type Instances = BTreeMap<String, InstanceGrants>;
 
+/// The JSON document of `pravo grants`. `with_requests` adds a proposed list of requests to each
+/// instance.
 pub(crate) fn to_json(instances: &Instances, with_requests: bool) -> Json {
     let instance = |(address, grants): (&String, &InstanceGrants)| {
         let allow = grants.allow();
@@ -47,6 +49,8 @@ pub(crate) fn to_json(instances: &Instances, with_requests: bool) -> Json {
     document.into()
 }
 
+/// The `$allow` fields of all provider instances, as CUE with comments. In a Terraform project,
+/// they are written as entries of `$terraform.$allow`.
 pub(crate) fn to_text(instances: &Instances, is_project: bool, with_requests: bool) -> String {
     if instances.is_empty() {
         return "// The plan started no provider.\n".to_owned();
@@ -67,6 +71,7 @@ pub(crate) fn to_text(instances: &Instances, is_project: bool, with_requests: bo
         {
             used.add(&other.used);
         }
+
         match grants.instance.narrowest(&used) {
             None => format!(
                 "// {address}: pravo cannot see its requests without $allow: gateway: true.\n"
@@ -89,6 +94,7 @@ pub(crate) fn to_text(instances: &Instances, is_project: bool, with_requests: bo
             }
         }
     };
+
     instances.iter().map(section).collect::<Vec<_>>().join("\n")
 }
 
@@ -109,6 +115,7 @@ fn entry_name(address: &str) -> Option<String> {
     }
 }
 
+/// The comment above an instance's `$allow`, which counts its requests and lists its actions.
 fn comment(address: &str, grants: &InstanceGrants) -> String {
     let requests = match usize::try_from(grants.used.requests).unwrap_or(usize::MAX) {
         0 => "no requests".to_owned(),
@@ -185,6 +192,7 @@ fn list_entry(entry: &Json) -> String {
     }
 }
 
+/// The fields of an `$allow`, with `gateway: true` for a provider behind the gateway.
 fn fields(allow: &Allow, grants: &InstanceGrants) -> serde_json::Map<String, Json> {
     let mut fields = json!(allow).as_object().cloned().unwrap_or_default();
     if grants.instance.provider.sandbox == Sandbox::Gateway {
@@ -193,6 +201,7 @@ fn fields(allow: &Allow, grants: &InstanceGrants) -> serde_json::Map<String, Jso
     fields
 }
 
+/// Formats a field of an `$allow` as CUE. Each entry of a list gets a line of its own.
 fn field((name, value): (&String, &Json)) -> String {
     match value.as_array().filter(|entries| !entries.is_empty()) {
         Some(entries) => {

@@ -25,6 +25,7 @@ pub(crate) fn nested<'a>(
     let mut out = String::new();
     let mut open = Vec::new();
     let mut write = |depth: usize, line| out.extend([&"  ".repeat(depth + 1), &spell(line), "\n"]);
+    // The final `None` closes the groups that are still open.
     for address in addresses.into_iter().map(Some).chain([None]) {
         let groups = address.map(enclosing).unwrap_or_default();
         while !groups.starts_with(&open) {

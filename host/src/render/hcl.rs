@@ -12,6 +12,7 @@ pub(crate) fn expression(value: &Value) -> String {
     indented(value, "")
 }
 
+/// Formats a value whose first line continues a line that is indented by `indent`.
 fn indented(value: &Value, indent: &str) -> String {
     let inner = format!("{indent}  ");
     let ty = value.ty();
@@ -51,6 +52,7 @@ pub(crate) fn type_text(ty: &Type) -> String {
     indented_type(ty, "")
 }
 
+/// Formats a type whose first line continues a line that is indented by `indent`.
 fn indented_type(ty: &Type, indent: &str) -> String {
     let inner = format!("{indent}    ");
     let name = keyword(ty);
@@ -114,6 +116,7 @@ fn keyword(ty: &Type) -> &'static str {
     }
 }
 
+/// Formats a string as a heredoc, with a delimiter that is not one of its lines.
 fn heredoc(text: &str, indent: &str) -> String {
     let taken: HashSet<&str> = text.split('\n').map(str::trim).collect();
     let mut end = "EOT".to_owned();

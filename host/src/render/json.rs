@@ -27,6 +27,7 @@ pub fn unknown_paths(value: &Value) -> Json {
     Json::Array(found)
 }
 
+/// Adds the path of each outermost unknown in `value` to `found`. `path` leads to `value`.
 fn collect_unknown(value: &Value, path: &mut Vec<Json>, found: &mut Vec<Json>) {
     let mut below = |step: Json, value: &Value| {
         path.push(step);

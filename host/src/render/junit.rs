@@ -33,6 +33,7 @@ pub(crate) fn document(reports: &[TestReport]) -> String {
     out + "</testsuites>\n"
 }
 
+/// The attributes of a suite that count its tests and add up their time.
 fn counts(reports: &[&TestReport]) -> String {
     let failures = reports
         .iter()
@@ -53,6 +54,7 @@ fn counts(reports: &[&TestReport]) -> String {
     )
 }
 
+/// Appends the `<testcase>` of a test. A report without a name is called after its file.
 fn write_case(out: &mut String, report: &TestReport) {
     let file = escape(&report.file);
     let name = escape(if report.name.is_empty() {

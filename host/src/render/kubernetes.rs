@@ -39,8 +39,8 @@ pub(super) fn is_object(type_name: &str, body: Body<'_>) -> bool {
     TYPES.contains(&type_name) && (has_both(body.before) || has_both(body.after))
 }
 
-/// The attributes to compare. `object` is only among them if the manifest does not explain the
-/// change. `change` is `None` for drift.
+/// Reduces the attributes before and after a change to those that are worth comparing. `object` is
+/// only among them if the manifest does not explain the change. `change` is `None` for drift.
 pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value, Value) {
     let Body {
         before,
@@ -51,9 +51,11 @@ pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value
     if after.is_null() {
         return (essentials(before), Value::Null);
     }
+
     let [old_object, new_object] =
         [before, after].map(|side| without_server_fields(side.attribute("object")));
     let is_known = old_object.as_map().is_some() && new_object.as_map().is_some();
+
     // An imported manifest is only a reconstruction, so its diff would list changes that do not
     // happen.
     let is_takeover =
@@ -65,6 +67,7 @@ pub(super) fn reduced(body: Body<'_>, change: Option<&ResourceChange>) -> (Value
             reduced_side(after, None, Some(&new_object), true),
         );
     }
+
     let old = before.attribute("manifest");
     let new = planned_manifest(body);
     let is_forced_by_object =
@@ -158,8 +161,10 @@ fn can_replace_manifests(
         )
 }
 
-/// In `object`, only strings are recognised as copies of a secret, and a list that contains one is
-/// hidden as a whole.
+/// Whether the marks `in_object` hide the same parts of `object` as the marks `in_manifest` would.
+///
+/// They can differ, because in `object` only strings are recognised as copies of a secret, and a
+/// list that contains such a string is hidden as a whole.
 fn is_hidden_alike(object: &Value, in_manifest: &Marks, in_object: &Marks) -> bool {
     match object {
         _ if in_manifest == in_object || object.is_null() => true,
@@ -173,6 +178,7 @@ fn is_hidden_alike(object: &Value, in_manifest: &Marks, in_object: &Marks) -> bo
     }
 }
 
+/// Whether `object` is unknown in any place where the `old` and the `new` manifest differ.
 fn is_unknown_where_changed(object: &Value, old: &Value, new: &Value) -> bool {
     match object {
         Value::Map(entries) => entries.iter().any(|(name, value)| {
@@ -267,6 +273,8 @@ fn without_server_fields(object: &Value) -> Value {
     })
 }
 
+/// Copies a struct with each member replaced by the result of `member`, or left out if that is
+/// `None`. Any other value is copied as it is.
 fn filter_map_members(value: &Value, member: impl Fn(&str, &Value) -> Option<Value>) -> Value {
     let Some(entries) = value.as_map() else {
         return value.clone();

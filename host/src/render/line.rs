@@ -74,6 +74,7 @@ impl Line {
         line
     }
 
+    /// Appends the line in colour, without trailing white space or a line break.
     fn write(&self, out: &mut String, paint: Paint) {
         let start = out.len();
         let painted = |color: Option<Color>, text| {

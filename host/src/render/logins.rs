@@ -13,7 +13,8 @@ const FAILED_LOGIN: &str = "The login has failed for ";
 /// How many other resources the error names.
 const MOST_NAMED: usize = 3;
 
-/// Keeps the first error for each server.
+/// Keeps only the first error about a failed login for each server, and names the other affected
+/// resources in it. All other diagnostics stay as they are.
 pub(crate) fn once(diagnostics: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let mut kept: Vec<(Diagnostic, Vec<String>)> = Vec::new();
     let mut positions = HashMap::new();

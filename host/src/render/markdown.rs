@@ -60,6 +60,9 @@ pub(crate) fn full_markdown(plan: &Plan, format: PlanFormat) -> String {
     )
 }
 
+/// Renders the comment: a title, the warnings, a list of the changes, and the collapsed diff.
+/// Deletions and replacements get room first, and a caution at the top counts those that do not
+/// fit.
 fn markdown(
     plan: &PlanDocument,
     values: ValueChanges<'_>,
@@ -144,6 +147,7 @@ fn caution(all: usize, unlisted: usize, without_diff: usize) -> String {
     )
 }
 
+/// Joins the items that fit within the limits, and adds an item that counts the others.
 fn list(items: impl Iterator<Item = String>, most_items: usize, most_bytes: usize) -> String {
     let (list, unlisted) = fitting(items, most_items, most_bytes);
     if unlisted > 0 {
@@ -194,6 +198,7 @@ fn list_with_addresses(entries: &[PlanEntry], most_items: usize, most_bytes: usi
     list(entries.iter().map(item), most_items, most_bytes)
 }
 
+/// An entry as an item of a list. The verb of a deletion or a replacement is bold.
 fn list_item(entry: &PlanEntry) -> String {
     let emphasis = if entry.is_destructive() { "**" } else { "" };
     let mut item = format!(
@@ -330,6 +335,7 @@ fn fitting(
     (text, lines.count())
 }
 
+/// Puts text into a code span that it cannot close, on one line and truncated.
 fn code_span(text: &str) -> String {
     let text = truncated(
         &plain_line(&text.replace(char::is_control, " ")),

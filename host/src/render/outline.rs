@@ -23,7 +23,8 @@ const OBJECT_LINES: usize = 100;
 /// The same for an update or a replacement, in which every line is a change.
 const CHANGE_LINES: usize = 200;
 
-/// The drift, then the changes by address, the actions, the published values and the outputs.
+/// The entries of a plan: the drift, then the changes by address, the actions, the published values
+/// and the outputs. What repeats is folded, unless the format is full.
 pub(super) fn entries(
     plan: &PlanDocument,
     values: ValueChanges<'_>,
@@ -58,7 +59,8 @@ pub(super) fn entries(
             .map(|invocation| PlanEntry::of_invocation(invocation, format)),
     );
 
-    // Terraform shows no drift in a plan without changes. Its states have much that its own applies caused.
+    // Terraform shows no drift in a plan without changes. Its states have much that its own applies
+    // caused.
     let hides_drift = format.wording.addresses.is_some()
         && !format.full
         && !plan.has_changes()
@@ -134,6 +136,7 @@ pub(super) fn sort_by_importance(entries: &mut [PlanEntry]) {
     });
 }
 
+/// Merges identical updates and shortens very long bodies, unless the format is full.
 pub(super) fn folded(entries: Vec<PlanEntry>, format: PlanFormat) -> Vec<PlanEntry> {
     if format.full {
         return entries;
@@ -170,6 +173,9 @@ fn merge_identical(entries: Vec<PlanEntry>, format: PlanFormat) -> Vec<PlanEntry
             .or_default()
             .push(index);
     }
+
+    // The first index of each set maps to the merged entry, and the others to `None`, which drops
+    // them.
     let mut replacements: HashMap<usize, Option<PlanEntry>> = HashMap::new();
     for (_, set) in sets
         .into_iter()
@@ -191,6 +197,7 @@ fn merge_identical(entries: Vec<PlanEntry>, format: PlanFormat) -> Vec<PlanEntry
         .collect()
 }
 
+/// One entry for the resources at `addresses`, which all change like `first`.
 fn merged(first: &PlanEntry, addresses: Vec<String>, format: PlanFormat) -> PlanEntry {
     let subject = counted(addresses.len(), "resource");
     let what = match first.verb {
@@ -236,6 +243,7 @@ fn move_entries(moves: &[&ResourceChange], format: PlanFormat) -> Vec<PlanEntry>
             .or_default()
             .push(change);
     }
+
     let mut entries = Vec::new();
     let mut single = Vec::new();
     for (group, changes) in groups {
@@ -293,6 +301,7 @@ fn end_with_blank_line(mut entries: Vec<PlanEntry>) -> Vec<PlanEntry> {
     entries
 }
 
+/// The one-line entry for a group that moves as a whole. `route` says from where to where.
 fn many_moves(subject: String, route: String) -> PlanEntry {
     let details = plain_line(&route);
     let headers = vec![format!("{subject} have moved from {details}")];
@@ -307,7 +316,8 @@ fn many_moves(subject: String, route: String) -> PlanEntry {
     }
 }
 
-/// The two addresses without the end that they have in common, if they have one.
+/// The groups that a resource moves between: the two addresses without the segments that they both
+/// end with. `None` if their last segments differ.
 fn moved_group(from: &Address, to: &Address) -> Option<(Address, Address)> {
     let mut from = from.segments();
     let mut to = to.segments();

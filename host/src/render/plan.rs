@@ -32,6 +32,7 @@ pub struct View {
 }
 
 impl View {
+    /// The marks of the values to hide: the `sensitive` paths, or none with `--show-sensitive`.
     pub(crate) fn hidden(self, sensitive: &[Path]) -> Marks {
         if self.show_sensitive {
             Marks::default()
@@ -56,8 +57,8 @@ pub(crate) struct PlanFormat {
     pub wording: Wording,
 }
 
-/// What differs when pravo stands in for Terraform: the lines that tools search for, and whatever a reader
-/// would copy.
+/// What differs when pravo stands in for Terraform: the lines that tools search for, and whatever a
+/// reader would copy.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Wording {
     pub changes: fn(Summary, Paint) -> String,
@@ -69,7 +70,7 @@ pub(crate) struct Wording {
 }
 
 impl Wording {
-    /// The address of an object, and what the first line of its body calls it.
+    /// The address of an object as it is shown, and the name in the first line of its body.
     pub(super) fn names(self, address: &Address, kind: Kind, type_name: &str) -> (String, String) {
         match self
             .addresses
@@ -128,8 +129,8 @@ impl Wording {
     }
 }
 
-/// Whether pravo writes the summary and the detail of the diagnostics with this code. Any other may pass on
-/// the words of a provider, a script, a condition or a policy.
+/// Whether pravo writes the summary and the detail of the diagnostics with this code. Any other may
+/// pass on the words of a provider, a script, a condition or a policy.
 fn is_own_text(code: &str) -> bool {
     let (topic, kind) = code.split_once('.').unwrap_or((code, ""));
     match topic {
@@ -213,6 +214,7 @@ pub(crate) fn drift_text(drift: &[Drift], format: PlanFormat) -> String {
     entries_text(outline::drift_entries(drift, format), format)
 }
 
+/// Formats entries in full, or as a summary with the most important first.
 fn entries_text(mut entries: Vec<PlanEntry>, format: PlanFormat) -> String {
     if format.summary {
         outline::sort_by_importance(&mut entries);
@@ -253,6 +255,7 @@ pub(super) fn totals(
     } else if plan.held_back.is_empty() {
         lines.push((wording.no_changes)(plan.graph, paint));
     }
+
     if !plan.held_back.is_empty() {
         lines.push(format!(
             "Held back: {}.",

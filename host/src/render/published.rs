@@ -106,6 +106,8 @@ fn output_entry(change: &PublishedChange, view: View) -> PlanEntry {
     )
 }
 
+/// The entry for a published value or an output, with the header `subject what` and a diff of the
+/// value.
 fn entry(
     change: &PublishedChange,
     subject: String,

@@ -26,7 +26,8 @@ struct ErrorCause<'d> {
     message: String,
 }
 
-/// Adds advice to diagnostics, and replaces each group of repeated errors with its first and a count.
+/// Adds advice to diagnostics, and replaces each group of repeated errors with its first and a
+/// count.
 pub(crate) fn advise_once(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic> {
     let mut notes = HashMap::new();
     let mut dropped = HashSet::<usize>::new();
@@ -37,6 +38,7 @@ pub(crate) fn advise_once(diagnostics: &[Diagnostic], sources: &SourceMap) -> Ve
             dropped.extend(&group[1..]);
         }
     }
+
     let kept: Vec<_> = (0..diagnostics.len())
         .filter(|index| !dropped.contains(index))
         .collect();
@@ -60,7 +62,7 @@ pub(crate) fn advise_once(diagnostics: &[Diagnostic], sources: &SourceMap) -> Ve
     advised
 }
 
-/// The positions of the errors that have the same cause.
+/// Groups the errors that have the same cause. Each group is a list of indexes into `diagnostics`.
 fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
     let errors = || {
         diagnostics
@@ -68,6 +70,7 @@ fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
             .enumerate()
             .filter(|(_, one)| can_fold(one))
     };
+
     let mut uses = HashMap::<Span, usize>::new();
     for label in errors().flat_map(|(_, error)| &error.labels) {
         *uses.entry(label.span).or_default() += 1;
@@ -77,6 +80,7 @@ fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
             .get(span.file)
             .is_some_and(|one| !one.path().starts_with("pravo.dev"))
     };
+
     let mut groups = HashMap::<ErrorCause<'_>, Vec<usize>>::new();
     for (index, error) in errors().filter(|(_, error)| !error.labels.is_empty()) {
         let spans = error.labels.iter().map(|label| label.span);
@@ -96,8 +100,9 @@ fn groups(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Vec<usize>> {
     groups.into_values().collect()
 }
 
-/// A message without the path or address that it is about. Strings, numbers and the names in the
-/// path count as values.
+/// The message of an error without the path or address that it is about, so that repeated errors
+/// can be compared. Without `with_values`, quoted strings, numbers and the names in the path are
+/// left out too.
 fn message(error: &Diagnostic, with_values: bool) -> String {
     let text = format!("{}\n{}", error.summary, error.detail);
     let mut prefixes = std::iter::successors(Some(error.path.as_str()), |path| {
@@ -112,6 +117,7 @@ fn message(error: &Diagnostic, with_values: bool) -> String {
     if with_values {
         return [front, back].concat();
     }
+
     // CUE quotes its values, but providers need not.
     let mut own = Vec::new();
     if !error.code.starts_with("cue.") {
@@ -132,7 +138,8 @@ fn is_in_word(c: char) -> bool {
     c.is_alphanumeric() || c == '_'
 }
 
-/// Other warnings are about objects, each of which has to be named.
+/// Whether a diagnostic is an error, or a warning about the code. Other warnings are about objects,
+/// each of which has to be named.
 fn can_fold(diagnostic: &Diagnostic) -> bool {
     let is_about_code = ["cue.", "specification."]
         .iter()

@@ -107,6 +107,7 @@ impl<'s> SchemaPage<'s> {
         let block = |found: Option<&'s ResourceSchema>| found.map(|found| &found.block);
         let resource = schema.get(Kind::Resource, name);
         let docs = |kind| schema.docs(Documented::Type(kind, name));
+
         self.section(
             "resource",
             name,
@@ -119,6 +120,7 @@ impl<'s> SchemaPage<'s> {
         {
             self.lifecycle(resource);
         }
+
         self.replacing = None;
         self.section(
             "data source",
@@ -149,6 +151,7 @@ impl<'s> SchemaPage<'s> {
             schema.docs(Documented::Configuration),
             path,
         );
+
         if let Some(function) = schema.functions.get(name)
             && path.is_empty()
         {
@@ -156,6 +159,8 @@ impl<'s> SchemaPage<'s> {
         }
     }
 
+    /// Describes `block`, or its nested block at `path`, under a title with the name and the kind.
+    /// Writes nothing if there is no such block.
     fn section(
         &mut self,
         kind: &str,
@@ -178,6 +183,7 @@ impl<'s> SchemaPage<'s> {
         self.block(0, &topic, block);
     }
 
+    /// Explains what is known about the replacement of a resource, and how to import it.
     fn lifecycle(&mut self, resource: &ResourceSchema) {
         let is_documented = self
             .docs
@@ -220,6 +226,8 @@ impl<'s> SchemaPage<'s> {
         self.item(0, &format!("result: {} (read-only)", function.result));
     }
 
+    /// Lists the attributes and the nested blocks of a block. `topic` is its path, starting with
+    /// the name of the type.
     fn block(&mut self, depth: usize, topic: &str, block: &Block) {
         self.attributes(depth, topic, &block.attributes);
         for (name, nested) in &block.blocks {
@@ -270,6 +278,7 @@ impl<'s> SchemaPage<'s> {
                     .replacing
                     .as_ref()
                     .is_some_and(|names| names.contains(name));
+
             let kind = match &attribute.kind {
                 AttributeKind::Type(kind) => kind.to_string(),
                 AttributeKind::Nested(nesting, _) => structs(*nesting).to_owned(),
@@ -296,7 +305,7 @@ impl<'s> SchemaPage<'s> {
         }
     }
 
-    /// Text from the provider, which is Markdown.
+    /// Writes a description from the provider, which is Markdown. In plain text, it is wrapped.
     fn paragraph(&mut self, depth: usize, text: &str) {
         if self.markup == Markup::Markdown {
             for line in description::lines(text) {
@@ -353,7 +362,7 @@ impl<'s> SchemaPage<'s> {
     }
 }
 
-/// A line that Markdown shows as it is. An underscore within a word needs no escape.
+/// Escapes a line so that Markdown shows it as it is. An underscore within a word needs no escape.
 fn escape_markdown(text: &str) -> String {
     let letters: Vec<char> = plain_line(text).chars().collect();
     let is_word = |index: usize| {
@@ -369,6 +378,8 @@ fn escape_markdown(text: &str) -> String {
     for (index, letter) in letters.iter().enumerate() {
         let is_special = match letter {
             '_' => !(index > 0 && is_word(index - 1) && is_word(index + 1)),
+            // These are special only at the start of a line or after its leading digits, as in a
+            // list.
             '-' | '+' | '=' | '.' | ')' => index == digits,
             _ => r"\`*[]<>#&|~$".contains(*letter),
         };
@@ -378,6 +389,7 @@ fn escape_markdown(text: &str) -> String {
     escaped
 }
 
+/// The properties of an attribute, such as `optional, sensitive`.
 fn traits(attribute: &Attribute, docs: &AttributeDocs) -> String {
     let default = docs
         .default
@@ -414,6 +426,7 @@ fn structs(nesting: Nesting) -> &'static str {
     }
 }
 
+/// Says how many of a nested block are needed and allowed, such as `required, at most 3`.
 fn count(nested: &NestedBlock, nesting: Nesting) -> String {
     let least = match nested.min_items {
         0 => "optional".to_owned(),

@@ -47,6 +47,7 @@ impl fmt::Display for TestTotals {
     }
 }
 
+/// Formats the result of a test: a line with its status, and below that its plans and failures.
 pub(crate) fn to_text(report: &TestReport, paint: Paint) -> String {
     let (status, reason) = match report.outcome {
         Outcome::Passed => (paint.paint(Color::Green, "ok  "), String::new()),
@@ -75,6 +76,7 @@ pub(crate) fn to_text(report: &TestReport, paint: Paint) -> String {
     out
 }
 
+/// Formats a failure of a test: its summary and, indented, the mismatches, the errors and the plan.
 pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
     let located = |location: &Option<String>, text: &str| {
         plain_line(
@@ -83,6 +85,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
                 .map_or_else(|| text.to_owned(), |at| format!("{at}: {text}")),
         )
     };
+
     let mut details = String::new();
     for (location, mismatch) in &failure.mismatches {
         let _ = writeln!(details, "{}", located(location, &mismatch.path.to_string()));
@@ -106,6 +109,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
             let _ = writeln!(details, "  help: {}", plain_line(&mismatch.help));
         }
     }
+
     for Error {
         diagnostics,
         sources,
@@ -126,6 +130,7 @@ pub(crate) fn failure_text(failure: &Failure, paint: Paint) -> String {
             .trim()
         );
     }
+
     details.extend(failure.plan.iter().map(|plan| plan_text(plan, paint)));
     format!(
         "{}\n{}",

@@ -23,7 +23,7 @@ pub(crate) struct ProviderWarning {
 }
 
 impl ProviderWarning {
-    /// `None` for an error, and for a warning of pravo's own.
+    /// Splits a provider's warning. `None` for an error, and for a warning of pravo's own.
     pub(crate) fn of(warning: &Diagnostic) -> Option<Self> {
         let (place, summary) = match warning.code.as_str() {
             _ if warning.is_error() => return None,
@@ -62,6 +62,8 @@ pub(crate) fn fold(diagnostics: &[Diagnostic]) -> Vec<Diagnostic> {
         .collect()
 }
 
+/// The `first` warning of a group, with the places of the whole group in its detail. A group of
+/// fewer than two leaves it as it is.
 fn folded(first: &Diagnostic, group: &[ProviderWarning]) -> Diagnostic {
     let [ProviderWarning { text, .. }, _, ..] = group else {
         return first.clone();

@@ -48,6 +48,8 @@ pub fn why_text(plan: &Plan, view: View) -> String {
     out
 }
 
+/// Writes each change, followed by the changes that it depends on. `gone` has the addresses whose
+/// objects were deleted outside of pravo.
 fn write_chains(
     out: &mut String,
     changes: &[ResourceChange],
@@ -72,6 +74,8 @@ fn write_chains(
         .keys()
         .map(|address| (*address, follows(address)))
         .collect();
+
+    // Start at the changes that nothing depends on, and go through their causes depth first.
     let followed: BTreeSet<&Address> = causes.values().flatten().collect();
     let mut told = BTreeSet::new();
     let mut open: Vec<&Address> = planned
@@ -93,6 +97,8 @@ fn write_chains(
     }
 }
 
+/// Writes one change with its reason, the attributes that cause it, and the changed resources that
+/// it depends on. `gone` says that its object was deleted outside of pravo.
 fn write_cause(
     out: &mut String,
     change: &ResourceChange,
@@ -107,6 +113,7 @@ fn write_cause(
     for header in headers(change, Default::default()) {
         let _ = writeln!(out, "{}", view.paint.paint(Color::Bold, &header));
     }
+
     if let Some(deletion) = deletion {
         for line in deletion.terraform.iter().chain(&deletion.lines) {
             let _ = writeln!(out, "    {line}");
@@ -121,6 +128,7 @@ fn write_cause(
             let _ = writeln!(out, "    {reason}");
         }
     }
+
     let (before, after) = differing(change, view);
     if !before.is_null() {
         let body = Body {
@@ -155,6 +163,7 @@ fn differing(change: &ResourceChange, view: View) -> (Value, Value) {
     let (Some(before), Some(after)) = (before.as_map(), after.as_map()) else {
         return (Value::Null, Value::Null);
     };
+
     let differs = |name: &str| {
         if forces.is_empty() {
             before.get(name) != after.get(name)

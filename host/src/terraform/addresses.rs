@@ -15,12 +15,14 @@ use crate::context::Startup;
 use crate::evaluation::Evaluation;
 use crate::exit::Failure;
 
-/// The meanings of the texts that depend on the root.
+/// The address that each argument stands for, if that depends on the root.
 pub(crate) type AddressMeanings = BTreeMap<String, Address>;
 
 /// The codes of the errors about an address that names nothing.
 const UNKNOWN: [&str; 3] = ["plan.address", "state.address", "import.address"];
 
+/// Changes a command so that its `Address` arguments are looked up in `meanings`, and are otherwise
+/// parsed in either spelling.
 pub(crate) fn with_meanings(command: Command, meanings: &AddressMeanings) -> Command {
     let known = meanings.clone();
     let parse = move |text: &str| {
@@ -44,7 +46,7 @@ pub(crate) fn with_meanings(command: Command, meanings: &AddressMeanings) -> Com
         .mut_subcommands(|subcommand| with_meanings(subcommand, meanings))
 }
 
-/// Asks the root what the addresses mean that depend on it.
+/// Asks the root for the meaning of each address on the command line that depends on the root.
 pub(crate) fn resolve(startup: &Startup, matches: &ArgMatches) -> Result<AddressMeanings, Failure> {
     let (command, matches) = innermost(matches);
     let given = given(matches);
@@ -65,7 +67,8 @@ pub(crate) fn resolve(startup: &Startup, matches: &ArgMatches) -> Result<Address
     Ok(meanings)
 }
 
-/// Adds the address that was probably meant to the error about one that names nothing.
+/// If a failure is about an address that names nothing, adds the address that was probably meant to
+/// its help.
 pub(crate) fn suggest(startup: &Startup, matches: &ArgMatches, mut failure: Failure) -> Failure {
     let (_, matches) = innermost(matches);
     if let Some(error) = failure

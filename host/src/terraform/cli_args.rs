@@ -17,8 +17,9 @@ const OF_PLAN: &str = "TF_CLI_ARGS_plan";
 /// variable is set for them.
 const LIKE_PLAN: [&str; 5] = ["drift", "why", "grants", "undo", "query"];
 
-/// Returns the command line with the arguments from the variables, and notes that say so. Elsewhere
-/// than in a project, the variables are meant for Terraform.
+/// Adds the arguments in `TF_CLI_ARGS` and `TF_CLI_ARGS_COMMAND` to a command line, and returns it
+/// with notes that say so. Outside a Terraform project, the variables are meant for Terraform, and
+/// are ignored.
 pub(crate) fn expand(
     invocation: Invocation,
     environment: &Environment,
@@ -37,6 +38,7 @@ pub(crate) fn expand(
     if variables.is_empty() && !misses_plan || !is_in_project(&invocation, environment) {
         return Ok((invocation, Vec::new()));
     }
+
     let mut notes: Vec<String> = variables
         .iter()
         .map(|variable| format!("Note: using the arguments in {variable}."))
@@ -62,7 +64,7 @@ pub(crate) fn variable_of(command: &[&str]) -> String {
     format!("{GENERAL}_{}", command.join("_").replace('-', "_"))
 }
 
-/// The arguments in those of the variables that are set.
+/// Splits the values of these environment variables into arguments, as a shell would.
 pub(crate) fn words(variables: &[&str], environment: &Environment) -> Result<Vec<String>, String> {
     let mut words = Vec::new();
     for variable in variables {

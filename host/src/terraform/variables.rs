@@ -42,7 +42,8 @@ impl<T> WithVariables<T> {
     }
 }
 
-/// This is not left to clap, which would quote an argument that may be a secret.
+/// Parses the `NAME=VALUE` of a `-var`. This is not left to clap, whose error would quote an
+/// argument that may be a secret.
 fn assignment(text: &str) -> Result<VariableOption, Failure> {
     match text.split_once('=') {
         Some((name, text)) => Ok(VariableOption::Value {
@@ -89,8 +90,8 @@ impl<T: FromArgMatches> FromArgMatches for WithVariables<T> {
     }
 }
 
-/// The options belong to the innermost command. If they were global, clap would let those after a
-/// subcommand replace those before it.
+/// Adds `-var` and `-var-file` to each innermost command. If they were global, clap would let those
+/// after a subcommand replace those before it.
 fn with_options(command: Command) -> Command {
     if command.has_subcommands() {
         return command.mut_subcommands(with_options);
@@ -114,6 +115,7 @@ fn with_options(command: Command) -> Command {
     ])
 }
 
+/// The `-var` and `-var-file` options of a command line, in their order.
 fn given(matches: &ArgMatches) -> Vec<VariableArgument> {
     let (_, matches) = innermost(matches);
     let positions = |id| matches.indices_of(id).unwrap_or_default();

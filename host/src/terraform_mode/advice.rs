@@ -1,8 +1,8 @@
-//! Rewrites the commands and options in pravo's messages as Terraform's. A command that has no counterpart
-//! keeps its name, since it works in the same directory.
+//! Rewrites the commands and options in pravo's messages as Terraform's. A command that has no
+//! counterpart keeps its name, since it works in the same directory.
 
-/// The commands with a counterpart. The first that fits is used. `state rm` is left out, because the
-/// advice for a conflict has to tell pravo's from Terraform's.
+/// The commands with a counterpart. The first that fits is used. `state rm` is left out, because
+/// the advice for a conflict has to tell pravo's from Terraform's.
 const COMMANDS: &[(&str, &str)] = &[
     ("init --approve", "init with PRAVO_INIT_APPROVE=true"),
     ("init --platform", "providers lock -platform"),
@@ -48,7 +48,8 @@ const PHRASES: &[(&str, &str)] = &[(
 /// A command's options follow it within so many words.
 const MAX_WORDS: usize = 5;
 
-/// What a message has in double quotes comes from the user, and stays as it is.
+/// Rewrites pravo's commands and options in a message as those of `program`. Text in double quotes
+/// comes from the user, and stays as it is.
 pub(super) fn rewrite(text: &str, program: &str) -> String {
     let mut result = String::new();
     let mut is_quoted = false;
@@ -64,11 +65,14 @@ pub(super) fn rewrite(text: &str, program: &str) -> String {
             .skip(1)
             .take_while(|c| *c == '\\')
             .count();
+        // After an odd number of backslashes, the quote is escaped and does not end the string.
         is_quoted = !is_quoted || backslashes % 2 == 1;
     }
     result
 }
 
+/// Rewrites a part of a message without quotes. A command reaches from `pravo ` to the next comma,
+/// semicolon or line break.
 fn rewrite_unquoted(text: &str, program: &str) -> String {
     let text = PHRASES.iter().fold(text.to_owned(), |text, (own, theirs)| {
         text.replace(own, theirs)
@@ -97,7 +101,8 @@ fn has_command(clause: &str) -> bool {
             .any(|(own, _)| own.split(' ').next() == first)
 }
 
-/// The clause with Terraform's command, if that has all of its options.
+/// Rewrites a clause that starts with one of pravo's commands. `None` if Terraform lacks the
+/// command or one of its options.
 fn counterpart(clause: &str) -> Option<String> {
     let (theirs, rest) = COMMANDS.iter().find_map(|(own, theirs)| {
         let rest = clause.strip_prefix(own)?;
@@ -111,6 +116,7 @@ fn counterpart(clause: &str) -> Option<String> {
     (!lacks_option).then(|| format!("{theirs}{rest}"))
 }
 
+/// Replaces each of pravo's options in a text with its counterpart, if it has one.
 fn rewrite_options(text: &str) -> String {
     let word = |word: &str| {
         let (name, rest) =

@@ -22,7 +22,8 @@ pub(super) struct Init {
 }
 
 impl Init {
-    /// `install` is the command line of `pravo init`.
+    /// Selects the backend, installs providers and modules, and imports Terraform's state if it is
+    /// to be migrated. `install` is the command line of `pravo init`.
     pub(super) async fn run(self, startup: &Startup, install: &Invocation) -> Outcome {
         let loader = startup.enter()?.base;
         let terminal = &startup.terminal;
@@ -38,6 +39,7 @@ impl Init {
         if let Some(change) = self.backend {
             loader.init_backend(&self.backend_config, change).await?;
         }
+
         let installed = crate::run_command(install, startup).await;
         if let Err(failure) = &installed
             && self.backend.is_some()
@@ -46,6 +48,7 @@ impl Init {
         {
             return Ok(initialise_for_reading(startup, failure));
         }
+
         let is_about_state = |error: &Diagnostic| error.code.split('.').next() == Some("state");
         if let Err(failure) = &installed
             && failure.diagnostics.iter().any(is_about_state)
@@ -60,6 +63,7 @@ impl Init {
             ));
             return Ok(Done::Failed);
         }
+
         loader.for_validation().copy_providers_to_data_directory()?;
         if migrates
             && loader.tfstate_status()?.has_changes
@@ -80,7 +84,8 @@ fn is_unsupported(error: &Diagnostic) -> bool {
     error.code == "terraform.unsupported"
 }
 
-/// Tools run `init` before they read a project's outputs, for which the backend is enough.
+/// Ends an `init` of code that pravo does not support, with the errors as warnings. Tools run
+/// `init` before they read a project's outputs, for which the backend is enough.
 fn initialise_for_reading(startup: &Startup, failure: &Failure) -> Done {
     let warnings: Vec<_> = failure
         .diagnostics
@@ -97,8 +102,8 @@ fn initialise_for_reading(startup: &Startup, failure: &Failure) -> Done {
     Done::Success
 }
 
-/// A state that does not exist yet is synced without a write, and one that still has to be imported is left
-/// alone.
+/// Starts to sync Terraform's state, if that is requested. A state that does not exist yet is
+/// synced without a write, and a state that still has to be imported is left alone.
 async fn turn_on_syncing(startup: &Startup, loader: &Loader) -> Result<(), Failure> {
     if !loader.is_sync_requested()? {
         return Ok(());

@@ -89,6 +89,8 @@ pub(crate) fn main() -> Option<ExitCode> {
     Some(code.unwrap_or_else(|failure| crate::conclude(&Terminal::new(false), Err(failure))))
 }
 
+/// Translates a command line of Terraform, sets up the terminal with Terraform's wording, and
+/// performs the task.
 fn run(
     program: Program,
     arguments: impl Iterator<Item = OsString>,
@@ -103,6 +105,7 @@ fn run(
             "unreviewed code could choose the backend, and Terraform's JSON shows secrets; run pravo plan instead",
         ));
     }
+
     let TranslatedCommand {
         line,
         task,
@@ -111,6 +114,7 @@ fn run(
         needs_variables,
     } = translate::request(arguments, environment)?;
     let invocation = parse(&line)?;
+
     let mut terminal = invocation.cli.global.terminal();
     terminal.wording = wording::of(program);
     // Atlantis drops everything before the last of these lines, so they must not overtake the plan.
@@ -121,6 +125,7 @@ fn run(
         terminal.print_read = |_, _| {};
     }
     let terminal = Arc::new(terminal);
+
     if let Task::Fmt(fmt) = &task {
         return Ok(fmt.run(program, &invocation.cli, &terminal));
     }
@@ -138,6 +143,7 @@ fn run(
     Ok(crate::conclude(&terminal, outcome))
 }
 
+/// Performs a task. `invocation` is the closest command line of pravo.
 async fn perform(
     startup: &Startup,
     program: Program,
@@ -163,6 +169,8 @@ async fn perform(
     Ok(Done::Success)
 }
 
+/// Performs a task that relies on the state, after checking that the state is current.
+///
 /// Tools take an empty or outdated answer at face value, so even a command that only reads fails
 /// while Terraform's state has more than pravo's.
 async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask) -> Outcome {
@@ -175,6 +183,7 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
         terragrunt::check(startup)?;
         return crate::run_command(invocation, startup).await;
     }
+
     let status = context.base.tfstate_status()?;
     let command = &invocation.cli.command;
     // In a synced state, `state rm` resolves a conflict. Taking the lock finds any other problem.
@@ -185,6 +194,7 @@ async fn with_state(startup: &Startup, invocation: &Invocation, task: StateTask)
     {
         return Err(problem.into());
     }
+
     if matches!(command, Command::Apply(_))
         && !status.is_synced
         && context.base.is_sync_requested()?

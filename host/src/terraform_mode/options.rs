@@ -44,6 +44,7 @@ pub(super) struct TerraformOptions {
 }
 
 impl TerraformOptions {
+    /// Splits arguments into options and operands. A switch without a value gets the value `true`.
     pub(super) fn parse(arguments: impl IntoIterator<Item = String>) -> Result<Self, Failure> {
         let mut options = Self::default();
         let mut arguments = arguments.into_iter();
@@ -79,6 +80,7 @@ impl TerraformOptions {
             .collect()
     }
 
+    /// Takes all occurrences of an option, and returns their values.
     pub(super) fn values(&mut self, name: &str) -> Vec<String> {
         self.take(&[name])
             .into_iter()
@@ -86,8 +88,8 @@ impl TerraformOptions {
             .collect()
     }
 
-    /// Takes the occurrences of an option that have this value. Returns whether the last one is
-    /// among them.
+    /// Takes the occurrences of an option that have this value. Returns whether the option's last
+    /// occurrence is among them.
     pub(super) fn take_value(&mut self, name: &str, value: &str) -> bool {
         let last = self
             .given
@@ -115,6 +117,7 @@ impl TerraformOptions {
         (!self.operands.is_empty()).then(|| self.operands.remove(0))
     }
 
+    /// Takes the next operand, or fails with an error that says `what` is missing.
     pub(super) fn required(&mut self, what: &str) -> Result<String, Failure> {
         self.operand()
             .ok_or_else(|| refusal(format!("this command needs {what}"), ""))

@@ -9,8 +9,8 @@ use crate::exit::Failure;
 use crate::render::paint::Color;
 use crate::render::text::plain_line;
 
-/// Adds each answer as if it had been given with `-var`. This comes before any lock is taken, so nobody
-/// has to wait for the user.
+/// Adds each answer as if it had been given with `-var`. This comes before any lock is taken, so
+/// nobody has to wait for the user.
 pub(super) async fn ask_for_variables(startup: &mut Startup) -> Result<(), Failure> {
     if !startup.terminal.can_ask() {
         return Ok(());
@@ -30,6 +30,8 @@ pub(super) async fn ask_for_variables(startup: &mut Startup) -> Result<(), Failu
     Ok(())
 }
 
+/// Asks for the value of a variable, as Terraform does. The answer for a sensitive or ephemeral
+/// variable is not echoed.
 async fn ask(startup: &Startup, variable: &Variable) -> Option<String> {
     let terminal = &startup.terminal;
     let interrupt = &startup.interrupt;

@@ -21,6 +21,7 @@ pub(super) enum Refresh {
 }
 
 impl Refresh {
+    /// Shows the drift and, if this variant asks for it, records the drift and updates the outputs.
     pub(super) async fn run(self, startup: &Startup) -> Outcome {
         if self != Self::Record {
             let done = step(startup, &["drift"]).await?;
@@ -44,7 +45,8 @@ impl Refresh {
     }
 }
 
-/// Only an apply stores outputs, so this runs one if it has nothing else to do.
+/// Updates the stored outputs. Only an apply stores them, so this applies a plan if it has nothing
+/// but reads, and warns otherwise.
 async fn store_outputs(startup: &Startup) -> Outcome {
     let workspace = startup.enter()?.open(&Evaluation::default())?;
     let pending = workspace.lock()?.plan(&PlanOptions::default()).await?;

@@ -13,6 +13,7 @@ pub(super) struct Taint {
 }
 
 impl Taint {
+    /// Marks the object at the address as tainted, or removes that mark.
     pub(super) async fn run(self, context: &CommandContext) -> Outcome {
         let loader = &context.base;
         let text = self.address.as_str();
@@ -47,10 +48,14 @@ pub(super) struct Unlock {
 }
 
 impl Unlock {
+    /// Breaks the lock with this ID, which may be pravo's lock or, for a synced state, Terraform's.
     pub(super) async fn run(self, startup: &Startup) -> Outcome {
         if !self.is_approved {
             confirm(startup, "Do you really want to force-unlock?", "-force").await?;
         }
+
+        // `is_own` says whether the lock belongs to a run of pravo. It is `None` if no lock has the
+        // ID.
         let loader = startup.enter()?.base;
         let state = loader.open_state()?.into_store();
         let is_synced = loader.syncs_tfstate()?;
@@ -60,6 +65,7 @@ impl Unlock {
             _ if is_synced => loader.force_unlock_tfstate(&self.id)?,
             _ => None,
         };
+
         if let Some(is_own) = is_own {
             if is_own && status.is_some() {
                 step(startup, &["state", "lock", "--break"]).await?;
@@ -77,6 +83,7 @@ impl Unlock {
             }
             return Ok(Done::Success);
         }
+
         match status {
             Some(status) => Err(Failure::message(
                 "state.locked",

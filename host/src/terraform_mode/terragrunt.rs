@@ -18,6 +18,8 @@ const OPT_OUT_VARIABLE: &str = "TG_NO_DEPENDENCY_FETCH_OUTPUT_FROM_STATE";
 const OPT_IN_VARIABLE: &str = "TG_DEPENDENCY_FETCH_OUTPUT_FROM_STATE";
 const MAX_COMMAND_LINE: u64 = 16 << 20;
 
+/// Fails if pravo runs below Terragrunt in a unit that is not synced, unless Terragrunt has been
+/// told not to read outputs from state files.
 pub(super) fn check(startup: &Startup) -> Result<(), Failure> {
     // The callers are hidden on macOS and in a container, but the directory or the environment
     // still shows a unit.

@@ -33,7 +33,7 @@ pub(super) struct Test {
     pub(super) junit: Option<PathBuf>,
 }
 
-/// From the best to the worst, which is that of a whole file.
+/// The result of a run, from the best to the worst. A file has the worst status of its runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum TestStatus {
     Skip,
@@ -61,13 +61,14 @@ impl TestStatus {
         }
     }
 
-    /// The text does not tell errors from failures.
+    /// The status in text output, which does not tell errors from failures.
     fn word(self) -> &'static str {
         self.min(Self::Fail).name()
     }
 }
 
 impl Test {
+    /// Runs the tests with real objects, and prints each result as it arrives.
     pub(super) fn run(self, startup: &Startup, program: Program) -> Outcome {
         let context = startup.enter()?;
         check_leftovers(&context, false)?;
@@ -84,6 +85,7 @@ impl Test {
             ..Options::default()
         };
         let suite = Suite::load(&context.loader(&Evaluation::default()), options)?;
+
         let mut printer = TestPrinter {
             terminal: &startup.terminal,
             is_json: self.is_json,
@@ -99,6 +101,7 @@ impl Test {
             });
         });
         let status = printer.finish(&reports);
+
         if let Some(file) = &self.junit {
             pravo_files::replace(file, junit::document(&reports).as_bytes())
                 .map_err(|error| Failure::file("write", file, &error))?;
@@ -121,7 +124,8 @@ struct TestPrinter<'a> {
 }
 
 impl TestPrinter<'_> {
-    /// Prints a line, or else a message of this kind whose other fields are in `fields`.
+    /// Prints a line of text or, with `-json`, a message of the type `kind` with the line and
+    /// `fields`.
     fn print(&self, line: &str, kind: &str, fields: Json) {
         if !self.is_json {
             return self.terminal.line(&plain_line(line));
@@ -139,6 +143,7 @@ impl TestPrinter<'_> {
         self.terminal.json(&message);
     }
 
+    /// With `-json`, prints the version and the list of files with their run blocks.
     fn start(&self, release: Peer, files: &[(&str, Vec<&str>)]) {
         if !self.is_json {
             return;
@@ -162,6 +167,7 @@ impl TestPrinter<'_> {
         self.print(&line, "test_abstract", json!({"test_abstract": names}));
     }
 
+    /// Prints that a file has reached the phase `progress`, which the text output calls `text`.
     fn progress(&self, path: &str, progress: &str, text: &str, status: Option<TestStatus>) {
         let mut file = json!({"path": path, "progress": progress});
         if let Some(status) = status {
@@ -181,6 +187,8 @@ impl TestPrinter<'_> {
         }
     }
 
+    /// Prints the result of a run block, with its plans and errors. A report without a name is
+    /// about the file as a whole.
     fn report(&mut self, report: &TestReport) {
         let path = &report.file;
         let name = &report.name;
@@ -195,6 +203,7 @@ impl TestPrinter<'_> {
         }
         let (_, worst) = self.file.get_or_insert_with(|| (path.clone(), status));
         *worst = status.max(*worst);
+
         if !name.is_empty() {
             let run =
                 json!({"path": path, "run": name, "progress": "complete", "status": status.name()});
@@ -224,6 +233,7 @@ impl TestPrinter<'_> {
                     .print(&changes_text(plan.document(), values, format));
             }
         }
+
         for failure in &report.failures {
             for error in &failure.errors {
                 self.diagnostics(report, &error.diagnostics, &error.sources);
@@ -235,6 +245,7 @@ impl TestPrinter<'_> {
         }
     }
 
+    /// Prints the diagnostics of a run: to stderr, or with `-json` as messages on stdout.
     fn diagnostics(&self, report: &TestReport, diagnostics: &[Diagnostic], sources: &SourceMap) {
         if !self.is_json {
             return self.terminal.report(diagnostics, sources);
@@ -262,6 +273,7 @@ impl TestPrinter<'_> {
         }
     }
 
+    /// Ends the last file, prints the summary, and returns the overall status.
     fn finish(&mut self, reports: &[TestReport]) -> TestStatus {
         self.end_file();
         let worst = reports
@@ -280,6 +292,7 @@ impl TestPrinter<'_> {
             self.diagnostics(report, &[error], &SourceMap::new());
         }
         let status = skip.map_or(worst, |_| TestStatus::Error);
+
         let runs = reports.iter().filter(|report| !report.name.is_empty());
         let [skipped, passed, failed, errored] = [
             TestStatus::Skip,
@@ -292,6 +305,7 @@ impl TestPrinter<'_> {
                 .filter(|report| TestStatus::of(report) == wanted)
                 .count()
         });
+
         let (heading, color) = if status < TestStatus::Fail {
             ("Success!", Color::Green)
         } else {

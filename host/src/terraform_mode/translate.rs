@@ -65,6 +65,8 @@ pub(super) enum StateTask {
     Taint(Taint),
 }
 
+/// Translates a command line of Terraform, with the arguments in `TF_CLI_ARGS`. Fails if it has an
+/// option or an operand that the command does not take.
 pub(super) fn request(
     arguments: impl Iterator<Item = OsString>,
     environment: &Environment,
@@ -80,6 +82,7 @@ pub(super) fn request(
         environment,
     )
     .map_err(|error| refusal(error, ""))?;
+
     let mut translator = Translator {
         options: TerraformOptions::parse(added.into_iter().chain(arguments))?,
         environment,
@@ -94,6 +97,7 @@ pub(super) fn request(
         _ => command == ["import"],
     };
     let task = translator.task(&command)?;
+
     if !matches!(task, Task::Help | Task::Version | Task::VersionJson) {
         let name = command.join(" ");
         if let Some(option) = translator.options.left_over() {
@@ -112,6 +116,7 @@ pub(super) fn request(
             ));
         }
     }
+
     Ok(TranslatedCommand {
         line: translator.line,
         task,
@@ -163,14 +168,15 @@ impl Translator<'_> {
         Ok(())
     }
 
-    /// Passes on the operands, which ends the line, and runs that.
+    /// Ends pravo's command line with the operands, and returns the task that runs it.
     fn run_with_operands(&mut self) -> Task {
         self.push(&["--"]);
         self.line.append(&mut self.options.operands);
         Task::WithState(StateTask::Run)
     }
 
-    /// A task that takes only the common options from the line.
+    /// Returns a task that needs only the common options. `version` completes pravo's command line,
+    /// so that those options can be parsed.
     fn with_placeholder_command(&mut self, task: Task) -> Task {
         self.push(&["version"]);
         task
@@ -183,6 +189,7 @@ impl Translator<'_> {
         Task::WithState(StateTask::View(view))
     }
 
+    /// Translates the options that every command accepts.
     fn take_common_options(&mut self) -> Result<(), Failure> {
         self.pass(&["chdir", "lock-timeout"]);
         // pravo locks the state whenever it changes it, and only then.
@@ -196,6 +203,7 @@ impl Translator<'_> {
         self.pass_switches(&["no-color"])
     }
 
+    /// Translates the command with these names and its options, and returns what is to be done.
     fn task(&mut self, command: &[&str]) -> Result<Task, Failure> {
         if command == ["version"] || !self.options.take(&["version", "v"]).is_empty() {
             let task = if self.options.switch("json")? {
@@ -208,6 +216,7 @@ impl Translator<'_> {
         if !self.options.take(&["help", "h"]).is_empty() {
             return Ok(self.with_placeholder_command(Task::Help));
         }
+
         Ok(match *command {
             ["init"] => self.init()?,
             ["get"] => {
@@ -295,6 +304,7 @@ impl Translator<'_> {
         })
     }
 
+    /// Translates `init` into a `pravo init`, and a task that says what to do about the backend.
     fn init(&mut self) -> Result<Task, Failure> {
         self.push(&["init"]);
         self.pass(&["plugin-dir", "test-directory"]);
@@ -310,6 +320,7 @@ impl Translator<'_> {
             self.push(&["--keep-terraform-lock"]);
         }
         self.pass_approval()?;
+
         let is_approved = self.options.switch("force-copy")?;
         let change = match (
             self.options.switch("reconfigure")?,
@@ -325,6 +336,7 @@ impl Translator<'_> {
                 ));
             }
         };
+
         let has_backend = self.options.switch_or("backend", true)?;
         if !has_backend {
             self.push(&["--for-validation"]);
@@ -341,10 +353,13 @@ impl Translator<'_> {
         }))
     }
 
+    /// Translates `state replace-provider`. Refuses it unless the namespace or the name changes,
+    /// and both providers are in a public registry.
     fn replace_provider(&mut self) -> Result<Task, Failure> {
         let is_approved = self.options.switch("auto-approve")?;
         let from = self.options.required("the provider to replace")?;
         let to = self.options.required("its replacement")?;
+
         // pravo's names of providers have no registry.
         let [old, new] = [&from, &to].map(|source| {
             let hosts = ["registry.terraform.io/", "registry.opentofu.org/"];
@@ -359,6 +374,7 @@ impl Translator<'_> {
                 "use Terraform itself for this",
             ));
         }
+
         self.push(&["state", "replace-provider", "--", old, new]);
         Ok(Task::WithState(if is_approved {
             StateTask::Run
@@ -418,6 +434,7 @@ impl Translator<'_> {
         }))
     }
 
+    /// Translates `plan`, `apply`, `destroy` or `refresh`.
     fn planning(&mut self, name: &str) -> Result<Task, Failure> {
         self.take_parallelism()?;
         self.is_concise = self.options.switch("concise")?;
@@ -425,6 +442,7 @@ impl Translator<'_> {
         let insists_on_all = self.options.take_value("refresh", "all");
         let refreshes = self.options.switch_or("refresh", true)? || insists_on_all;
         let is_minimal = self.options.switch("minimal-refresh")?;
+
         let only_refreshes = name == "refresh"
             || name != "destroy" && refreshes && self.options.switch("refresh-only")?;
         if is_minimal && (only_refreshes || !refreshes) {
@@ -438,6 +456,7 @@ impl Translator<'_> {
                 "leave out -minimal-refresh, or override it with -minimal-refresh=false",
             ));
         }
+
         if only_refreshes {
             return self.refresh_only(name);
         }
@@ -453,6 +472,7 @@ impl Translator<'_> {
         } else {
             self.pass_switches(&["auto-approve"])?;
         }
+
         // Tools spell out -refresh by default, even next to a saved plan. So the variable takes
         // precedence over `-refresh=true`.
         let refreshes_all = self.environment.text(REFRESH_ALL).is_none()
@@ -478,6 +498,7 @@ impl Translator<'_> {
         })))
     }
 
+    /// Takes `-parallelism`. Its last occurrence counts.
     fn take_parallelism(&mut self) -> Result<(), Failure> {
         if let Some(text) = self.options.values("parallelism").pop() {
             let number = text

@@ -36,6 +36,8 @@ impl Validate {
         Ok(Done::Success)
     }
 
+    /// Validates the tests and the code. Code that Terraform would reject is an error instead of a
+    /// warning if the state is shared with Terraform.
     async fn check(&self, loader: &Loader) -> ValidationResult {
         if let Some(directory) = &self.tests {
             loader.validate_terraform_tests(directory)?;
@@ -87,6 +89,7 @@ fn print_json(startup: &Startup, checked: ValidationResult) -> Outcome {
     })
 }
 
+/// A diagnostic in Terraform's JSON format.
 pub(super) fn describe(diagnostic: &Diagnostic, sources: &SourceMap) -> Json {
     let mut described = json!({
         "severity": if diagnostic.is_error() { "error" } else { "warning" },

@@ -25,6 +25,7 @@ init -migrate-state imports Terraform's state, and state sync-tfstate writes it.
 state create starts afresh if that state is missing.
 For everything else, see pravo --help.";
 
+/// The wording with which pravo stands in for `program`.
 pub(super) fn of(program: Program) -> Wording {
     static ADDRESSES: LazyLock<TerraformAddresses> = LazyLock::new(TerraformAddresses::default);
     Wording {
@@ -43,6 +44,7 @@ pub(super) fn of(program: Program) -> Wording {
     }
 }
 
+/// The `Plan:` line as Terraform prints it, with imports first.
 fn changes(
     Summary {
         add,
@@ -89,6 +91,7 @@ _ => "-help lists the commands".to_owned(),
 }
 }
 
+/// Advice on what to use instead of an option that is not supported.
 pub(super) fn instead_of_option(name: &str) -> &'static str {
     match name {
         "json" => "save a plan with plan -out=FILE, and read it with show -json FILE",

@@ -46,6 +46,8 @@ pub struct Undo {
     show_sensitive: bool,
 }
 
+/// Plans the way back to the state before a transaction, and applies that plan unless `--dry-run`
+/// is given.
 pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
     let Undo {
         transaction,
@@ -74,6 +76,7 @@ pub(crate) async fn run(context: &CommandContext, undo: Undo) -> Outcome {
         json,
         operation: Operation::Undo(transaction),
     };
+
     let workspace = loader(context, &arguments).open()?;
     let locked = if dry_run {
         None
@@ -97,6 +100,8 @@ pub(super) fn left_out(plan: &CheckedPlan) -> Vec<Address> {
         .collect()
 }
 
+/// Plans an undo and carries it out. `locked` is `None` for a dry run, which only shows the plan.
+/// The command fails if any resource cannot be undone.
 async fn plan_and_apply(
     context: &CommandContext,
     arguments: &ApplyOptions,
@@ -106,6 +111,7 @@ async fn plan_and_apply(
     let plan = undo.plan(&arguments.planning.policies).await?;
     let is_complete = plan.blocked().is_empty();
     let finish = |done| if is_complete { done } else { Done::Failed };
+
     if plan.is_empty() && !arguments.json {
         context
             .terminal
@@ -116,6 +122,7 @@ async fn plan_and_apply(
             .line("There is nothing that can be undone.");
         return Ok(finish(Done::Success));
     }
+
     let Some(locked) = locked else {
         show(context, arguments, &plan);
         return Ok(if plan.is_refused() || !is_complete {
@@ -124,6 +131,7 @@ async fn plan_and_apply(
             Done::Success
         });
     };
+
     // A forgotten record returns only if the specification still has it.
     let needs_revert = plan
         .document()

@@ -58,7 +58,7 @@ impl<'w> LineEditor<'w> {
     }
 }
 
-/// The names that an expression can use.
+/// Completes the names in an expression, and tells the editor whether an entry continues.
 struct NameCompleter<'w> {
     workspace: &'w Workspace,
     languages: Languages,
@@ -74,6 +74,7 @@ fn package_name(path: &str) -> &str {
 }
 
 impl NameCompleter<'_> {
+    /// The root's fields and the standard packages.
     fn top_level_names(&self) -> Vec<String> {
         self.workspace
             .root()
@@ -83,7 +84,8 @@ impl NameCompleter<'_> {
             .collect()
     }
 
-    /// The fields of a value, or the functions of a standard package.
+    /// The names that can follow `operand` and a dot: the fields of its value, or the functions of
+    /// the standard package with that name.
     fn member_names(&self, operand: &str) -> Vec<String> {
         match tokio::runtime::Handle::current().block_on(self.workspace.evaluate(operand)) {
             // The names of a sensitive value's fields are part of the secret.
@@ -111,6 +113,8 @@ impl NameCompleter<'_> {
 impl rustyline::completion::Completer for NameCompleter<'_> {
     type Candidate = String;
 
+    /// Returns the names that complete the reference before the cursor, and the position at which
+    /// the name being typed starts.
     fn complete(
         &self,
         line: &str,

@@ -23,7 +23,8 @@ pub(super) fn is_complete(text: &str) -> bool {
     text.len() <= MAXIMUM_BYTES && parse_expression(FileId(0), text).is_ok()
 }
 
-/// What to print for an entry.
+/// Evaluates an entry as HCL, and formats the resulting value or type. Ephemeral values stay hidden
+/// even with `shows_sensitive`.
 pub(super) async fn result(
     workspace: &Workspace,
     entry: &str,

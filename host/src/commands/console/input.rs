@@ -22,6 +22,7 @@ impl OpenDelimiters {
             .fold(false, |_, line| nesting.continues_after(line))
     }
 
+    /// Scans the next line of an entry. Returns whether the entry continues after this line.
     fn continues_after(&mut self, line: &str) -> bool {
         self.after_operator = false;
         let mut rest = line;
@@ -39,6 +40,7 @@ impl OpenDelimiters {
         !is_broken && (self.after_operator || !self.due.is_empty())
     }
 
+    /// The closing quote of the string that the scan is in, with any `#` after it.
     fn open_quote(&self) -> Option<&str> {
         self.due
             .last()
@@ -46,6 +48,8 @@ impl OpenDelimiters {
             .filter(|due| due.starts_with(['"', '\'']))
     }
 
+    /// Consumes the closing quote, an escape or one character of a string, and returns the
+    /// remaining text. An interpolation opens a parenthesis.
     fn step_in_text<'t>(&mut self, text: &'t str) -> &'t str {
         let quote = self.open_quote().unwrap_or_default();
         if let Some(rest) = text.strip_prefix(quote) {
@@ -61,12 +65,15 @@ impl OpenDelimiters {
         skip_character(escaped.unwrap_or(text))
     }
 
+    /// Consumes a comment, a bracket, an opening quote or one character outside of strings, and
+    /// returns the remaining text.
     fn step_in_code<'t>(&mut self, text: &'t str) -> &'t str {
         let text = text.trim_start();
         if text.is_empty() || text.starts_with("//") {
             return "";
         }
         self.after_operator = text.starts_with(['&', '|', '+', '-', '*', '/', '=', '<', '>']);
+
         let (hashes, text) = text.split_at(text.find(|c| c != '#').unwrap_or(text.len()));
         let pairs = [
             ("\"\"\"", "\"\"\""),
@@ -84,6 +91,7 @@ impl OpenDelimiters {
             self.due.push(format!("{close}{hashes}"));
             return rest;
         }
+
         if text.starts_with([')', ']', '}']) {
             self.due.pop();
         }

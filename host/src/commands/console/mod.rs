@@ -1,8 +1,8 @@
 //! `pravo console` reads expressions one at a time, and evaluates them in the scope of the
 //! specification against the state.
 //!
-//! In a Terraform project, an entry is HCL. `pravo console` takes one that fails as such for CUE, in which it
-//! can read the root's own fields and `$terraform`.
+//! In a Terraform project, an entry is HCL. `pravo console` takes one that fails as such for CUE,
+//! in which it can read the root's own fields and `$terraform`.
 
 mod editor;
 mod hcl;
@@ -84,8 +84,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Console) -> Outcom
     session.read_eval_print().await
 }
 
-/// Terraform's `console`. From a pipe, each line is an expression, the first error ends the command, and
-/// only the last result is printed.
+/// Terraform's `console`. From a pipe, each line is an expression, the first error ends the
+/// command, and only the last result is printed.
 pub(crate) async fn run_like_terraform(context: &CommandContext) -> Outcome {
     let session = ConsoleSession {
         context,
@@ -109,7 +109,7 @@ pub(crate) async fn run_like_terraform(context: &CommandContext) -> Outcome {
 }
 
 impl ConsoleSession<'_> {
-    /// Prints the result or the errors of each entry.
+    /// Reads entries until the input ends, and prints the result or the errors of each.
     async fn read_eval_print(&self) -> Outcome {
         let context = self.context;
         let is_typed = std::io::stdin().is_terminal();
@@ -119,6 +119,7 @@ impl ConsoleSession<'_> {
         if is_typed {
             context.terminal.note("Type an expression, help, or exit.");
         }
+
         let mut failed = false;
         loop {
             let entry = match &mut editor {
@@ -137,6 +138,7 @@ impl ConsoleSession<'_> {
                 },
             }
         }
+
         // An interactive user has seen the errors, but a script needs the exit code.
         Ok(if failed && !is_typed {
             Done::Failed
@@ -145,7 +147,8 @@ impl ConsoleSession<'_> {
         })
     }
 
-    /// What to print for an entry.
+    /// Evaluates an entry and returns the text to print. In a root with both languages, HCL is
+    /// tried first.
     async fn answer(&self, entry: &str) -> Result<String, Error> {
         let fields = self.workspace.root().field_names();
         match self.languages {
@@ -158,10 +161,13 @@ impl ConsoleSession<'_> {
             }
             _ => {}
         }
+
         match hcl::result(&self.workspace, entry, self.show_sensitive).await {
             Ok(text) => Ok(text + "\n"),
             Err(error) if self.languages == Languages::Hcl => Err(error),
             Err(error) => self.evaluate_cue(entry).await.map_err(|of_cue| {
+                // The entry fails in both languages. It was probably meant as CUE if it refers to a
+                // field of the specification.
                 let mut references =
                     entry.split(|c: char| !c.is_alphanumeric() && !"_$#.".contains(c));
                 let is_field = |name: &str| name.split('.').take(1).any(|one| fields.contains(one));
@@ -174,6 +180,7 @@ impl ConsoleSession<'_> {
         }
     }
 
+    /// Evaluates a CUE expression against the state, and formats its value.
     async fn evaluate_cue(&self, expression: &str) -> Result<String, Error> {
         let view = View {
             paint: self.context.terminal.out,

@@ -69,6 +69,8 @@ pub struct Init {
     keep_terraform_lock: bool,
 }
 
+/// Resolves and installs the providers and modules, asks for any approvals that they need, and
+/// writes the lock file. With `--check`, fails instead if the lock file would have to change.
 pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     let terminal = &context.terminal;
     let mut loader = context.loader(&arguments.evaluation);
@@ -76,6 +78,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         loader = loader.without_state();
     }
     let loader = &loader;
+
     let mut options = InitOptions::default();
     options.upgrade = arguments.upgrade && arguments.providers.is_empty();
     options.upgraded = arguments.providers.clone();
@@ -84,12 +87,15 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     options.prune = arguments.prune;
     options.check = arguments.check;
     options.keeps_terraform_lock = arguments.keep_terraform_lock;
+
     let mut installation = resolve(context, loader, arguments, &options).await?;
     let before = installation.previous.clone().unwrap_or_default();
     let lock = installation.approved.lock();
     if arguments.check && !before.covers(&lock) {
         return Err(report::outdated(installation.previous.as_ref(), &lock));
     }
+
+    // Show what the code needs, and get approval before the cache is filled.
     terminal.print(&modules::describe(&lock, &before));
     terminal.print(&report::describe(
         if arguments.approve {
@@ -111,6 +117,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         terminal.note("Nothing was approved, and pravo.lock was not written.");
         return Ok(Done::Failed);
     }
+
     installation.fill_cache(loader).await?;
     if arguments.check {
         let unapproved = connections::unapproved(loader, &lock).await;
@@ -119,6 +126,8 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
         }
     }
     let has_new_providers = !arguments.check && installation.write_lock(loader)?;
+
+    // The specification can name further files and hosts for the installed providers.
     let proposals = inputs::propose(loader, &installation.approved);
     if may_skip_approval && proposals.iter().any(|proposal| proposal.is_required) {
         return install_unapproved(context, loader, &installation).await;
@@ -132,6 +141,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
             &mut installation.approved,
         )
         .await?;
+
     // The run that installs providers does not also use them with the operator's credentials.
     let data = if has_new_providers {
         connections::Data::Recorded
@@ -148,6 +158,7 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
             arguments.approve,
         )
         .await?;
+
     let unused = report::unused(&installation.approved, arguments.check.then_some(&before));
     if !unused.is_empty() {
         let heading = if arguments.prune {
@@ -170,7 +181,10 @@ pub(super) async fn run(context: &CommandContext, arguments: &Init) -> Outcome {
     Ok(Done::Success)
 }
 
-/// Includes what the helper modules of Terraform's tests need, unless only that would stop `init`.
+/// Resolves the providers and modules to install.
+///
+/// This includes what the helper modules of Terraform's tests need. In a Terraform project, they
+/// are left out with a note if they alone would make `init` fail or ask for approval.
 async fn resolve(
     context: &CommandContext,
     loader: &Loader,
@@ -183,6 +197,7 @@ async fn resolve(
     {
         return Ok(Installation::resolve(loader, options).await?);
     }
+
     let can_finish = |installation: &Installation| match &installation.previous {
         Some(lock) if arguments.check => lock.covers(&installation.approved.lock()),
         _ => {
@@ -198,6 +213,7 @@ async fn resolve(
         Ok(installation) if can_finish(&installation) => return Ok(installation),
         other => other,
     };
+
     if !pravo_terraform::tree::is_project(loader.directory()) {
         return Ok(with_tests?);
     }
@@ -217,12 +233,14 @@ async fn resolve(
     Ok(without_tests)
 }
 
+/// Whether the existing lock file already approves all needs, signers and provisioners.
 fn is_approved(installation: &Installation) -> bool {
     let before = installation.previous.clone().unwrap_or_default();
     report::unapproved(&installation.found, &before).is_empty()
         && installation.new_commands.is_empty()
 }
 
+/// Installs the providers without any permissions, which is enough for validation and mocks.
 async fn install_unapproved(
     context: &CommandContext,
     loader: &Loader,
@@ -289,6 +307,7 @@ async fn approve_inputs(
     if arguments.check || proposals.is_empty() {
         return Ok(false);
     }
+
     context.terminal.line(&format!("\n{}", lines.join("\n")));
     if !arguments.approve
         && !context
@@ -327,6 +346,7 @@ pub(crate) async fn approve_connections(
         context
             .terminal
             .line(&format!("\n{}", connections.lines().join("\n")));
+
         if !without_asking
             && connections.need_approval()
             && !context
@@ -343,6 +363,7 @@ pub(crate) async fn approve_connections(
                 "the connections were not approved, and pravo.lock does not have them",
             ));
         }
+
         let next = connections.next_round();
         has_changed |= connections.grant(loader)?;
         let Some(next) = next else { break };

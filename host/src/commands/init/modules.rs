@@ -96,6 +96,8 @@ pub(super) fn changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
     lines
 }
 
+/// A line for each name that is new in `wanted`, has a different entry there, or is only in
+/// `before`. `show` describes an entry.
 fn differences<T>(
     before: &BTreeMap<String, T>,
     wanted: &BTreeMap<String, T>,
@@ -119,6 +121,7 @@ fn differences<T>(
         .collect()
 }
 
+/// The locked Terraform module of each module call.
 fn by_call(lock: &LockFile) -> BTreeMap<&str, &LockedTree> {
     lock.terraform_modules()
         .iter()

@@ -22,7 +22,7 @@ pub(super) const UNUSED: &str = "Note: pravo.lock has more than this code needs,
 
 /// Something that a provider needs, and whether it is approved.
 pub(crate) struct ProviderNeed {
-    /// Empty if the text is complete without one.
+    /// The start of the line, with a trailing space. Empty if `text` is complete without a verb.
     verb: &'static str,
     text: String,
     pub(crate) is_approved: bool,
@@ -37,7 +37,8 @@ impl ProviderNeed {
         }
     }
 
-    /// A capability, followed by those of its requests that the `earlier` approvals do not list.
+    /// A line for a capability, followed by a line for each of its requests that the `earlier`
+    /// approvals do not list.
     pub(crate) fn of(capability: &Capability, earlier: &Grants, is_approved: bool) -> Vec<Self> {
         let question = capability.question(earlier);
         let first = Self {
@@ -66,6 +67,7 @@ pub(crate) fn describe(
     before: &LockFile,
     environment: &Environment,
 ) -> String {
+    // If any provider runs as a process, the description ends with how this system confines it.
     let is_confined = resolution
         .providers
         .iter()
@@ -86,6 +88,7 @@ pub(crate) fn describe(
         .into_iter()
         .chain(isolation)
         .map(|line| format!("\n{line}\n"));
+
     resolution
         .providers
         .iter()
@@ -94,6 +97,8 @@ pub(crate) fn describe(
         .collect()
 }
 
+/// Describes one provider: a heading with its version and source, and an indented line for each
+/// note and need. `before` is the existing lock file.
 fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
     let heading = match &provider.artifact {
         Artifact::Component(VerifiedComponent { locked, .. }) => {
@@ -109,6 +114,7 @@ fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
             locked.source
         ),
     };
+
     let mut lines = vec![format!("{} {heading}", provider.package().short())];
     lines.extend(
         before
@@ -117,6 +123,7 @@ fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
             .and_then(|(before, now)| replaced(before, &now)),
     );
     lines.extend_from_slice(&provider.notes);
+
     let needs = needs(provider, before);
     for need in signer(provider, before).into_iter().chain(needs) {
         lines.push(format!(
@@ -136,7 +143,8 @@ fn describe_provider(provider: &ResolvedProvider, before: &LockFile) -> String {
     lines.join("\n  ") + "\n"
 }
 
-/// Spells out what write access to the root means. A bundled provider writes only what the code names.
+/// A warning for a provider that can write to the root directory. Bundled providers get none,
+/// because they write only the files that the code names.
 fn root_access(provider: &ResolvedProvider) -> Option<String> {
     let is_bundled = provider
         .artifact
@@ -155,6 +163,7 @@ fn root_access(provider: &ResolvedProvider) -> Option<String> {
     })
 }
 
+/// A line with the needs in a component's manifest that its `$allow` leaves out, if there are any.
 fn declined(provider: &ResolvedProvider) -> Option<String> {
     let declined = provider
         .artifact
@@ -195,6 +204,7 @@ fn replaced(before: &Entry, now: &Entry) -> Option<String> {
     }
 }
 
+/// Describes the code of a provider (its version, and a component's hash), and its source.
 fn code_and_source(entry: &Entry) -> (String, String) {
     match entry {
         Entry::Component(locked) => (
@@ -208,7 +218,8 @@ fn code_and_source(entry: &Entry) -> (String, String) {
     }
 }
 
-/// Who has signed a component, and who had before.
+/// A line that says who has signed a component, and who had signed it in the `before` lock file.
+/// `None` for a binary, and for a component that has never been signed.
 fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<ProviderNeed> {
     let VerifiedComponent {
         locked,
@@ -234,6 +245,8 @@ fn signer(provider: &ResolvedProvider, before: &LockFile) -> Option<ProviderNeed
     })
 }
 
+/// Everything that a provider needs, in the order in which `init` lists it. `before` is the
+/// existing lock file.
 fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
     let asked = provider.asked.iter().flat_map(|capability| {
         ProviderNeed::of(
@@ -255,6 +268,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
                 .collect();
         }
     };
+
     let defaults = provider.needs_defaults.then(|| {
         let kind = if locked.gateway.is_some() {
             "to run without the gateway, with "
@@ -269,6 +283,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
             provider.are_defaults_approved,
         )
     });
+
     let directory = locked.input_directory.as_ref().map(|path| {
         let earlier = before
             .binary(&locked.package)
@@ -286,6 +301,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
         .outputs
         .iter()
         .map(|path| ProviderNeed::new(format!("fs write on the output {path}"), true));
+
     defaults
         .into_iter()
         .chain(asked)
@@ -296,6 +312,7 @@ fn needs(provider: &ResolvedProvider, before: &LockFile) -> Vec<ProviderNeed> {
         .collect()
 }
 
+/// What a binary needs in order to run behind the gateway. Empty if it does not use the gateway.
 fn needs_behind_gateway(
     provider: &ResolvedProvider,
     locked: &LockedBinary,
@@ -356,8 +373,10 @@ pub(super) fn outdated(file: Option<&LockFile>, wanted: &LockFile) -> Failure {
     }
 }
 
-/// A line for each entry and approval that the code does not ask for. `unchanged` is the lock file if
-/// it is only checked, and so keeps its modules and provisioners too.
+/// A line for each entry and approval in the lock file that the code does not ask for.
+///
+/// With `--check`, `unchanged` is the existing lock file, whose unused modules and provisioners are
+/// then listed too.
 pub(super) fn unused(resolution: &Resolution, unchanged: Option<&LockFile>) -> Vec<String> {
     let mut lines: Vec<_> = resolution
         .unused
@@ -380,6 +399,7 @@ pub(super) fn unused(resolution: &Resolution, unchanged: Option<&LockFile>) -> V
     lines
 }
 
+/// A line for each provider, module and provisioner that differs between two lock files.
 fn lock_file_changes(before: &LockFile, wanted: &LockFile) -> Vec<String> {
     let packages: BTreeSet<&Package> = before.packages().chain(wanted.packages()).collect();
     let changed = packages
@@ -428,6 +448,8 @@ fn entry<'l>(lock: &'l LockFile, package: &Package) -> Option<(String, &'l Grant
     })
 }
 
+/// Says how the entry of a provider would change. Each side has a description of the release and
+/// its approved grants, or is `None` if that lock file lacks the provider.
 fn describe_change(before: Option<(String, &Grants)>, after: Option<(String, &Grants)>) -> String {
     match (before, after) {
         (None, _) => "is not locked".to_owned(),
@@ -452,6 +474,8 @@ fn needs_approval(new: &Grants) -> String {
     }
 }
 
+/// Says how the approvals behind the gateway would change. `None` if they stay the same, or if
+/// `after` does not use the gateway.
 fn gateway_change(before: &LockedBinary, after: &LockedBinary) -> Option<String> {
     if before.gateway == after.gateway {
         return None;

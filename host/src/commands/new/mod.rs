@@ -26,6 +26,7 @@ pub(crate) struct New {
     template: TemplateName,
 }
 
+/// Writes the files of a template to a new or empty directory, and says what to do next.
 pub(super) fn run(startup: &Startup, New { path, template }: &New) -> Outcome {
     let template = Template::named(*template);
     let terminal = &startup.terminal;
@@ -43,8 +44,8 @@ pub(super) fn run(startup: &Startup, New { path, template }: &New) -> Outcome {
     Ok(Done::Success)
 }
 
-/// Any other file could become part of the project. A state would even lose its objects in the
-/// first apply.
+/// Fails if the directory contains anything but `.git`. Any other file could become part of the
+/// project, and a state would even lose its objects in the first apply.
 fn check_empty(directory: &Path) -> Result<(), Failure> {
     let failed = |error| Failure::file("read", directory, &error);
     for entry in fs::read_dir(directory).map_err(failed)? {
@@ -76,7 +77,8 @@ fn create(file: &Path, text: &str) -> Result<(), Failure> {
         .map_err(|error| Failure::file("create", file, &error))
 }
 
-/// A gateway that cannot confine hosts warns in every run, and refuses many providers.
+/// Checks that this system can confine a provider behind the gateway, or returns the reason why
+/// not. A gateway that cannot confine hosts warns in every run, and refuses many providers.
 fn check_gateway(environment: &Environment) -> Result<(), String> {
     if pravo_legacy::gateway_isolation(environment)?.confines_hosts() {
         Ok(())

@@ -13,8 +13,10 @@ use crate::context::CommandContext;
 use crate::exit::Failure;
 use crate::terraform::format;
 
-/// Writes CUE to a `.cue` file, and HCL to any other. Returns whether a plan can follow, which it cannot
-/// while the blocks are in a file that is not part of the project.
+/// Writes the code for imported objects to a new file: CUE if its name ends with `.cue`, and
+/// otherwise HCL.
+///
+/// Returns whether a plan can follow. That is not so if the file is outside the project.
 pub(super) async fn write(
     context: &CommandContext,
     arguments: &Plan,
@@ -39,6 +41,7 @@ pub(super) async fn write(
     if path.symlink_metadata().is_ok() {
         return Err(refuse("the file already exists", "name a new file"));
     }
+
     let code = if is_cue {
         loader.generate_code(&arguments.planning.options()).await?
     } else {
@@ -50,6 +53,7 @@ pub(super) async fn write(
         context.terminal.note(&note);
         return Ok(true);
     }
+
     let can_plan = is_cue || is_in_project(&loader, &path);
     if !can_plan && (arguments.out.is_some() || arguments.json) {
         let help = "name a .tf file in the root's directory";
@@ -62,6 +66,7 @@ pub(super) async fn write(
     };
     pravo_files::create_new(&path, text.as_bytes())
         .map_err(|error| refuse(&pravo_diag::reason(&error), ""))?;
+
     let next = if can_plan {
         "Review it before you apply."
     } else {

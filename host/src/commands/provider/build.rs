@@ -15,6 +15,8 @@ pub(super) async fn run(context: &CommandContext, directory: &Path) -> Outcome {
     describe_component(context, &build(context, directory)?).await
 }
 
+/// Runs a project's own tests, builds its component, and runs its scenarios. `from` names an
+/// earlier release whose upgrade is tested too.
 pub(super) async fn test(
     context: &CommandContext,
     directory: &Path,
@@ -22,7 +24,7 @@ pub(super) async fn test(
     mode: scenarios::ScenarioMode,
 ) -> Outcome {
     let project = open_to_build(context, directory)?;
-    // The build may overwrite this file.
+    // The earlier release is loaded first, because the build may overwrite its file.
     let earlier = match from {
         Some(name) => Some(Release::load(context, name).await?),
         None => None,

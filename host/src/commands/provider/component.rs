@@ -21,6 +21,8 @@ pub(super) fn wit(context: &CommandContext, directory: &Path, world: Option<&str
     Ok(Done::Success)
 }
 
+/// Adds the manifest in a JSON file to a component, and writes the result to `output` or back to
+/// the component's file.
 pub(super) async fn attach_manifest(
     context: &CommandContext,
     component: &Path,

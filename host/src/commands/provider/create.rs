@@ -9,6 +9,7 @@ use super::build;
 use crate::context::CommandContext;
 use crate::exit::{Done, Failure, Outcome};
 
+/// Creates a provider project in a directory with the package's name.
 pub(super) fn run(
     context: &CommandContext,
     package: &Package,

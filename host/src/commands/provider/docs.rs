@@ -18,6 +18,8 @@ use crate::render::schema::{Markup, SchemaPage, offers};
 /// How long the provider may take to report which arguments force a replacement.
 const PROBE_TIME: Duration = Duration::from_secs(20);
 
+/// Prints the documentation of a provider: an overview, or the type or nested block that `topic`
+/// names.
 pub(super) async fn run(
     context: &CommandContext,
     name: &str,
@@ -163,6 +165,8 @@ fn object(block: &Block, argument: fn(&Attribute) -> Value, id: &Value) -> Value
     Value::Map(attributes.chain(blocks).collect())
 }
 
+/// The error for a topic that a provider lacks. It suggests a type with that name after the
+/// provider's prefix, or else a similar name.
 fn unknown_topic(title: &str, schema: &ProviderSchema, topic: &str) -> Failure {
     let type_name = topic.split('.').next().unwrap_or(topic);
     let names: Vec<&str> = offers(schema)

@@ -20,6 +20,8 @@ use crate::render::schema::offers;
 use crate::render::text::plain_json;
 use crate::render::text::plain_line;
 
+/// Describes a provider as text, as JSON or as its generated CUE package. `provider` names one of
+/// the root's binaries, or a component.
 pub(super) async fn run(
     context: &CommandContext,
     provider: &str,
@@ -47,6 +49,7 @@ pub(super) async fn run(
         });
         return Ok(Done::Success);
     }
+
     let bytes = component(context, provider)?;
     let (manifest, schema) = read_manifest_and_schema(context, provider, &bytes).await?;
     let hash = ContentHash::of(&bytes);
@@ -120,6 +123,7 @@ pub(super) fn binary(
     if context.directory().join(name).is_file() {
         return Ok(None);
     }
+
     let installed = inventory(&context.base)?
         .binary(&package)
         .map_err(|error| registry_failure(&error))?;
@@ -128,6 +132,7 @@ pub(super) fn binary(
     {
         return Ok(None);
     }
+
     // An installed binary is loaded as it is locked, with or without the gateway.
     let allow = InstanceAllow {
         gateway: installed
@@ -135,6 +140,7 @@ pub(super) fn binary(
             .is_some_and(|binary| binary.locked.requires_gateway()),
         ..InstanceAllow::default()
     };
+
     let is_locked = installed.is_some_and(|binary| !binary.is_override());
     let wanted = (!is_locked).then(|| Requirement {
         package: package.to_string(),
@@ -148,8 +154,8 @@ pub(super) fn binary(
     }))
 }
 
-/// Returns the bytes of a component, which may be a file, an address in a registry, a package in the
-/// lock file or a bundled provider.
+/// Returns the bytes of a component, which may be a file, an address in a registry, a package in
+/// the lock file or a bundled provider.
 pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<u8>, Failure> {
     if provider.starts_with(pravo_registry::oci::RepositoryName::SCHEME) {
         // A login to the registry may run one of Docker's credential helpers.
@@ -159,6 +165,7 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
         return tokio::task::block_in_place(|| inventory.fetch_component(provider))
             .map_err(Failure::of);
     }
+
     let path = context.directory().join(provider);
     if path.is_file() {
         return std::fs::read(&path).map_err(|error| Failure::file("read", &path, &error));
@@ -177,6 +184,7 @@ pub(super) fn component(context: &CommandContext, provider: &str) -> Result<Vec<
             )),
         )
     };
+
     let package = package(provider).ok_or_else(unknown)?;
     let inventory = inventory(&context.base)?;
     let lock = LockFile::read(context.directory()).map_err(|error| registry_failure(&error))?;
@@ -215,6 +223,7 @@ fn component_text(manifest: &Manifest, hash: ContentHash, schema: &ProviderSchem
     out + &offered_types(schema)
 }
 
+/// Lists the names of a provider's types and functions, by kind.
 fn offered_types(schema: &ProviderSchema) -> String {
     let mut out = "\n".to_owned();
     for (kind, names) in offers(schema)
@@ -229,6 +238,7 @@ fn offered_types(schema: &ProviderSchema) -> String {
     out
 }
 
+/// The JSON document for a binary provider, with the schemas of all of its types.
 fn binary_document(package: &Package, schema: &ProviderSchema) -> Json {
     let all = |kind| {
         schema

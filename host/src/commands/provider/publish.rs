@@ -14,6 +14,8 @@ enum Destination {
     Registry(RepositoryName),
 }
 
+/// Publishes a component, which is built first if `source` is a project's directory. Nothing is
+/// published unless pravo can run the component.
 pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> Outcome {
     let destination = parse_destination(to)?;
     let source = context.directory().join(source);
@@ -46,8 +48,8 @@ pub(super) async fn run(context: &CommandContext, source: &Path, to: &Path) -> O
     Ok(Done::Success)
 }
 
-/// Anything that looks like a URL has to be a repository, so that a mistake does not create a
-/// directory.
+/// Parses `--to`. Anything that looks like a URL has to be a repository, so that a mistake does not
+/// create a directory.
 fn parse_destination(to: &Path) -> Result<Destination, Failure> {
     let text = to.to_string_lossy();
     let invalid = |reason: &str| {
@@ -66,6 +68,7 @@ fn parse_destination(to: &Path) -> Result<Destination, Failure> {
     }
 }
 
+/// Copies a component to a provider directory, and returns the path to show.
 fn publish_to_directory(
     context: &CommandContext,
     bytes: &[u8],
@@ -80,6 +83,7 @@ fn publish_to_directory(
         .to_string())
 }
 
+/// Uploads a component, and returns its reference with the command that signs it.
 fn push_to_registry(
     context: &CommandContext,
     bytes: &[u8],

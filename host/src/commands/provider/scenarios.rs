@@ -89,6 +89,8 @@ impl Release {
     }
 }
 
+/// Runs all scenarios of the project in `source` with the `current` release. With an `earlier`
+/// release, the upgrade from that is tested first.
 pub(super) fn run(
     context: &CommandContext,
     source: &Path,
@@ -105,6 +107,7 @@ pub(super) fn run(
         );
         return Err(Failure::message("provider.upgrade", summary));
     }
+
     let scenarios = subdirectories(&source.join("scenarios"))?;
     if mode == ScenarioMode::Record && scenarios.is_empty() {
         let diagnostic = Diagnostic::error(
@@ -118,10 +121,12 @@ pub(super) fn run(
             "a scenario is a specification in a directory such as scenarios/basic",
         )));
     }
+
     // Upgrades go first, so that a failed one leaves the earlier recordings as they are.
     if let Some(earlier) = earlier {
         upgrade::run(context, &scenarios, earlier, current, mode)?;
     }
+
     for original in &scenarios {
         let mut scenario = Scenario::prepare(context, original, current, mode)?;
         scenario.init(original)?;
@@ -135,9 +140,15 @@ pub(super) fn run(
     Ok(())
 }
 
+/// One run of a scenario.
+///
+/// Its methods take a `stage`, which is the directory that a command belongs to: that of the
+/// scenario, of an update or of an import. The stage locates the recording, and is named in errors.
 struct Scenario<'a> {
     context: &'a CommandContext,
+    /// The scenario's directory in the project.
     original: &'a Path,
+    /// The working copy, in which the commands run.
     copy: TempDir,
     mode: ScenarioMode,
     current: &'a Release,
@@ -155,6 +166,7 @@ struct Scenario<'a> {
 }
 
 impl<'a> Scenario<'a> {
+    /// Copies a scenario to a temporary directory, together with the component under test.
     fn prepare(
         context: &'a CommandContext,
         original: &'a Path,
@@ -184,13 +196,15 @@ impl<'a> Scenario<'a> {
         })
     }
 
-    /// Runs the updates if the scenario has `started` well, and destroys it.
+    /// Runs the updates if the first apply has succeeded, which `started` says, and destroys the
+    /// objects. After a real run without errors, the new recordings replace the old ones.
     fn finish(mut self, started: Result<(), Failure>) -> Result<(), Failure> {
         let original = self.original;
         let converged = started
             .and_then(|()| subdirectories(&original.join(UPDATES)))
             .and_then(|updates| updates.iter().try_for_each(|update| self.update(update)))
             .and_then(|()| self.note_deletions(original, &["--destroy"]));
+
         if self.mode != ScenarioMode::Record {
             converged.and_then(|()| self.step(original, DESTROY))?;
             if self.findings.is_empty() {
@@ -208,6 +222,7 @@ impl<'a> Scenario<'a> {
                     ),
             ));
         }
+
         // Destroy even after a failure, because recording creates real objects.
         if let Err(mut failure) = self.step(original, DESTROY) {
             self.copy.disable_cleanup(true);
@@ -228,8 +243,10 @@ impl<'a> Scenario<'a> {
                 .collect();
             return Err(failure);
         }
+
         converged?;
         self.check_deletions()?;
+
         // The old recordings are replaced only by complete ones.
         for (sent, recorded) in &self.recordings {
             let written = recorded
@@ -242,6 +259,7 @@ impl<'a> Scenario<'a> {
         Ok(())
     }
 
+    /// Copies an update over the working copy, and applies it.
     fn update(&mut self, update: &Path) -> Result<(), Failure> {
         // The update is checked in another directory first, because a broken specification could
         // not be destroyed.
@@ -254,6 +272,7 @@ impl<'a> Scenario<'a> {
             self.pravo_in(draft.path(), update, arguments, &[])
                 .map(drop)
         })?;
+
         overlay(self.copy.path())?;
         self.init(update)?;
         self.note_deletions(update, &[])?;
@@ -264,6 +283,8 @@ impl<'a> Scenario<'a> {
         self.pravo_in(self.copy.path(), stage, INIT, &[]).map(drop)
     }
 
+    /// Applies the working copy, checks that the next plan is empty, and tests the imports of
+    /// `stage`.
     fn converge(&mut self, stage: &Path) -> Result<(), Failure> {
         self.step(stage, APPLY)?;
         self.step(stage, PLAN)?;
@@ -272,6 +293,7 @@ impl<'a> Scenario<'a> {
             .try_for_each(|import| self.import(import))
     }
 
+    /// Copies the working copy, without the files whose names start with any of `skipped`.
     fn snapshot(&self, skipped: &[&str]) -> Result<TempDir, Failure> {
         tempfile::tempdir()
             .and_then(|snapshot| {
@@ -318,6 +340,7 @@ impl<'a> Scenario<'a> {
         self.step_in(fork.path(), stage, PLAN)
     }
 
+    /// Runs a command in the working copy. With `--faults`, it is first tried with each fault.
     fn step(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
         if self.mode == ScenarioMode::Faults {
             self.inject_faults(stage, arguments)?;
@@ -326,6 +349,8 @@ impl<'a> Scenario<'a> {
         self.step_in(&directory, stage, arguments)
     }
 
+    /// Runs a command once for each fault that its recording allows, each time in a fork, and notes
+    /// what the provider gets wrong.
     fn inject_faults(&mut self, stage: &Path, arguments: &[&str]) -> Result<(), Failure> {
         let recording = Recording::read(&self.recording_of(stage, arguments))?;
         let reads = Recording::read(&self.recording_of(stage, PLAN))?;
@@ -351,6 +376,7 @@ impl<'a> Scenario<'a> {
         Ok(())
     }
 
+    /// The file with the recording of a command, such as `updates/1/apply.jsonl`.
     fn recording_of(&self, stage: &Path, arguments: &[&str]) -> PathBuf {
         self.recorded_in
             .join(stage.strip_prefix(self.original).unwrap_or(stage))
@@ -382,6 +408,7 @@ impl<'a> Scenario<'a> {
                 .pravo_in(directory, stage, arguments, &[(RECORD, &sent)])
                 .map(drop);
         }
+
         let completed = self.sent.path().join("completed.jsonl");
         let earlier = self.recordings.iter().map(|(_, recorded)| recorded);
         // If a recording cannot be read, the command says why.
@@ -394,6 +421,7 @@ impl<'a> Scenario<'a> {
             arguments,
             &[(REPLAY, played), (RECORD, &sent)],
         )?;
+
         let missing = Cassette::missing_writes(&recorded, &sent)
             .map_err(|error| Failure::file("read the recording", &recorded, &error))?;
         if missing.is_empty() {
@@ -433,6 +461,8 @@ impl<'a> Scenario<'a> {
         Ok(String::from_utf8_lossy(&stdout).into_owned())
     }
 
+    /// Runs pravo as a child process in `directory`, whatever its exit code. `cassettes` has the
+    /// environment variables that name the files to record to and to replay.
     fn output(
         &self,
         directory: &Path,
@@ -477,6 +507,7 @@ impl<'a> Scenario<'a> {
         )
     }
 
+    /// The error for a command of the scenario that has failed, with `detail` as the explanation.
     fn failure(&self, stage: &Path, arguments: &[&str], detail: &str) -> Failure {
         let summary = format!(
             "{} fails at pravo {}",

@@ -67,6 +67,7 @@ fn setting(text: &str) -> Result<(String, String), &'static str> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
+/// Serves a component over Terraform's plugin protocol, after printing the handshake to stdout.
 pub(super) async fn serve(context: &CommandContext, arguments: &Serve) -> Outcome {
     let listener = Listener::open(context.base.environment()).map_err(|reason| {
         let summary = format!("cannot serve {}: {reason}", arguments.package.short());
@@ -86,6 +87,8 @@ pub(super) async fn serve(context: &CommandContext, arguments: &Serve) -> Outcom
     Ok(Done::Success)
 }
 
+/// Installs one provider, or all that the lock file lists, as plugins for Terraform. Stops at the
+/// first that is not approved.
 pub(super) async fn install(context: &CommandContext, arguments: &Install) -> Outcome {
     let sources = match &arguments.provider {
         Some(source) => vec![source.clone()],
@@ -143,6 +146,7 @@ async fn confirm(
         terminal.line(&format!("  needs {connection} ({state})"));
         unapproved.push(format!("{}: {connection}", installation.package().short()));
     }
+
     let explanation = format!(
         "{}\nTo decline a need, leave it out of --allow, as in --allow 'env: []'.\nOnly 'yes' will \
          be accepted; --approve approves without asking.",
@@ -156,6 +160,7 @@ async fn confirm(
             .await
 }
 
+/// The text that reports an installation, and says what to do next.
 fn summary(installation: &ServedInstallation, installed: &Installed) -> String {
     let package = installation.package();
     let mirror = installed.mirror.display();

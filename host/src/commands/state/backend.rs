@@ -1,4 +1,5 @@
-//! `pravo state share`, `sync-tfstate` and `retire-tfstate`, which complete a team's move from Terraform.
+//! `pravo state share`, `sync-tfstate` and `retire-tfstate`, which complete a team's move from
+//! Terraform.
 
 use pravo_workspace::Loader;
 use pravo_workspace::migration::SETTINGS_FILE;

@@ -14,6 +14,7 @@ use crate::render::text::some_of;
 /// The largest backup that is written or read.
 const MAX_BYTES: u64 = 4 << 30;
 
+/// Writes a backup of the state and its history to a new file that only the user can read.
 pub(super) fn backup(
     context: &CommandContext,
     root: &RootState,
@@ -24,12 +25,14 @@ pub(super) fn backup(
         bytes, last, gap, ..
     } = root.backup(options)?;
     let state = root.store();
+
     let written = match u64::try_from(bytes.len()) {
         Ok(..=MAX_BYTES) => pravo_files::create_new_private(file, &bytes),
         _ => Err(std::io::ErrorKind::FileTooLarge.into()),
     };
     written.map_err(|error| Failure::file("write the backup", file, &error))?;
     context.base.keep_out_of_git(file);
+
     if let Some(gap) = gap {
         context
             .terminal

@@ -19,6 +19,7 @@ pub(super) async fn mv(
     Ok(Done::Success)
 }
 
+/// Moves a record or a group from `state` to the state of another root.
 pub(super) async fn mv_between(
     context: &CommandContext,
     state: &RootState,

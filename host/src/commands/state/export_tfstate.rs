@@ -25,6 +25,7 @@ pub(super) struct Arguments {
     exclude: Vec<Address>,
 }
 
+/// Writes the records as a Terraform state, to a file or to stdout.
 pub(super) async fn run(
     context: &CommandContext,
     loader: &Loader,
@@ -59,6 +60,8 @@ pub(super) async fn run(
     Ok(Done::Success)
 }
 
+/// Writes an export to `path`, which errors call `shown`.
+///
 /// Only a Terraform state is ever replaced, because pravo's own state and the sources are usually
 /// in the same directory.
 fn write(path: &Path, shown: &Path, export: &Export, may_overwrite: bool) -> Result<(), Failure> {
@@ -66,6 +69,7 @@ fn write(path: &Path, shown: &Path, export: &Export, may_overwrite: bool) -> Res
     if path.symlink_metadata().is_err() {
         return pravo_files::create_new_private(path, export.text.as_bytes()).map_err(failure);
     }
+
     let parse = |text: String| {
         if text.is_empty() {
             Some(Tfstate::default())
@@ -75,6 +79,8 @@ fn write(path: &Path, shown: &Path, export: &Export, may_overwrite: bool) -> Res
     };
     let existing = pravo_files::read_text(path, MAX_BYTES).ok().and_then(parse);
     let (what, help) = match existing.map(|existing| export.conflict_with(&existing)) {
+        // The outer `Option` says whether the file is a Terraform state, and the inner one whether
+        // it conflicts with the export.
         None => (
             " and is not a Terraform state".to_owned(),
             "name another file",

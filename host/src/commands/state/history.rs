@@ -33,6 +33,7 @@ struct LoggedTransaction {
 }
 
 impl LoggedTransaction {
+    /// Collects what the log shows about a transaction.
     fn read(view: &dyn StateView, mut record: TransactionRecord) -> Result<Self, Failure> {
         if record.ended.is_none() {
             count_written_records(view, &mut record)?;
@@ -56,6 +57,7 @@ impl LoggedTransaction {
         })
     }
 
+    /// Whether the transaction has ended without any effect. The log hides those without `--all`.
     fn is_idle(&self) -> bool {
         let TransactionRecord {
             command,
@@ -77,6 +79,7 @@ impl LoggedTransaction {
             && !command.starts_with("state ")
     }
 
+    /// Formats the transaction as one line of the log.
     fn line(&self) -> String {
         let TransactionRecord {
             id,
@@ -89,6 +92,7 @@ impl LoggedTransaction {
             imported,
             failed,
         } = &self.record;
+
         let imported = if *imported > 0 {
             format!("{imported} imported, ")
         } else {
@@ -107,6 +111,7 @@ impl LoggedTransaction {
         let counts = format!(
             "{imported}{added} added, {changed} changed, {destroyed} destroyed{failed}{open}"
         );
+
         let Origin {
             user, host, job, ..
         } = self.origin.clone().unwrap_or_default();
@@ -115,6 +120,7 @@ impl LoggedTransaction {
         } else {
             String::new()
         };
+
         let columns = [
             id.to_string(),
             utc(*begun),
@@ -133,6 +139,8 @@ impl LoggedTransaction {
     }
 }
 
+/// Prints the transactions, newest first. If any addresses are `wanted`, prints only the
+/// transactions that changed those or anything under them.
 pub(super) fn log(
     context: &CommandContext,
     view: &dyn StateView,
@@ -146,6 +154,7 @@ pub(super) fn log(
         .rev()
         .map(|record| LoggedTransaction::read(view, record))
         .collect::<Result<_, _>>()?;
+
     let prefixes = Prefixes::from_iter(wanted);
     log.retain(|logged| {
         wanted.is_empty()
@@ -154,6 +163,7 @@ pub(super) fn log(
                 .iter()
                 .any(|address| prefixes.cover(address))
     });
+
     if json {
         let mut document = head("log");
         document.insert("transactions".into(), json!(log));
@@ -210,6 +220,7 @@ pub(super) fn diff(
             format!("transaction {from} is later than {to}: name the earlier one first"),
         ));
     }
+
     let from = existing(view, from)?;
     let to = existing(view, to)?;
     let moved: BTreeMap<Address, Address> = view
@@ -223,6 +234,7 @@ pub(super) fn diff(
             .into_iter()
             .map(|entry| entry.address),
     );
+
     let shown = View {
         paint: context.terminal.out,
         show_sensitive,
@@ -247,6 +259,8 @@ pub(super) fn diff(
     Ok(Done::Success)
 }
 
+/// Formats how the record at an address differs between two transactions. Empty if its attributes
+/// are the same.
 fn diff_text(
     address: &Address,
     before: Option<&Record>,
@@ -259,6 +273,7 @@ fn diff_text(
         (Some(_), Some(record)) => ("was changed", record),
         (None, None) => return String::new(),
     };
+
     let object = |record: Option<&Record>| {
         record
             .and_then(|record| record.object.as_ref())
@@ -269,6 +284,7 @@ fn diff_text(
     if what == "was changed" && old == new {
         return String::new();
     }
+
     let objects = [before, after]
         .into_iter()
         .flatten()

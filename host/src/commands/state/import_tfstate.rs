@@ -27,6 +27,8 @@ pub(super) struct Arguments {
     no_plan: bool,
 }
 
+/// Imports a Terraform state from a file or from its backend. Unless `--no-plan` is given, then
+/// says what the next plan of a Terraform project would do.
 pub(super) async fn run(
     context: &CommandContext,
     loader: &Loader,
@@ -36,6 +38,7 @@ pub(super) async fn run(
         no_plan,
     }: &Arguments,
 ) -> Outcome {
+    // A synced state needs no full import, only the changes that Terraform has made to it.
     if file.is_none()
         && backend_config.is_empty()
         && let Some(imported) = loader.catch_up()?
@@ -46,6 +49,7 @@ pub(super) async fn run(
         }
         return Ok(Done::Success);
     }
+
     let given = file
         .as_deref()
         .map(|file| parse(&file.display().to_string(), &read(context, file)?))
@@ -67,11 +71,13 @@ pub(super) async fn run(
             (tfstate, Some(fetched))
         }
     };
+
     let imported = workspace.import_tfstate(&tfstate, fetched.as_ref()).await?;
     report(context, &imported);
     if imported.diagnostics.iter().any(Diagnostic::is_error) {
         return Ok(Done::Failed);
     }
+
     if workspace.root().project().is_some() && !no_plan {
         summarise_plan(context, &workspace).await;
     }
@@ -84,6 +90,7 @@ pub(super) async fn run(
     Ok(Done::Success)
 }
 
+/// Prints what an import has imported and forgotten, its diagnostics, and the counts.
 fn report(context: &CommandContext, result: &Imported) {
     let Imported {
         imported,
@@ -111,7 +118,8 @@ fn report(context: &CommandContext, result: &Imported) {
     ));
 }
 
-/// The import has succeeded, so a plan that fails is only a warning.
+/// Plans without a refresh, prints the counts, and warns if objects would be destroyed. The import
+/// has succeeded, so a plan that fails is only a warning.
 async fn summarise_plan(context: &CommandContext, workspace: &Workspace) {
     let mut options = PlanOptions::default();
     options.refresh = Some(Refresh::Off);
@@ -135,6 +143,7 @@ async fn summarise_plan(context: &CommandContext, workspace: &Workspace) {
         .report(warning.as_slice(), &SourceMap::new());
 }
 
+/// A warning that lists the objects that a plan destroys or replaces, if there are any.
 fn destruction_warning(plan: &PlanDocument) -> Option<Diagnostic> {
     let lines: Vec<_> = plan
         .changes
@@ -159,6 +168,7 @@ fn destruction_warning(plan: &PlanDocument) -> Option<Diagnostic> {
     })
 }
 
+/// The warning for an import after which the plan has failed with `error`.
 fn unplanned(error: &Diagnostic) -> Diagnostic {
     Diagnostic::warning(
         "tfstate.unplanned",

@@ -75,6 +75,7 @@ pub(super) fn run(context: &CommandContext, state: &RootState, arguments: &Argum
     Ok(Done::Success)
 }
 
+/// Reads the secret to purge from a file, or from stdin for `-`.
 fn read_secret(file: &Path) -> Result<Secret, Failure> {
     let contents = if file == Path::new("-") {
         pravo_files::read_stream(std::io::stdin().lock(), MAX_SECRET_BYTES)
@@ -94,12 +95,14 @@ fn read_secret(file: &Path) -> Result<Secret, Failure> {
     Ok(Secret::new(&contents)?)
 }
 
+/// The lines that say what a prune has removed, or would remove in a dry run.
 fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String> {
     let (drop, purge) = if request.dry_run {
         ("Would drop", "Would purge")
     } else {
         ("Dropped", "Purged")
     };
+
     let mut lines = Vec::new();
     if pruned.dropped > 0 {
         let plural = if pruned.dropped == 1 { "" } else { "s" };
@@ -111,6 +114,7 @@ fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String>
     } else if request.secret.is_none() {
         lines.push("No transaction is old enough to be dropped.".to_owned());
     }
+
     if !pruned.purged.is_empty() {
         lines.push(format!(
             "{purge} the secret from the history of {}.",
@@ -123,6 +127,7 @@ fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String>
                 .to_owned(),
         );
     }
+
     if pruned.is_rewritten && !request.dry_run {
         lines.push(
             "The state was rewritten, without earlier provider configurations and other leftovers."
@@ -139,6 +144,7 @@ fn summary(request: &Prune, pruned: &Pruned, location: &Location) -> Vec<String>
     lines
 }
 
+/// Warnings about what a prune had to leave in the state or its backend.
 fn warnings(pruned: &Pruned) -> Vec<Diagnostic> {
     let mut warnings = Vec::new();
     if !pruned.kept_instances.is_empty() {

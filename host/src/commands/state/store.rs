@@ -13,11 +13,13 @@ use crate::exit::{Done, Outcome};
 use crate::render::document::head;
 use crate::render::plan::View;
 
+/// Prints a line, and ends the command successfully.
 fn say(context: &CommandContext, line: &str) -> Outcome {
     context.terminal.line(line);
     Ok(Done::Success)
 }
 
+/// Prints who holds the lock of the state, if anybody does.
 pub(super) fn lock(context: &CommandContext, state: &State, json: bool) -> Outcome {
     let status = state.lock_status()?;
     if json {
@@ -57,6 +59,8 @@ pub(super) fn break_lock(context: &CommandContext, state: &State) -> Outcome {
     }
 }
 
+/// Records the results that an earlier run has saved locally, and prints the records that are left
+/// over.
 pub(super) fn recover(
     context: &CommandContext,
     state: &RootState,

@@ -14,6 +14,7 @@ use crate::cue::arguments::Named;
 use crate::exit::{Done, Failure, Outcome};
 use crate::render::document::{Phase, write_diagnostics};
 
+/// Validates each root and then each package, and fails at the end if any of them has failed.
 pub(super) async fn run(
     context: &CommandContext,
     arguments: &Validate,
@@ -53,6 +54,8 @@ struct MultiRootValidation<'a> {
 }
 
 impl MultiRootValidation<'_> {
+    /// Validates a root with only those of the tags that it declares, and notes which tags it has
+    /// used.
     async fn check_root(&mut self, loader: &Loader) -> Result<ValidationResult, Failure> {
         let parsed = loader.parse_sharing_tags()?;
         self.usage.merge(parsed.tag_usage());
@@ -60,8 +63,10 @@ impl MultiRootValidation<'_> {
         root(self.context, &loader.with_tags_of(&parsed)?, self.arguments).await
     }
 
-    /// A package has no providers of its own. It borrows those of a root that uses it, or else the
-    /// first that suffice.
+    /// Validates a package that is not a root, and reports the result.
+    ///
+    /// A package has no providers of its own. It borrows those of a root that uses it, or else
+    /// those of the first root with which it can be loaded.
     fn check_package(&mut self, named: &Named, roots: &[FoundRoot]) {
         let base = self.context.loader(&self.arguments.evaluation);
         let user = roots.iter().find(|root| root.uses(&named.directory));
@@ -136,6 +141,8 @@ impl MultiRootValidation<'_> {
         }
     }
 
+    /// Prints the overall result. If all directories are valid, a tag that none of them has used is
+    /// still an error.
     fn finish(mut self) -> Outcome {
         let verdict = if self.failed.is_empty() {
             self.unclaimed

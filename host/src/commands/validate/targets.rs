@@ -31,7 +31,8 @@ impl FoundRoot {
 }
 
 impl Targets {
-    /// Finds nothing if an argument is a file.
+    /// Sorts the directories that the arguments name into roots and packages. The result is empty
+    /// if any argument is a file.
     pub(super) fn find(loader: &Loader, arguments: &[PathBuf]) -> Result<Self, Failure> {
         let inputs = Inputs::parse_within(
             loader.directory(),
@@ -69,7 +70,8 @@ impl Targets {
         Ok(targets)
     }
 
-    /// A package that holds the providers or the settings of several roots only looks like one.
+    /// Moves a supposed root to the packages if it has no lock file and another root uses it. A
+    /// package that holds the providers or the settings of several roots only looks like a root.
     fn set_shared_packages_aside(&mut self) {
         let shared: BTreeSet<PathBuf> = self
             .roots
@@ -90,8 +92,10 @@ impl Targets {
     }
 }
 
-/// Inside a root, a directory without a lock file is a package that uses the root's providers.
-/// Elsewhere it may be a root that needs no lock file, or has none yet.
+/// Returns the root in `directory`, or `None` if the directory is only a package.
+///
+/// If `base` has a lock file, a directory without one is a package that uses the providers of
+/// `base`. Otherwise it may be a root that needs no lock file, or has none yet.
 fn root_in(directory: &Path, base: &Loader) -> Option<FoundRoot> {
     let has_lock = is_initialised(directory);
     if !has_lock && is_initialised(base.directory()) {
@@ -108,6 +112,7 @@ fn root_in(directory: &Path, base: &Loader) -> Option<FoundRoot> {
     (has_lock || root.as_ref().is_some_and(looks_like_root)).then_some(FoundRoot { loader, reads })
 }
 
+/// Whether a package has `$settings`, or has both regular fields and providers or Terraform code.
 fn looks_like_root(root: &Root) -> bool {
     let fields = root.field_names();
     let has_providers = !root.requirements().is_empty();

@@ -35,7 +35,7 @@ const NAMES: [&str; 19] = [
 /// How far ahead a similar element is looked for. The limit keeps the search linear.
 const LOOKAHEAD: usize = 8;
 
-/// A member and its value.
+/// The member that identifies an element, such as `name`, and its value.
 pub(super) type ElementName<'i> = (&'i str, &'i DiffValue<'i>);
 
 /// What happens to an element, by its indexes in the old and the new list.
@@ -88,6 +88,8 @@ pub(super) fn align<'i>(old: &'i [DiffValue<'i>], new: &'i [DiffValue<'i>]) -> A
         &keys(old, &old_names),
         &keys(new, &new_names),
     );
+
+    // Among the remaining elements, look for those that have moved or are similar.
     let indexes = |names: &[Option<ElementName<'i>>]| {
         names
             .iter()
@@ -130,19 +132,24 @@ struct Aligner<'i> {
 }
 
 impl Aligner<'_> {
-    /// Aligns the elements between two matches.
+    /// Adds the edits for the elements between two matches. A new element has moved if an old
+    /// element has its name. Otherwise it is paired with a similar old element nearby, or counts as
+    /// added.
     fn unmatched(&mut self, old: Range<usize>, new: Range<usize>) {
         let Alignment {
             edits,
             old_names,
             new_names,
         } = &mut self.alignment;
+        // An old element whose name is still in the new list has moved, and is handled there.
         let removed: Vec<usize> = old
             .filter(|&index| {
                 old_names[index].is_none_or(|name| !self.new_indexes.contains_key(&name))
             })
             .collect();
         let is_one_for_one = removed.len() == 1 && new.len() == 1;
+
+        // Additions and moves wait in `pending`, so that the removals before them are shown first.
         let mut removed = removed.as_slice();
         let mut pending = Vec::new();
         for index in new {
@@ -185,6 +192,7 @@ fn is_similar(old: &DiffValue<'_>, new: &DiffValue<'_>) -> Option<bool> {
     }
 }
 
+/// Whether more than half of the distinct lines of each text are also in the other.
 fn share_most_lines(old: &str, new: &str) -> bool {
     if old.len() > 2 * new.len() {
         return false;
@@ -193,6 +201,7 @@ fn share_most_lines(old: &str, new: &str) -> bool {
     2 * old.intersection(&new).count() > old.len().max(new.len())
 }
 
+/// Whether more than half of the set members of each struct are equal in the other.
 fn share_most_members(old: &Members<'_>, new: &Members<'_>) -> bool {
     // One wide struct may be compared with many others, so it is not scanned for those that are far
     // smaller.
@@ -208,6 +217,7 @@ fn share_most_members(old: &Members<'_>, new: &Members<'_>) -> bool {
     2 * equal > old_count.max(new_count)
 }
 
+/// The key by which an element is matched: its `name` if it has one, or else its contents.
 fn key<'i>(item: &'i DiffValue<'i>, name: Option<ElementName<'i>>) -> ElementKey<'i> {
     match (name, item.members()) {
         (Some(name), _) => ElementKey::Name(name),
@@ -222,7 +232,7 @@ fn key<'i>(item: &'i DiffValue<'i>, name: Option<ElementName<'i>>) -> ElementKey
     }
 }
 
-/// The members that could name an element. A sensitive one never does.
+/// The members that could name an element, most telling first. A sensitive member never does.
 fn names<'i>(item: &'i DiffValue<'i>) -> impl Iterator<Item = ElementName<'i>> {
     let can_name = |item: &DiffValue<'_>| {
         !item.is_hidden

@@ -23,8 +23,11 @@ const CONTEXT_MEMBERS: usize = 6;
 /// A longer path is continued in a nested block.
 const PATH_BYTES: usize = 120;
 
+/// A member on one side of a comparison, or `None` if that side lacks it.
 type Side<'i> = Option<&'i DiffValue<'i>>;
 
+/// Compares the top-level attributes of two objects. Unchanged attributes are only counted, unless
+/// `context` names them.
 pub(super) fn attributes(
     before: &DiffValue<'_>,
     after: &DiffValue<'_>,
@@ -49,6 +52,7 @@ pub(super) fn attributes(
         if old.is_none() && new.is_none() {
             continue;
         }
+
         let label = label(name);
         diff.width = diff.width.max(label.chars().count());
         if is_same && !(old == new && context.contains(&name)) {
@@ -63,6 +67,7 @@ pub(super) fn attributes(
     diff
 }
 
+/// The members of two structs by name, each with its old and its new value.
 fn paired<'i>(
     old: &'i Members<'i>,
     new: &'i Members<'i>,
@@ -73,8 +78,8 @@ fn paired<'i>(
         .map(|name| (name, old.get(name), new.get(name)))
 }
 
-/// Compares an attribute of a resource or of a list's element, which may be a block. Those are the
-/// places where Terraform's old SDK switches between null and an empty string.
+/// Whether an attribute of a resource or of a list's element is unchanged. In a brief diff, null
+/// equals an empty string, because Terraform's old SDK switches between the two in these places.
 fn is_same_attribute(old: Side<'_>, new: Side<'_>, style: DiffStyle) -> bool {
     let (Some(old), Some(new)) = (old, new) else {
         return false;
@@ -108,7 +113,8 @@ fn compare_member(
         .collect()
 }
 
-/// Merges a struct or a list with its only change.
+/// Merges a struct or a list with its only change, which is then shown with a path such as
+/// `tags.env`. Any other node is returned as it is.
 fn collapse_single_change(mut node: DiffNode) -> DiffNode {
     let is_collection = node.sign == Sign::Change
         && matches!(node.text.as_str(), "{" | "[")
@@ -134,6 +140,8 @@ fn collapse_single_change(mut node: DiffNode) -> DiffNode {
     }
 }
 
+/// Compares two values at the same position. Returns no node if only empty values differ within
+/// them, and two nodes if a collection is replaced by one of another kind.
 fn compare_values(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) -> Vec<DiffNode> {
     let sign = if old == new { Sign::Keep } else { Sign::Change };
     let node = match (&old.shape, &new.shape) {
@@ -161,6 +169,7 @@ fn compare_values(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) ->
     .collect()
 }
 
+/// A block around `nodes`, or `None` if none of them is a change.
 fn changed_block([opening, closing]: [&str; 2], nodes: Vec<DiffNode>) -> Option<DiffNode> {
     nodes
         .iter()
@@ -187,7 +196,8 @@ fn replaced(old: &DiffValue<'_>, new: &DiffValue<'_>, style: DiffStyle) -> Vec<D
     }]
 }
 
-/// The changed members of a struct, and up to `context` of the others.
+/// The changed members of a struct, and up to `context` unchanged members. `outcome` has the values
+/// that removed members get instead.
 fn compare_members<'i>(
     old: &'i Members<'i>,
     new: &'i Members<'i>,
@@ -234,6 +244,7 @@ fn becomes(old: &DiffValue<'_>, outcome: &Value, style: DiffStyle) -> Option<Str
     ))
 }
 
+/// Compares two lists. If they `may_be_set`, the order means nothing, so moves are not shown.
 fn compare_lists(
     old: &[DiffValue<'_>],
     new: &[DiffValue<'_>],
@@ -247,6 +258,8 @@ fn compare_lists(
         .edits
         .iter()
         .any(|edit| matches!(edit, Edit::Add(_) | Edit::Remove(_)));
+
+    // `same` holds the unchanged elements since the last change.
     let mut nodes = Vec::new();
     let mut same = Vec::new();
     for edit in &alignment.edits {
@@ -285,7 +298,8 @@ fn compare_lists(
     nodes
 }
 
-/// Such as `[name="web"]`, if the element has the same name in both lists.
+/// A selector such as `[name="web"]` for the element that goes from index `from` to `to`, if it has
+/// the same name in both lists.
 fn selector(alignment: &Alignment<'_>, from: usize, to: usize) -> Option<String> {
     let (member, value) =
         alignment.new_names[to].filter(|name| alignment.old_names[from] == Some(*name))?;
@@ -296,6 +310,8 @@ fn selector(alignment: &Alignment<'_>, from: usize, to: usize) -> Option<String>
         .then(|| format!("[{member}={}]", value.text))
 }
 
+/// Compares the element `old[from]` with `new[to]`. If it has no name, some unchanged members are
+/// shown to identify it.
 fn compare_element(
     old: &[DiffValue<'_>],
     new: &[DiffValue<'_>],
@@ -309,6 +325,7 @@ fn compare_element(
     if old == new {
         return Vec::new();
     }
+
     let selector = selector(alignment, from, to);
     let context = if selector.is_some() {
         0
@@ -324,6 +341,7 @@ fn compare_element(
     };
     let is_same = |old, new| is_same_attribute(old, new, style);
     let mut nodes = compare_members(before, after, is_same, new.outcome, context, style);
+
     // A single block that only leads to another list needs nothing to identify it.
     if is_alone
         && nodes.iter().all(|node| {
@@ -333,6 +351,7 @@ fn compare_element(
     {
         nodes.retain(|node| node.sign != Sign::Keep);
     }
+
     let node = changed_block(["{", "}"], nodes);
     node.map(|node| {
         collapse_single_change(DiffNode {
@@ -344,6 +363,7 @@ fn compare_element(
     .collect()
 }
 
+/// A node that says that an element has moved, followed by its `changes`.
 fn moved(
     changes: Vec<DiffNode>,
     selector: Option<String>,
@@ -380,6 +400,7 @@ fn neighbours(
     first.into_iter().chain(count).chain(last).collect()
 }
 
+/// Compares two strings by structure if both are JSON or YAML documents, and otherwise as text.
 fn compare_strings(old: &str, new: &str, depth: usize, style: DiffStyle) -> DiffNode {
     let documents = embedded::parse(old, depth + 1)
         .and_then(|old| Some((old, embedded::parse(new, depth + 1)?)));

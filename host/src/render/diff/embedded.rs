@@ -59,6 +59,7 @@ pub(super) fn json(text: &str, depth: usize) -> Option<EmbeddedDocument> {
     })
 }
 
+/// Converts a JSON value. `None` if it repeats a key or is nested too deeply.
 fn json_item(raw: &RawValue, depth: usize) -> Option<DiffValue<'static>> {
     let text = raw.get();
     let shape = match text.bytes().next()? {
@@ -103,15 +104,18 @@ impl<'de> Visitor<'de> for MemberListVisitor {
     }
 }
 
+/// Inserts a member, or returns `None` if the key is repeated.
 fn insert_new(members: &mut Members<'static>, key: String, item: DiffValue<'static>) -> Option<()> {
     members.insert(key.into(), item).is_none().then_some(())
 }
 
+/// Parses YAML of several lines, whose documents are all structs or lists.
 fn yaml(text: &str, depth: usize) -> Option<EmbeddedDocument> {
     // Almost any single line is valid YAML, and the parser stops at a NUL.
     if text.len() > MAX_BYTES || text.lines().nth(1).is_none() || text.contains('\0') {
         return None;
     }
+
     let mut reader = YamlReader {
         parser: Parser::new_from_str_with_options(
             text,
@@ -135,6 +139,7 @@ fn yaml(text: &str, depth: usize) -> Option<EmbeddedDocument> {
             start => roots.push(reader.item(start, depth)?),
         }
     }
+
     let (format, root) = if roots.len() > 1 {
         (
             DocumentFormat::YamlStream,
@@ -166,6 +171,8 @@ impl<'t> YamlReader<'t> {
         self.parser.next_event()?.ok()
     }
 
+    /// Reads the value that starts with this event. `None` if it has an anchor, an alias or a tag,
+    /// or is nested too deeply.
     fn item(
         &mut self,
         (event, span): (Event<'t>, Span),
@@ -216,6 +223,8 @@ impl<'t> YamlReader<'t> {
         }
     }
 
+    /// Reads the members of a mapping up to its end. `None` if a key is repeated or is not a
+    /// scalar.
     fn mapping(&mut self, depth: usize) -> Option<Shape<'static>> {
         let mut members = Members::new();
         loop {

@@ -23,6 +23,7 @@ impl Diff {
     }
 }
 
+/// The number of lines that a node takes, including the brackets of its block.
 fn height(node: &DiffNode) -> usize {
     node.block
         .as_ref()
@@ -43,6 +44,7 @@ fn share(heights: &[usize], mut lines: usize) -> usize {
     usize::MAX
 }
 
+/// Shortens the block of a node to about `lines` lines, and adds a note that counts what is hidden.
 fn fold(node: &mut DiffNode, lines: usize) {
     let Some(block) = &mut node.block else { return };
     let lines = lines.saturating_sub(2);
@@ -89,6 +91,7 @@ struct HiddenLineCounts {
 }
 
 impl HiddenLineCounts {
+    /// Adds a hidden node and everything in it to the counts.
     fn count(&mut self, node: &DiffNode) {
         self.lines += if node.block.is_some() { 2 } else { 1 };
         match node.sign {
@@ -100,7 +103,9 @@ impl HiddenLineCounts {
         node.children().iter().for_each(|child| self.count(child));
     }
 
-    /// In a block that is added or removed as a whole, the number of lines says it all.
+    /// The note about the hidden lines, if there are any. It counts them by sign only in a `parent`
+    /// that changes. In a block that is added or removed as a whole, the number of lines says it
+    /// all.
     fn note(&self, parent: Sign) -> Option<DiffNode> {
         let counts = [
             (self.added, "added"),

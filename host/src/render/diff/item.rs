@@ -11,11 +11,13 @@ use crate::render::text::MAX_DEPTH;
 
 pub(super) type Members<'a> = BTreeMap<Cow<'a, str>, DiffValue<'a>>;
 
-/// Items are equal if their shapes are. Marks do not count.
+/// A value on one side of a diff. Two are equal if their shapes are, whatever their marks.
 #[derive(Debug)]
 pub(super) struct DiffValue<'a> {
     pub shape: Shape<'a>,
+    /// Whether the value is sensitive, and must not be shown.
     pub is_hidden: bool,
+    /// Whether the value forces a replacement.
     pub forces: bool,
     /// Whether it is a list in the canonical order of a set.
     pub may_be_set: bool,
@@ -51,6 +53,8 @@ impl<'a> DiffValue<'a> {
         }
     }
 
+    /// Converts a value that is `depth` levels deep in its object. `hidden` and `forces` are the
+    /// marks relative to that value.
     fn at_depth(value: &'a Value, hidden: &Marks, forces: &Marks, depth: usize) -> Self {
         // If a whole object is hidden, its attributes are still listed.
         let hidden_member = |name| {
@@ -71,6 +75,7 @@ impl<'a> DiffValue<'a> {
                 depth + 1,
             )
         };
+
         let shape = match value {
             Value::String(text) => Shape::String(text.into()),
             Value::List(elements) if depth <= MAX_DEPTH => {
@@ -84,6 +89,8 @@ impl<'a> DiffValue<'a> {
             ),
             _ => Shape::Leaf(value),
         };
+
+        // If the parts of a value are not shown, the value itself carries their marks.
         let shows_parts = matches!(shape, Shape::List(_) | Shape::Map(_)) && !hidden.here();
         let forces = if shows_parts {
             forces.here()
@@ -100,6 +107,7 @@ impl<'a> DiffValue<'a> {
         }
     }
 
+    /// Gives this value and each of its parts the matching part of `outcome`.
     pub fn set_outcome(&mut self, outcome: &'a Value) {
         self.outcome = outcome;
         match (&mut self.shape, outcome) {
@@ -141,7 +149,8 @@ impl<'a> DiffValue<'a> {
         self.is_null() || matches!(&self.shape, Shape::String(text) if text.is_empty())
     }
 
-    /// An empty struct is not unset, because it may be a block without attributes.
+    /// Whether the value is null, an empty string or an empty list. An empty struct is not unset,
+    /// because it may be a block without attributes.
     pub fn is_unset(&self) -> bool {
         self.is_blank() || matches!(&self.shape, Shape::List(elements) if elements.is_empty())
     }

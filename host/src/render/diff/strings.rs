@@ -19,6 +19,8 @@ const LONG_BYTES: usize = 200;
 /// How much is shown of a string that is added or removed.
 const MOST_BYTES: usize = 2_000;
 
+/// Shows a string that is added, removed or kept: as a heredoc if it has several lines, and
+/// otherwise in quotes, shortened if it is very long.
 pub(super) fn whole(text: &str, sign: Sign, style: DiffStyle) -> DiffNode {
     if is_multiline(text) && !(style == DiffStyle::Plain && text.contains('\r')) {
         return DiffNode::with_block(
@@ -44,6 +46,7 @@ pub(super) fn whole(text: &str, sign: Sign, style: DiffStyle) -> DiffNode {
     }
 }
 
+/// Shows how a string changes: by line, by the part that differs if it is long, or else in full.
 pub(super) fn change(old: &str, new: &str, style: DiffStyle) -> DiffNode {
     if is_multiline(old) || is_multiline(new) {
         DiffNode::with_block(Sign::Change, "<<-EOT", changed_lines(old, new), "EOT")
@@ -58,6 +61,7 @@ pub(super) fn is_multiline(text: &str) -> bool {
     text.lines().nth(1).is_some()
 }
 
+/// Shows the change of a long line, without most of the start and end that both versions share.
 fn changed_part(old: &str, new: &str) -> DiffNode {
     let prefix = old
         .bytes()
@@ -71,6 +75,8 @@ fn changed_part(old: &str, new: &str) -> DiffNode {
         .zip(new.bytes().skip(prefix).rev())
         .take_while(|(old, new)| old == new)
         .count();
+
+    // `start` and `tail` are the numbers of bytes that are hidden at each end.
     let start = old.floor_char_boundary(prefix.saturating_sub(NEAR_BYTES));
     let tail = old.len() - old.ceil_char_boundary(old.len() - suffix.saturating_sub(NEAR_BYTES));
     let ellipsis = |hidden: usize| if hidden > 0 { "…" } else { "" };
@@ -91,6 +97,7 @@ fn changed_part(old: &str, new: &str) -> DiffNode {
     }
 }
 
+/// Compares two texts by line. Unchanged lines are only counted, except next to a change.
 fn changed_lines(old: &str, new: &str) -> Vec<DiffNode> {
     let endings = LineEndingRemarks {
         shows_returns: old.contains("\r\n") != new.contains("\r\n")
@@ -137,6 +144,7 @@ struct LineEndingRemarks {
 }
 
 impl LineEndingRemarks {
+    /// The node for a line, with remarks on its invisible ending if the line is added or removed.
     fn line(&self, sign: Sign, line: &str) -> DiffNode {
         let text = line.lines().next().unwrap_or_default();
         let remarks = [

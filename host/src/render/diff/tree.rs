@@ -197,6 +197,8 @@ impl Diff {
         lines
     }
 
+    /// Appends the lines for sibling nodes and their blocks. Labels are padded so that their `=`
+    /// signs line up, to at least `least_width`.
     fn lay_out(
         &self,
         nodes: &[DiffNode],
@@ -216,6 +218,7 @@ impl Diff {
             .filter(|width| self.aligns_all || *width <= ALIGNED_WIDTH)
             .max()
             .unwrap_or(0);
+
         for node in nodes {
             let head = match &node.place {
                 NodePosition::Member(label) => format!(
@@ -241,6 +244,7 @@ impl Diff {
             if let Some(remark) = &node.remark {
                 text.extend([" # ", remark.as_str()]);
             }
+
             lines.push(Line {
                 indent,
                 sign: node.sign,

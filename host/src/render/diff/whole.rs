@@ -29,6 +29,8 @@ pub(super) fn attributes(object: &DiffValue<'_>, style: DiffStyle) -> Diff {
     }
 }
 
+/// Whether an attribute is listed for an object that is shown as a whole. Null never is, and a
+/// shortened diff also leaves out empty values unless they are sensitive.
 pub(super) fn is_shown_attribute(item: &DiffValue<'_>, style: DiffStyle) -> bool {
     let is_empty = item.is_unset() || item.members().is_some_and(Members::is_empty);
     if item.is_null() {
@@ -83,6 +85,7 @@ pub(super) fn context(
         .filter(|node| node.block.is_none() && node.text.len() <= 2 * ONE_LINE)
 }
 
+/// The members of a struct that are shown. A brief diff leaves out those that are unset.
 fn shown_members<'i>(
     members: &'i Members<'i>,
     style: DiffStyle,
@@ -101,6 +104,7 @@ fn shown_members<'i>(
         .map(|(name, member)| (name.as_ref(), member))
 }
 
+/// Shows a string, by its structure if it holds JSON.
 fn string(text: &str, depth: usize, sign: Sign, style: DiffStyle) -> DiffNode {
     // YAML is readable as it is.
     let document = if style == DiffStyle::Plain {
@@ -117,6 +121,7 @@ fn string(text: &str, depth: usize, sign: Sign, style: DiffStyle) -> DiffNode {
     }
 }
 
+/// A struct or a list around `nodes`, on one line if they fit and the style allows it.
 fn collection(
     sign: Sign,
     [opening, closing]: [&str; 2],
@@ -138,6 +143,7 @@ fn collection(
     }
 }
 
+/// Joins nodes with commas. `None` if the result is too long, or if a node needs its own line.
 fn one_line(nodes: &[DiffNode]) -> Option<String> {
     let mut line = String::new();
     for node in nodes {

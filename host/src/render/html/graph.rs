@@ -21,6 +21,8 @@ struct Vertices<'a> {
 }
 
 impl Vertices<'_> {
+    /// Adds the edges from `vertex` to its dependencies. A junction gets a vertex of its own when
+    /// it is first seen, and addresses without an entry are left out.
     fn connect(&mut self, vertex: usize, dependencies: &Dependencies) {
         let mut pending = vec![(vertex, dependencies)];
         while let Some((vertex, dependencies)) = pending.pop() {

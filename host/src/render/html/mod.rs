@@ -29,6 +29,7 @@ const SCRIPT: &str = concat!(
     include_str!("page.js")
 );
 
+/// Renders the page. Deletions and replacements come first, then the other changes, and then drift.
 pub(crate) fn page(plan: &Plan, format: PlanFormat) -> String {
     let values = ValueChanges::of(plan);
     let mut entries = outline::unfolded(&plan.document, values, format);
@@ -78,6 +79,7 @@ fn provenance(Provenance { state, tags, .. }: &Provenance) -> String {
         .collect()
 }
 
+/// The notices at the top of the page: remarks on the plan as a whole, its errors and its warnings.
 fn notices(plan: &Plan, format: PlanFormat) -> String {
     let diagnostic = |diagnostic: &Diagnostic| {
         let text = render_all(
@@ -141,6 +143,7 @@ fn section(title: &'static str, entries: &[PlanEntry]) -> String {
     )
 }
 
+/// An entry as a collapsible element, with its summary on the outside and its diff within.
 fn details(entry: &PlanEntry) -> String {
     let summary = [
         element("span", "verb", entry.verb),

@@ -8,11 +8,13 @@ use pravo_model::Value;
 use super::filter_map_members;
 use crate::render::marks::Marks;
 
-/// The new manifest, spelled like the old one where a null, or a number in place of a string, makes
-/// no difference to the object.
+/// The `new` manifest, spelled like the `old` manifest wherever a null, or a number in place of a
+/// string, makes no difference to the object. `before` and `after` are the matching parts of the
+/// object on each side of the change.
 pub(super) fn respelled(old: &Value, new: &Value, [before, after]: [&Value; 2]) -> Value {
     match (old, new) {
         (_, Value::Map(entries)) => {
+            // A null has an effect if the member changes, and is null or missing afterwards.
             let has_effect = |name: &str| {
                 member(before, name) != member(after, name) && after.attribute(name).is_null()
             };
@@ -33,6 +35,8 @@ pub(super) fn respelled(old: &Value, new: &Value, [before, after]: [&Value; 2]) 
                         ),
                     )
                 });
+
+            // A null that the new manifest drops is put back, unless dropping it has an effect.
             let old_nulls =
                 old.as_map().into_iter().flatten().filter(|(name, value)| {
                     value.is_null() && !entries.contains_key(name.as_str())
@@ -110,10 +114,11 @@ fn member<'v>(value: &'v Value, name: &str) -> Option<&'v Value> {
     value.as_map()?.get(name)
 }
 
-/// For each element, the same one in another list, or null. They are matched by a unique name, or
-/// by index if the lists are equally long.
+/// For each of `elements`, the same element in `list`, or null. They are matched by a unique name,
+/// or by index if the lists are equally long.
 fn counterparts<'v>(elements: &[Value], list: &'v Value) -> Vec<&'v Value> {
     let others = list.as_list().unwrap_or_default();
+    // A name that occurs several times maps to `None`.
     let mut named = HashMap::new();
     for other in others {
         named

@@ -7,6 +7,8 @@ use crate::render::text::plain_line;
 
 const FENCE: &str = "```";
 
+/// Escapes the lines of a description. Code blocks stay as they are, and one that is still open at
+/// the end is closed.
 pub(super) fn lines(description: &str) -> Vec<String> {
     let mut lines = Vec::new();
     let mut is_code = false;
@@ -27,13 +29,16 @@ pub(super) fn lines(description: &str) -> Vec<String> {
     lines
 }
 
+/// Escapes a line outside of code blocks. Code spans and existing escapes stay as they are.
 fn prose(line: &str) -> String {
+    // A line of only `-` or `=` would turn the line above it into a heading.
     let is_underline = !line.is_empty() && line.chars().all(|c| "-= ".contains(c));
     let mut escaped = String::from(if is_underline { "\\" } else { "" });
     let mut rest = line;
     if is_underline {
         rest = rest.trim_start();
     }
+
     while let Some(letter) = rest.chars().next() {
         let after = rest.get(letter.len_utf8()..).unwrap_or_default();
         let kept = match letter {
@@ -56,7 +61,8 @@ fn prose(line: &str) -> String {
     escaped
 }
 
-/// The code span at the start of a text, if it ends there too.
+/// The code span at the start of `text`. `None` if it is not closed, or if its backticks could open
+/// a code block.
 fn code_span(text: &str) -> Option<&str> {
     let run = |from: usize| {
         text.bytes()

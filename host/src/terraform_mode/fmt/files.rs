@@ -25,8 +25,8 @@ pub(super) struct FileSearch<'a> {
 }
 
 impl FileSearch<'_> {
-    /// A named path may be hidden, or a link to a directory. As in Terraform, the arguments after
-    /// one that does not exist are ignored.
+    /// Finds the files that the arguments name. A named path may be hidden, or a link to a
+    /// directory. As in Terraform, the arguments after a path that does not exist are ignored.
     pub(super) fn find(&self, arguments: &[String]) -> FoundFiles {
         let mut found = FoundFiles::new();
         for argument in arguments {
@@ -50,7 +50,8 @@ impl FileSearch<'_> {
         found
     }
 
-    /// Follows links to files, but not to directories.
+    /// Adds the files in a directory to `found`. Links to files are followed, but not links to
+    /// directories.
     fn search(&self, directory: &Path, found: &mut FoundFiles) {
         let entries = match sorted_entries(directory) {
             Ok(entries) => entries,
@@ -86,6 +87,7 @@ impl FileSearch<'_> {
         Failure::file("read", &self.shown(path), error)
     }
 
+    /// Makes an absolute path relative to the working directory, with `..` where necessary.
     fn shown(&self, path: &Path) -> PathBuf {
         let base = self.working_directory.components();
         let shared = std::iter::zip(base.clone(), path.components())

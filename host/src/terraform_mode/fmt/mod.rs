@@ -46,6 +46,7 @@ struct FormatReport {
 }
 
 impl Fmt {
+    /// Takes the options and operands of `fmt` from a command line.
     pub(super) fn take(options: &mut TerraformOptions) -> Result<Self, Failure> {
         let mut paths = std::mem::take(&mut options.operands);
         if paths.is_empty() {
@@ -85,6 +86,7 @@ impl Fmt {
         }
     }
 
+    /// Formats standard input or all files, and returns the exit code.
     fn format_all(&self, startup: &Startup, program: Program) -> ExitCode {
         let terminal = &startup.terminal;
         match &self.input {
@@ -104,8 +106,9 @@ impl Fmt {
         }
     }
 
-    /// An error does not stop the other files. A check holds back its output, and prints it only if
-    /// there was no error and `-list` is on.
+    /// Prints the result for each file, and returns the exit code. An error does not stop the other
+    /// files. A check holds back its output, and prints it only if there was no error and `-list`
+    /// is on.
     fn print(
         &self,
         terminal: &Terminal,
@@ -161,6 +164,8 @@ impl Fmt {
         Ok(report)
     }
 
+    /// Builds the output for a file from its `old` and `new` contents: its name, a diff, or the
+    /// formatted text if no other output is asked for.
     fn report(&self, shown: &Path, old: &[u8], new: &str) -> FormatReport {
         let differs = old != new.as_bytes();
         let name = shown.display();

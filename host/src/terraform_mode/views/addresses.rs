@@ -10,6 +10,8 @@ use pravo_workspace::Loader;
 
 use crate::exit::Failure;
 
+/// Lists the addresses in the state, one per line. If any are `wanted`, lists what each of those
+/// selects, and fails if one selects nothing.
 pub(super) fn list(loader: &Loader, wanted: &[String]) -> Result<String, Failure> {
     let listing = loader.project_state()?.listing()?;
     let mut paths: Vec<_> = listing.records.iter().map(|listed| &listed.path).collect();
@@ -34,7 +36,8 @@ pub(super) fn list(loader: &Loader, wanted: &[String]) -> Result<String, Failure
     wanted.iter().map(selected).collect()
 }
 
-/// Outer modules come first, and data sources before the resources next to them.
+/// The key that sorts addresses as Terraform does: outer modules come first, and data sources
+/// before the resources next to them.
 pub(super) fn order(path: &InstancePath) -> impl Ord + use<> {
     let is_managed = path.resource.kind == Kind::Resource;
     (
@@ -60,6 +63,7 @@ fn error(summary: String) -> Failure {
     Failure::of(error.with_help("terraform state list shows the addresses in the state"))
 }
 
+/// Whether `path` is the target or is within it. A target without a key selects all instances.
 fn selects(target: &Target, path: &InstancePath) -> bool {
     match target {
         Target::Resource(InstancePath {

@@ -32,6 +32,8 @@ pub(super) struct ObjectChange {
 /// Policies know an object by its address in the code.
 pub(super) type MovedAddresses<'a> = HashMap<&'a Address, InstancePath>;
 
+/// Finds the objects that a plan deletes or forgets, but that the code's `moved` blocks give a new
+/// address.
 pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> MovedAddresses<'a> {
     let changes = plan.document.changes.iter();
     let removed: HashSet<&Address> = changes
@@ -50,6 +52,7 @@ pub(super) fn moved_before_removal<'a>(plan: &Plan, prior: &'a Listing) -> Moved
         .collect()
 }
 
+/// The changes of a plan, sorted, with a `no-op` for each unchanged resource that the plan covers.
 pub(super) fn of_resources(
     plan: &Plan,
     listing: &PlanListing,
@@ -75,6 +78,7 @@ pub(super) fn of_resources(
             }
         }
     }
+
     for listed in &listing.prior.records {
         let address = &listed.record.address;
         let kind = listed.record.head.kind;
@@ -103,6 +107,7 @@ pub(super) fn of_drift(
         .iter()
         .filter_map(|change| Some((&change.address, change.previous.as_ref()?)))
         .collect();
+
     let mut changes = Vec::new();
     for drift in plan
         .document
@@ -154,6 +159,7 @@ impl ObjectChange {
         }
     }
 
+    /// Converts one of pravo's changes, with its addresses in Terraform's spelling.
     fn of(
         change: &ResourceChange,
         listing: &PlanListing,
@@ -190,11 +196,13 @@ impl ObjectChange {
         self.after.path = path.clone();
     }
 
-    /// Its entry among the planned values. That of a forgotten object has no attributes.
+    /// The object after the change, unless it is deleted. A forgotten object is included, without
+    /// attributes.
     pub(super) fn planned(&self) -> Option<&TypedObject> {
         Some(&self.after).filter(|after| !after.value.is_null() || self.action == Action::Forget)
     }
 
+    /// The change as an element of `resource_changes` or `resource_drift`.
     pub(super) fn entry(&self) -> Json {
         let Self { before, after, .. } = self;
         let change = json!({
@@ -247,7 +255,7 @@ fn replacement_reason(change: &ResourceChange) -> Option<&'static str> {
     }
 }
 
-/// Terraform's paths do not lead into sets.
+/// A path as JSON, cut off before any element of a set. Terraform's paths do not lead into sets.
 fn up_to_set(path: &Path) -> Json {
     let steps = path
         .steps()
@@ -256,6 +264,7 @@ fn up_to_set(path: &Path) -> Json {
     path_to_json(&Path(steps.cloned().collect()))
 }
 
+/// The `output_changes` of a plan, which include unchanged outputs as `no-op`.
 pub(super) fn of_outputs(plan: &Plan, listing: &PlanListing) -> Json {
     let actions: HashMap<&str, &str> = plan
         .outputs()
@@ -268,6 +277,7 @@ pub(super) fn of_outputs(plan: &Plan, listing: &PlanListing) -> Json {
         .keys()
         .map(|name| name.as_str())
         .chain(actions.keys().copied());
+
     let entry = |name| {
         let sides = [prior, planned].map(|outputs| outputs.get::<str>(name));
         let is_sensitive = sides.iter().flatten().any(|output| output.sensitive);

@@ -15,6 +15,7 @@ use super::objects::{ResourceTypes, block_header};
 use super::values::{constant, with_optional, without_unset};
 use crate::exit::Failure;
 
+/// The `configuration` in the JSON of a plan: the root module, and the providers of all modules.
 pub(super) fn document(project: &Tree, types: &ResourceTypes<'_>) -> Result<Json, Failure> {
     let mut writer = ConfigurationWriter {
         project,
@@ -48,7 +49,9 @@ struct ConfigurationWriter<'a> {
 }
 
 impl ConfigurationWriter<'_> {
-    /// The recursion is bounded, because the reader of a tree limits its depth.
+    /// Describes a module and those that it calls. `keys` has the provider configurations that it
+    /// gets from its caller. The recursion is bounded, because the reader of a tree limits its
+    /// depth.
     fn module(
         &mut self,
         tree: &Tree,
@@ -57,6 +60,7 @@ impl ConfigurationWriter<'_> {
     ) -> Result<Json, Failure> {
         let module = &tree.module;
         self.add_providers(tree, path, &mut keys)?;
+
         let mut outputs = Map::new();
         let mut resources = Vec::new();
         let mut calls = Map::new();
@@ -67,11 +71,14 @@ impl ConfigurationWriter<'_> {
         for resource in module.resources.values() {
             resources.push(self.resource(resource, &slot(tree, &resource.provider), &keys)?);
         }
+
         let children = tree.children.values().zip(tree.origins.values());
         for (call, (child, origin)) in module.calls.values().zip(children) {
             let mut path = path.clone();
             let mut passed = keys.clone();
             path.0.push((call.name.clone(), None));
+            // A module inherits the default providers, and gets aliases only if the call passes
+            // them.
             passed.retain(|(_, alias), _| alias.is_none());
             passed.extend(call.providers.iter().filter_map(|(inner, outer)| {
                 Some((slot(child, inner), keys.get(&slot(tree, outer))?.clone()))
@@ -80,6 +87,7 @@ impl ConfigurationWriter<'_> {
             entry["module"] = self.module(child, &path, passed)?;
             calls.insert(call.name.to_string(), entry);
         }
+
         for (name, declared) in &module.variables {
             variables.insert(name.to_string(), variable(declared)?);
         }
@@ -91,7 +99,8 @@ impl ConfigurationWriter<'_> {
         })))
     }
 
-    /// Lists the providers that a module configures, or needs without getting them from its caller.
+    /// Adds to `provider_config` and to `keys` the providers that a module configures, or needs
+    /// without getting them from its caller.
     fn add_providers(
         &mut self,
         tree: &Tree,
@@ -113,6 +122,7 @@ impl ConfigurationWriter<'_> {
                 None if keys.contains_key(&slot) => continue,
                 None => Json::Null,
             };
+
             let required = module.required_providers.get(&name.local);
             let versions = required.iter().flat_map(|required| &required.versions);
             let entry = json!({
@@ -134,6 +144,7 @@ impl ConfigurationWriter<'_> {
         Ok(())
     }
 
+    /// Describes a resource block. `slot` is its provider, whose key is looked up in `keys`.
     fn resource(
         &self,
         resource: &Resource,
@@ -160,6 +171,7 @@ impl ConfigurationWriter<'_> {
             .fold(block_header(&resource.name), with_optional))
     }
 
+    /// Describes a module block, without the module that it calls.
     fn call(&self, call: &Call, origin: &Origin) -> Result<Json, Failure> {
         let arguments = call
             .arguments
@@ -174,6 +186,7 @@ impl ConfigurationWriter<'_> {
         Ok(with_optional(without_unset(fields), meta))
     }
 
+    /// The fields for the `count`, `for_each` and `depends_on` of a block.
     fn meta_arguments(
         &self,
         repetition: &Repetition,

@@ -17,6 +17,7 @@ use crate::render::text::{plain_line, quote};
 
 const INDENT: &str = "    ";
 
+/// Formats the current object at an address as `terraform state show` does.
 pub(super) fn show(loader: &Loader, address: &str) -> Result<String, Failure> {
     let path: InstancePath = parse(address)?;
     let listing = loader.project_state()?.listing()?;
@@ -81,6 +82,8 @@ impl<'a> ObjectPart<'a> {
         })
     }
 
+    /// Formats this part as the body of a block, in braces: its attributes, and then its nested
+    /// blocks. Null members are left out.
     fn block(self, schema: &Block, indent: &str) -> String {
         let inner = format!("{indent}{INDENT}");
         if self.is_sensitive() {
@@ -120,6 +123,7 @@ impl<'a> ObjectPart<'a> {
         )
     }
 
+    /// Formats this part as an HCL expression, with sensitive values hidden.
     fn expression(self, indent: &str) -> String {
         let inner = format!("{indent}{INDENT}");
         match self.value {
@@ -149,6 +153,7 @@ impl<'a> ObjectPart<'a> {
         }
     }
 
+    /// The name of a member. It is quoted in a map, and if it is not an identifier.
     fn key(self, name: &str) -> String {
         if is_identifier(name) && !matches!(self.ty, Type::Map(_)) {
             name.to_owned()
@@ -158,6 +163,7 @@ impl<'a> ObjectPart<'a> {
     }
 }
 
+/// Formats members as lines of `key = value`, with their `=` signs aligned.
 fn aligned(members: &[(String, ObjectPart<'_>)], indent: &str) -> String {
     let widths = members.iter().map(|(key, _)| key.chars().count());
     let width = widths.max().unwrap_or(0);

@@ -64,6 +64,7 @@ impl<'a> ResourceTypes<'a> {
             .ok_or_else(|| no_schema(&provider_name(package, self.tree)))
     }
 
+    /// The type of a resource in a provider's package. The result is cached.
     pub(super) fn get(
         &self,
         package: &str,
@@ -117,6 +118,8 @@ fn no_schema(name: &str) -> Failure {
 }
 
 impl TypedObject {
+    /// Creates an object with a normalised value. Besides the `sensitive` paths, it marks what the
+    /// schema calls sensitive or does not declare.
     pub(super) fn new(
         path: &InstancePath,
         ty: &Rc<ResourceType>,
@@ -172,6 +175,7 @@ impl TypedObject {
     }
 }
 
+/// The fields that identify a resource block: its address, mode, type and name.
 pub(super) fn block_header(resource: &ResourceName) -> Json {
     let mode = match resource.kind {
         Kind::Resource => "managed",

@@ -15,6 +15,7 @@ use crate::exit::Failure;
 use crate::render::hcl;
 use crate::render::text::plain_json;
 
+/// Formats all outputs. Sensitive values are hidden in text, but not in JSON.
 pub(super) fn all(outputs: &StoredOutputs, format: OutputFormat) -> Result<String, Failure> {
     let line = |(name, output): (_, &StoredOutput)| {
         if output.sensitive {
@@ -56,7 +57,7 @@ pub(super) fn one(
     }
 }
 
-/// An output that is not wholly known has neither a value nor a type.
+/// The outputs as a JSON object. An output that is not wholly known has neither a value nor a type.
 pub(super) fn entries(outputs: &StoredOutputs) -> Json {
     let entry = |StoredOutput {
                      value,

@@ -19,6 +19,7 @@ use crate::render::time::utc;
 
 const FORMAT_VERSION: &str = "1.2";
 
+/// Reads a saved plan, and converts it to the JSON of `terraform show -json`.
 pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failure> {
     let mut plan = loader.read_plan(file)?;
     require_expressible(&plan, file)?;
@@ -35,12 +36,14 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     for object in objects {
         planned.add(&object.path.module, object.entry());
     }
+
     let mut variables = Map::new();
     for (name, value) in &listing.variables {
         variables.insert(name.to_string(), json!({"value": constant(value)?}));
     }
     let configuration = configuration::document(&prior.tree, &types)
         .map_err(|failure| Failure::new(failure.diagnostics, workspace.root().sources().clone()))?;
+
     let entries =
         |changes: &[ObjectChange]| Json::from_iter(changes.iter().map(ObjectChange::entry));
     let required = json!({
@@ -75,7 +78,8 @@ pub(super) async fn document(loader: &Loader, file: &Path) -> Result<Json, Failu
     Ok(with_optional(required, Json::from_iter(parts)))
 }
 
-/// A policy that reads the document must see everything that the apply would do.
+/// Fails if a plan does something that Terraform's JSON cannot express. A policy that reads the
+/// document must see everything that the apply would do.
 fn require_expressible(plan: &Plan, file: &Path) -> Result<(), Failure> {
     const OWN_POLICY: &str = "check it with pravo plan --policy, or read pravo show --json";
     let postponed = plan.postponed();

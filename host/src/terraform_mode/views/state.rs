@@ -18,6 +18,7 @@ use crate::terraform_mode::Program;
 
 const FORMAT_VERSION: &str = "1.0";
 
+/// The JSON of the current state. That of an empty state has only a format version.
 pub(super) fn current(loader: &Loader) -> Result<Json, Failure> {
     let state = loader.project_state()?;
     let listing = state.listing()?;
@@ -39,7 +40,8 @@ pub(super) fn version(loader: &Loader) -> String {
         .to_string()
 }
 
-/// `None` if the state is empty.
+/// The JSON of the records and outputs, with the `moved` objects at their new addresses. `None` if
+/// the state is empty.
 pub(super) fn document(
     loader: &Loader,
     listing: &Listing,
@@ -87,6 +89,7 @@ pub(super) struct ModuleValues {
 }
 
 impl ModuleValues {
+    /// Adds the entry of an object to the module instance at `path` below this one.
     pub(super) fn add(&mut self, path: &ModulePath, entry: Json) {
         let mut module = self;
         let mut reached = ModulePath::default();

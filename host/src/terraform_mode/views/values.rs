@@ -57,6 +57,7 @@ pub(super) fn normalize(value: &mut Value, ty: &Type) {
     }
 }
 
+/// A mask in the shape of `value` that is `true` for its unknown parts. Known members are left out.
 pub(super) fn unknown_mask(value: &Value) -> Json {
     match value {
         Value::List(elements) => elements.iter().map(unknown_mask).collect(),
@@ -69,7 +70,8 @@ pub(super) fn unknown_mask(value: &Value) -> Json {
     }
 }
 
-/// A mark may point into a scalar, such as a string with JSON. Terraform marks a set as a whole.
+/// Whether a value is sensitive as a whole. That includes a scalar with a mark inside it, such as a
+/// string with JSON, and a set with any marked element, which Terraform marks as a whole.
 pub(super) fn is_sensitive(value: &Value, ty: &Type, marks: &Marks) -> bool {
     match (value, ty) {
         (Value::List(_), Type::Set(_))
@@ -78,6 +80,8 @@ pub(super) fn is_sensitive(value: &Value, ty: &Type, marks: &Marks) -> bool {
     }
 }
 
+/// A mask in the shape of `value` that is `true` for its sensitive parts. Members whose mask would
+/// be `false` are left out.
 pub(super) fn sensitive_mask(value: &Value, ty: &Type, marks: &Marks) -> Json {
     match (value, ty) {
         _ if is_sensitive(value, ty, marks) => true.into(),
@@ -107,6 +111,7 @@ pub(super) fn normalized(value: &Value, ty: &Type) -> Value {
     value
 }
 
+/// Converts a constant in the code, or the value of a variable, to JSON.
 pub(super) fn constant(value: &hcl::value::Value) -> Result<Json, Failure> {
     Ok(to_json(&normalized(
         &plain(value)?,
@@ -114,6 +119,7 @@ pub(super) fn constant(value: &hcl::value::Value) -> Result<Json, Failure> {
     )))
 }
 
+/// Converts a value of HCL to one of the model, without its marks.
 pub(super) fn plain(value: &hcl::value::Value) -> Result<Value, Failure> {
     to_model(value, &mut Path::root(), &mut MarkedPaths::default()).map_err(|_| {
         Failure::message(

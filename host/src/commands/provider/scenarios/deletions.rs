@@ -1,4 +1,5 @@
-//! Reads the objects of a real run after it has destroyed them, to find a `delete` that did nothing.
+//! Reads the objects of a real run after it has destroyed them, to find a `delete` that did
+//! nothing.
 //!
 //! The reads use copies of the state from before the deletions. They are not recorded, because a
 //! replay already checks that each recorded deletion is sent.
@@ -31,11 +32,13 @@ pub(super) struct Deletions {
 }
 
 impl Scenario<'_> {
-    /// In a real run, notes what a plan with these options deletes.
+    /// In a real run, notes which objects a plan with these options deletes, together with the
+    /// current state, so that `check_deletions` can read them afterwards.
     pub(super) fn note_deletions(&mut self, stage: &Path, options: &[&str]) -> Result<(), Failure> {
         if self.mode != ScenarioMode::Record {
             return Ok(());
         }
+
         let arguments = [&["plan", "--refresh=all", "--activity", "--json"], options].concat();
         let plan = CommandReport::parse(
             &self
@@ -45,6 +48,7 @@ impl Scenario<'_> {
         if let Some(error) = plan.errors().next() {
             self.cannot_tell("every object", &error.summary);
         }
+
         let package = self.current.manifest.package.to_string();
         let kept = listed_in(&self.original.join(KEPT))?;
         let mut addresses = Vec::new();
@@ -69,6 +73,7 @@ impl Scenario<'_> {
         if addresses.is_empty() {
             return Ok(());
         }
+
         let Some(file) = self.state_file()? else {
             self.cannot_tell(
                 "every object",
@@ -92,7 +97,8 @@ impl Scenario<'_> {
         Ok(())
     }
 
-    /// Whether a plan may have looked the object up. A type without a `read` just returns its record.
+    /// Whether the provider may have asked its service about the object during `plan`. A type
+    /// without a `read` just returns its record, and so cannot show that the object is gone.
     fn is_looked_up(&self, change: &ReportedChange, plan: &CommandReport) -> bool {
         let schema = self.current.schema.get(Kind::Resource, &change.type_name);
         let is_bulk = schema.is_some_and(|schema| schema.bulk);
@@ -121,7 +127,8 @@ impl Scenario<'_> {
         Ok(Some(PathBuf::from(file)).filter(|file| file.components().all(is_inside)))
     }
 
-    /// Fails if a deleted object is still there. This runs last, when no other object can have its name.
+    /// Fails if a deleted object still exists. This runs last, when no other object can have its
+    /// name.
     pub(super) fn check_deletions(&self) -> Result<(), Failure> {
         let mut lines = Vec::new();
         for deletions in &self.deletions {
@@ -148,7 +155,9 @@ impl Scenario<'_> {
         ))
     }
 
-    /// The objects that read as they did before their deletion.
+    /// Reads the deleted objects with a copy of the earlier state, and returns the addresses of
+    /// those that still exist unchanged. If the result for an object is unclear, prints a note
+    /// instead.
     fn unchanged<'d>(&self, deletions: &'d Deletions) -> Result<Vec<&'d str>, Failure> {
         let fork = self.snapshot(&[])?;
         let path = fork.path().join(&deletions.file);
@@ -168,6 +177,7 @@ impl Scenario<'_> {
                 break;
             }
         }
+
         // A data source may well fail once its object is gone.
         let error = report.errors().find(|error| {
             let path = error.path.as_deref().unwrap_or_default();
@@ -176,6 +186,7 @@ impl Scenario<'_> {
                 .iter()
                 .any(|address| is_within(path, address))
         });
+
         left.retain(|address| {
             let doubt = drift_of(&report, address)
                 .map(|_| "it has changed, but can still be read")

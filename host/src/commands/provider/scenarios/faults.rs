@@ -19,7 +19,8 @@ enum Fault {
     LostResponse,
 }
 
-/// One fault at one request. If the provider sends the request again, it gets the recorded response.
+/// One fault at one request. If the provider sends the request again, it gets the recorded
+/// response.
 pub(super) struct FaultInjection<'r> {
     recording: &'r Recording,
     index: usize,
@@ -48,7 +49,8 @@ impl Recording {
             .map_err(|error| Failure::file("read the recording", path, &error))
     }
 
-    /// The faults for the requests that have succeeded. Of a run of polls, only the first is failed.
+    /// The faults for the requests that have succeeded. Of a run of polls, only the first is
+    /// failed.
     pub(super) fn injections(&self) -> impl Iterator<Item = FaultInjection<'_>> {
         let is_repeated =
             |index: usize| index > 0 && self.0[index]["request"] == self.0[index - 1]["request"];
@@ -76,12 +78,14 @@ impl Recording {
             })
     }
 
+    /// The exchanges that have the same request as the exchange `like`.
     fn with_request<'r>(&'r self, like: &'r Json) -> impl Iterator<Item = &'r Json> {
         self.0
             .iter()
             .filter(|exchange| exchange["request"] == like["request"])
     }
 
+    /// How often the request of the exchange `like` has succeeded.
     fn successes(&self, like: &Json) -> usize {
         self.with_request(like)
             .filter(|exchange| has_succeeded(exchange))
@@ -121,7 +125,8 @@ impl FaultInjection<'_> {
             .join("\n")
     }
 
-    /// What the provider did wrong, if anything.
+    /// Describes what the provider did wrong after this fault, if anything. `sent` has the requests
+    /// that it made, and `ending` is the result of the command.
     pub(super) fn finding(&self, ending: CommandEnding, sent: &Recording) -> Option<String> {
         let exchange = self.exchange();
         let recording = self.recording;
@@ -135,6 +140,7 @@ impl FaultInjection<'_> {
             };
             is_write(write) && sent.successes(write) + unanswered < recording.successes(write)
         };
+
         let harm = match (ending, recording.0.iter().find(is_missing)) {
             (CommandEnding::PlannedChanges, _) => {
                 "lost: the provider takes the failure for a deleted or changed object".to_owned()
@@ -158,6 +164,7 @@ impl FaultInjection<'_> {
             }
             _ => return None,
         };
+
         let fault = match self.fault {
             Fault::Status(status) => format!("gets the status {status}"),
             Fault::LostResponse => "gets no response".to_owned(),
@@ -182,7 +189,7 @@ fn is_write(exchange: &Json) -> bool {
     )
 }
 
-/// Leaves out the query, which may hold a secret.
+/// The method and the URL of an exchange, without the query, which may hold a secret.
 fn describe(exchange: &Json) -> String {
     let [method, url] =
         ["method", "url"].map(|name| exchange["request"][name].as_str().unwrap_or_default());

@@ -1,5 +1,5 @@
-//! Up to 0.4.0, a refreshed resource was planned only if it had changed. So the recording of a plan may
-//! lack the requests of a planning hook, which are in that of the apply before it.
+//! Up to 0.4.0, a refreshed resource was planned only if it had changed. So the recording of a plan
+//! may lack the requests of a planning hook, which are in that of the apply before it.
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};

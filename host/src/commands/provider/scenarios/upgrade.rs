@@ -29,6 +29,8 @@ const CHANGED: &str = "changed";
 
 const CODE: &str = "provider.upgrade";
 
+/// Tests the upgrade from `earlier` to `current` with each scenario that the earlier release
+/// accepts. Fails if that leaves the upgrade as a whole, or that of a removed type, untested.
 pub(super) fn run(
     context: &CommandContext,
     scenarios: &[PathBuf],
@@ -44,6 +46,7 @@ pub(super) fn run(
     } else {
         mode
     };
+
     let mut untested: BTreeSet<_> = earlier
         .schema
         .type_names(Kind::Resource)
@@ -63,6 +66,7 @@ pub(super) fn run(
             skipped += 1;
             continue;
         }
+
         let started = upgrade.start().map(|before| {
             untested.retain(|name| before.iter().all(|(record, _)| record.type_name != *name));
         });
@@ -72,6 +76,7 @@ pub(super) fn run(
             mode.result()
         ));
     }
+
     // A scenario that uses a type's new name looks like one for a new type.
     let gone = untested
         .iter()
@@ -99,7 +104,8 @@ pub(super) fn run(
     )))
 }
 
-/// What `init --upgrade` will ask those who have approved all needs of the earlier release.
+/// Describes what `init --upgrade` will ask of users who have approved all needs of the earlier
+/// release.
 fn approvals(earlier: &Release, current: &Release) -> String {
     let version = &earlier.manifest.version;
     let approved = &earlier.manifest.needs;
@@ -173,7 +179,8 @@ impl<'a> Upgrade<'a> {
         Ok(None)
     }
 
-    /// Applies the scenario and changes the release. Returns what the earlier one has stored.
+    /// Applies the scenario with the earlier release, switches to the current release, and checks
+    /// the upgrade. Returns the records that the earlier release has stored.
     fn start(&mut self) -> Result<StoredRecords, Failure> {
         self.scenario.step(self.scenario.original, APPLY)?;
         // Drift that the earlier release finds too is not due to the upgrade.
@@ -190,6 +197,7 @@ impl<'a> Upgrade<'a> {
         checked.map(|()| before)
     }
 
+    /// Puts the current release and the scenario's own code in place, and runs `init --upgrade`.
     fn switch_to_current_release(&self) -> Result<(), Failure> {
         let Scenario {
             original,
@@ -206,6 +214,8 @@ impl<'a> Upgrade<'a> {
             .map(drop)
     }
 
+    /// Fails if the current release plans changes, reports drift, or loses or reveals a value of
+    /// the records from `before` the upgrade.
     fn check(&mut self, before: &StoredRecords) -> Result<(), Failure> {
         let plan = CommandReport::parse(&self.read("plan", &["plan", "--refresh=all", "--json"])?)?;
         let changes = planned_change_findings(&plan);
@@ -232,6 +242,8 @@ impl<'a> Upgrade<'a> {
         ))
     }
 
+    /// Compares the records from `before` the upgrade with the current ones, and returns a line for
+    /// each value that was lost or is no longer sensitive. `plan` tells which records have moved.
     fn compare(
         &self,
         before: &StoredRecords,
@@ -265,8 +277,8 @@ impl<'a> Upgrade<'a> {
         Ok(findings)
     }
 
-    /// Runs a command that only reads objects. Unless the upgrade has recordings of its own, that of
-    /// the scenario's plan answers.
+    /// Runs a command that only reads objects, and returns its stdout. It uses the recording `name`
+    /// if the upgrade has recordings of its own, and otherwise that of the scenario's plan.
     fn read(&mut self, name: &str, arguments: &[&str]) -> Result<Vec<u8>, Failure> {
         let scenario = &mut self.scenario;
         let name = if scenario.recorded_in == self.directory {
@@ -295,6 +307,7 @@ impl<'a> Upgrade<'a> {
         ))
     }
 
+    /// The records in the scenario's state, each with its scalars.
     fn stored(&self) -> Result<StoredRecords, Failure> {
         let schemas = Schemas::new(&self.scenario.loader());
         let with_values = |record| {
@@ -325,7 +338,8 @@ fn planned_change_findings(plan: &CommandReport) -> Vec<String> {
         .collect()
 }
 
-/// The drift of resources. A data source may return something else at any time.
+/// A line for each resource with drift. Data sources are left out, because they may return
+/// something else at any time.
 fn drift_findings(plan: &CommandReport, before: &StoredRecords) -> Vec<String> {
     let is_data = |address: &str| {
         before.iter().any(|(record, _)| {

@@ -26,7 +26,8 @@ struct Scalar {
 }
 
 impl RecordScalars {
-    /// Leaves out what the schema does not declare, which no code can refer to.
+    /// Collects the scalars of a record. Attributes that the schema does not declare are left out,
+    /// because no code can refer to them.
     pub fn of(record: &Record, schemas: &Schemas) -> Self {
         let record = schemas.mark(record.clone());
         let mut values = Self::default();
@@ -37,12 +38,14 @@ impl RecordScalars {
         let Some((object, schema)) = record.object.as_ref().zip(schema) else {
             return values;
         };
+
         let value = attributes(object);
         values.add(&value, Path::root(), &Marks::new(&object.sensitive), false);
         for unknown in undeclared(&schema.block.value_type(), &value) {
             let unknown = Path(unknown.0.into_iter().map(as_attribute).collect());
             values.0.retain(|path, _| !unknown.contains(path));
         }
+
         let volatile: Vec<_> = schema
             .volatile
             .iter()
@@ -56,6 +59,8 @@ impl RecordScalars {
         values
     }
 
+    /// Adds the scalars in `value`, whose path is `at`. `is_in_secret` says that an enclosing value
+    /// is sensitive.
     fn add(&mut self, value: &Value, at: Path, marks: &Marks, is_in_secret: bool) {
         let is_sensitive = is_in_secret || marks.here();
         let text = match value {
@@ -92,7 +97,8 @@ impl RecordScalars {
         self.0.get(path).is_some_and(|scalar| scalar.text == text)
     }
 
-    /// The values that are neither in their place `after` the upgrade, nor in a new one.
+    /// The paths of the values that are lost `after` the upgrade: they are no longer at their path,
+    /// and have not appeared at another. Volatile values do not count.
     pub fn lost<'a>(&'a self, after: &'a Self) -> impl Iterator<Item = &'a Path> {
         self.0.iter().filter_map(|(path, old)| {
             let is_kept = old.is_volatile
@@ -108,7 +114,8 @@ impl RecordScalars {
         })
     }
 
-    /// The sensitive values that are visible `after` the upgrade, each with the place that shows it.
+    /// The sensitive values that are visible `after` the upgrade, each with the place that shows
+    /// it.
     pub fn exposed<'a>(&'a self, after: &'a Self) -> impl Iterator<Item = (&'a Path, &'a Path)> {
         let secrets = self.0.iter().filter(|(_, old)| old.is_sensitive);
         secrets.filter_map(|(path, old)| {
@@ -133,7 +140,7 @@ impl RecordScalars {
     }
 }
 
-/// A value does not tell attributes from keys.
+/// Turns a map's key into an attribute, because the collected paths do not tell the two apart.
 fn as_attribute(step: PathStep) -> PathStep {
     match step {
         PathStep::Key(name) => PathStep::Attribute(name),

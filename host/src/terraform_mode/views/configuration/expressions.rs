@@ -38,7 +38,8 @@ impl Expressions {
         self.of_content(&*content.map_err(Failure::of)?, schema)
     }
 
-    /// As in Terraform, `dynamic` blocks are left out.
+    /// Describes the attributes and the nested blocks of a body. As in Terraform, `dynamic` blocks
+    /// are left out.
     fn of_content(&self, content: &Content, schema: &Block) -> Result<Json, Failure> {
         let attributes = content.attributes.iter();
         let mut fields = self.by_name(attributes.map(|one| (&one.name.text, &one.value)))?;
@@ -71,13 +72,16 @@ impl Expressions {
         Ok(fields)
     }
 
-    /// An attribute that holds objects is one expression, even if it is written as blocks.
+    /// Describes an attribute that holds objects and is written as blocks. It counts as one
+    /// expression.
     fn of_objects(&self, bodies: &[&Body], ty: &Type) -> Result<Json, Failure> {
         let mut references = Vec::new();
         let value = self.objects(bodies, &mut references)?;
         Ok(description(&references, &normalized(&value, ty)))
     }
 
+    /// Converts the bodies of blocks to a list of objects, and adds what they refer to to
+    /// `references`.
     fn objects(&self, bodies: &[&Body], references: &mut Vec<String>) -> Result<Value, Failure> {
         let mut objects = Vec::new();
         for body in bodies {
@@ -144,6 +148,7 @@ fn with_prefixes(reference: &Reference<'_>) -> Vec<String> {
     lengths.map(|length| text(reference, length)).collect()
 }
 
+/// Formats a reference with only its first `length` steps.
 fn text(reference: &Reference<'_>, length: usize) -> String {
     let steps = reference.steps.iter().take(length);
     let steps = steps.filter_map(|step| match &step.kind {
