@@ -140,9 +140,9 @@ impl RootEvaluator {
         nodes: impl IntoIterator<Item = Node>,
         want: Want,
     ) -> Result<(), Vec<Diagnostic>> {
-        nodes
-            .into_iter()
-            .for_each(|node| self.session.want(node, want));
+        for node in nodes {
+            self.session.want(node, want);
+        }
         self.run()
     }
 
@@ -385,16 +385,16 @@ impl RootEvaluator {
                 nodes::question_owner(&self.session, *question)?,
             )
         };
-        match names.join(", ") {
-            _ if questions.is_empty() => "a value, which is known only after the apply".to_owned(),
-            names
-                if questions
-                    .iter()
-                    .all(|question| kind(question) == Some(HostKind::Body(Kind::Ephemeral))) =>
-            {
-                format!("{names}, which is ephemeral and can differ in every run")
-            }
-            names => format!("{names}, which is known only after the apply"),
+        let is_ephemeral =
+            |question: &QuestionId| kind(question) == Some(HostKind::Body(Kind::Ephemeral));
+
+        let names = names.join(", ");
+        if questions.is_empty() {
+            "a value, which is known only after the apply".to_owned()
+        } else if questions.iter().all(is_ephemeral) {
+            format!("{names}, which is ephemeral and can differ in every run")
+        } else {
+            format!("{names}, which is known only after the apply")
         }
     }
 }

@@ -87,27 +87,29 @@ impl Grant {
     }
 }
 
-/// The whole `$allow` of one instance: without its conditional fields, and with each of them.
-pub(crate) fn merged_allows(written: &[(Grant, bool)], default: Gateway) -> Vec<InstanceAllow> {
-    /// Several conditions on one field are taken to cover all cases. If they do not, the evaluation in
-    /// `pravo init` finds out.
-    fn pick<T>(
-        written: &[(Grant, bool)],
-        chosen: Option<&Grant>,
-        field: fn(&Grant) -> Option<T>,
-    ) -> Option<T> {
-        let values = |always| {
-            written
-                .iter()
-                .filter(move |(_, applies)| *applies == always)
-                .filter_map(|(grant, _)| field(grant))
-        };
-        chosen
-            .and_then(field)
-            .or_else(|| values(true).next())
-            .or_else(|| values(false).nth(1).and(values(false).next()))
+/// One of the `$allow` fields that are written for an instance.
+pub(crate) struct DeclaredGrant {
+    pub(crate) grant: Grant,
+    /// False if the field is under a condition that the instance itself is not under.
+    pub(crate) always_applies: bool,
+}
+
+/// Merges the `$allow` fields of one instance. Returns the result without the conditional fields,
+/// followed by the result with each of the conditional fields.
+pub(crate) fn merged_allows(written: &[DeclaredGrant], default: Gateway) -> Vec<InstanceAllow> {
+    let mut allows = vec![merge_grants(written, None).or(default)];
+    for declared in written {
+        if !declared.always_applies {
+            allows.push(merge_grants(written, Some(&declared.grant)).or(default));
+        }
     }
-    let merged = |chosen| Grant {
+    allows.dedup();
+    allows
+}
+
+/// Merges the `$allow` fields of one instance, assuming that the condition of `chosen` holds.
+fn merge_grants(written: &[DeclaredGrant], chosen: Option<&Grant>) -> Grant {
+    Grant {
         capabilities: Allow {
             fs: pick(written, chosen, |grant| grant.capabilities.fs.clone()),
             net: pick(written, chosen, |grant| grant.capabilities.net.clone()),
@@ -118,36 +120,53 @@ pub(crate) fn merged_allows(written: &[(Grant, bool)], default: Gateway) -> Vec<
             proxies: pick(written, chosen, |grant| grant.capabilities.proxies.clone()),
         },
         gateway: pick(written, chosen, |grant| grant.gateway),
-    };
-    let conditional = written
+    }
+}
+
+/// Picks the value of one `field` of an `$allow`: from `chosen` if possible, or else from the first
+/// unconditional grant that sets the field.
+fn pick<T>(
+    written: &[DeclaredGrant],
+    chosen: Option<&Grant>,
+    field: fn(&Grant) -> Option<T>,
+) -> Option<T> {
+    if let Some(value) = chosen.and_then(field) {
+        return Some(value);
+    }
+
+    let mut unconditional = written.iter().filter(|declared| declared.always_applies);
+    if let Some(value) = unconditional.find_map(|declared| field(&declared.grant)) {
+        return Some(value);
+    }
+
+    // Several conditions on one field are taken to cover all cases. If they do not, the evaluation
+    // in `pravo init` finds out.
+    let mut conditional_values = written
         .iter()
-        .filter(|(_, always)| !always)
-        .map(|(grant, _)| Some(grant));
-    let mut allows = Vec::from_iter(
-        [None]
-            .into_iter()
-            .chain(conditional)
-            .map(|chosen| merged(chosen).or(default)),
-    );
-    allows.dedup();
-    allows
+        .filter(|declared| !declared.always_applies)
+        .filter_map(|declared| field(&declared.grant));
+    let first = conditional_values.next()?;
+    let has_several = conditional_values.next().is_some();
+    has_several.then_some(first)
 }
 
 /// What one instance may ask for, given each of its `$allow` fields and whether that always
 /// applies. `gateway` in one of them holds for all. An instance that may be left to the default also
 /// yields an empty `$allow`.
-pub(crate) fn possible_allows(written: &[(Grant, bool)], default: Gateway) -> Vec<InstanceAllow> {
-    let grants = || written.iter().map(|(grant, _)| grant);
+pub(crate) fn possible_allows(written: &[DeclaredGrant], default: Gateway) -> Vec<InstanceAllow> {
+    let grants = || written.iter().map(|declared| &declared.grant);
     let is_decided = written
         .iter()
-        .any(|(grant, always_applies)| grant.gateway.is_some() && *always_applies);
+        .any(|declared| declared.grant.gateway.is_some() && declared.always_applies);
     let mut allows = Vec::new();
     for way in [Gateway::On, Gateway::Off] {
         let by_default = way == default && !is_decided;
         if by_default || grants().any(|grant| grant.gateway == Some(way)) {
             let fitting = grants().filter(|grant| grant.gateway.is_none_or(|own| own == way));
             allows.extend(fitting.map(|grant| grant.or(way)));
-            allows.extend(by_default.then(|| Grant::default().or(way)));
+            if by_default {
+                allows.push(Grant::default().or(way));
+            }
         }
     }
     allows

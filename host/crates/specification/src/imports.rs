@@ -74,7 +74,7 @@ fn unknown_standard(path: &str, at: Span) -> Option<Diagnostic> {
     let standard = pravo_cue::packages::paths;
     let meant = standard()
         .find(|other| other.rsplit('/').next() == Some(path))
-        .or_else(|| nearest(path, Vec::from_iter(standard())));
+        .or_else(|| nearest(path, standard().collect::<Vec<_>>()));
     let help = match meant {
         Some(meant) => format!("did you mean {meant:?}?"),
         None => format!(

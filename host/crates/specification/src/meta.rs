@@ -35,7 +35,8 @@ pub fn previous_address(
     package: Option<&str>,
 ) -> Result<Address, String> {
     let parse = |text: &str| text.parse::<Address>().map_err(|error| error.to_string());
-    let (mut rest, mut segments) = (text.strip_prefix("./").unwrap_or(text), owner.segments());
+    let mut rest = text.strip_prefix("./").unwrap_or(text);
+    let mut segments = owner.segments();
     segments.pop();
     while let Some(below) = rest.strip_prefix("../") {
         segments
@@ -97,7 +98,8 @@ impl MetaReader<'_> {
         schema: &ResourceSchema,
         fields: &[Field],
     ) -> (Meta, Vec<Previous>) {
-        let (mut meta, mut moves) = (Meta::default(), Vec::new());
+        let mut meta = Meta::default();
+        let mut moves = Vec::new();
         for (name, tree) in fields.iter().filter(|(name, _)| name.starts_with('$')) {
             let path = Path::attribute(name.clone());
             if !self.check_known(&path, tree) {
@@ -147,9 +149,10 @@ impl MetaReader<'_> {
     /// Reads the `$lifecycle` of a Terraform module.
     pub(crate) fn data_refresh(&mut self, lifecycle: &Tree) -> Option<RefreshAge> {
         let path = Path::attribute("$lifecycle");
-        let fields = self
-            .check_known(&path, lifecycle)
-            .then(|| lifecycle.clone().into_fields())?;
+        if !self.check_known(&path, lifecycle) {
+            return None;
+        }
+        let fields = lifecycle.clone().into_fields();
         let (name, age) = fields.into_iter().find(|(name, _)| name == DATA_REFRESH)?;
         self.refresh(&path.then(PathStep::Attribute(name)), &age)
     }
@@ -172,10 +175,8 @@ impl MetaReader<'_> {
         let Some((below, node)) = tree.find(Tree::is_unknown) else {
             return true;
         };
-        let (path, session) = (
-            Path([path.steps(), below.steps()].concat()),
-            &self.evaluator.session,
-        );
+        let path = Path([path.steps(), below.steps()].concat());
+        let session = &self.evaluator.session;
         let trace = session.trace(node);
         let cause = self.evaluator.describe_unknown(
             &[
@@ -222,7 +223,7 @@ impl MetaReader<'_> {
 
     fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Previous> {
         match &tree.data {
-            Data::String(_) => Vec::from_iter(self.moved(path, tree)),
+            Data::String(_) => self.moved(path, tree).into_iter().collect(),
             Data::List(addresses) if addresses.len() > MAXIMUM_MOVES => {
                 let help =
                     "remove the addresses whose moves have been applied everywhere".to_owned();
@@ -243,10 +244,8 @@ impl MetaReader<'_> {
     }
 
     fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Previous> {
-        let (text, span) = (
-            self.string(path, tree)?,
-            self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN),
-        );
+        let text = self.string(path, tree)?;
+        let span = self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN);
         let problem =
             match previous_address(self.address, &text, self.evaluator.imported_package(span)) {
                 Ok(from) if from == *self.address => {

@@ -12,7 +12,8 @@ pub(crate) fn suggestion<'a>(name: &str, candidates: impl IntoIterator<Item = &'
 
 /// Joins an owner's name and a path below it: `pet.tags[0]`.
 pub(crate) fn qualified(owner: impl std::fmt::Display, path: &Path) -> String {
-    let (owner, path) = (owner.to_string(), path.to_string());
+    let owner = owner.to_string();
+    let path = path.to_string();
     let dot = if owner.is_empty() || path.is_empty() || path.starts_with('[') {
         ""
     } else {

@@ -110,7 +110,8 @@ pub(crate) fn resolve_default(session: &Session, node: Node) -> Node {
 /// Whether a node, or anything in it, has a comprehension or a computed label that depends on an
 /// unknown value.
 pub(crate) fn has_unknown_members(session: &Session, node: Node) -> bool {
-    let (mut open, mut seen) = (vec![node], Set::default());
+    let mut open = vec![node];
+    let mut seen = Set::default();
     while let Some(node) = open.pop() {
         if !session.open_comprehensions(node).is_empty() {
             return true;
@@ -133,9 +134,10 @@ pub(crate) fn members(
 }
 
 pub(crate) fn member(session: &Session, node: Node, label: Label) -> Option<Node> {
-    session
-        .field(resolve_default(session, node), label)
-        .filter(|_| label.kind() != LabelKind::Anonymous)
+    if label.kind() == LabelKind::Anonymous {
+        return None;
+    }
+    session.field(resolve_default(session, node), label)
 }
 
 /// A regular field.
@@ -159,7 +161,8 @@ pub(crate) fn passed_origins(session: &Session, node: Node) -> impl Iterator<Ite
 type DirectOrigins = fn(&Session, Node) -> Vec<Origin>;
 
 fn origins_by(session: &Session, node: Node, direct: DirectOrigins) -> Vec<Origin> {
-    let (mut found, mut seen) = (Vec::new(), Set::default());
+    let mut found = Vec::new();
+    let mut seen = Set::default();
     let mut stack = direct(session, node);
     stack.reverse();
     while let Some(next) = stack.pop() {

@@ -13,7 +13,7 @@ use pravo_cue::syntax::ast::{
 use pravo_diag::{Diagnostic, Span};
 use pravo_model::capability::{Allow, InstanceAllow};
 
-use crate::gateway::{Gateway, Grant, merged_allows, possible_allows};
+use crate::gateway::{DeclaredGrant, Gateway, Grant, merged_allows, possible_allows};
 use crate::literals;
 
 /// The prefix of the import paths of provider packages.
@@ -146,7 +146,10 @@ impl Requirements {
             }));
         let written: Vec<_> = allows
             .into_iter()
-            .map(|(allow, always_applies)| (allow.value, always_applies))
+            .map(|(allow, always_applies)| DeclaredGrant {
+                grant: allow.value,
+                always_applies,
+            })
             .collect();
         self.allows
             .entry(package.to_owned())
@@ -162,34 +165,36 @@ impl Requirements {
 
     /// Fails if a package has different values for `$source`.
     pub(crate) fn check_sources(&self) -> Result<(), Vec<Diagnostic>> {
-        let conflict = |requirement: &ProviderRequirement| {
-            let [one, other] = requirement
-                .sources
-                .windows(2)
-                .find(|pair| matches!(pair, [a, b] if a.value != b.value))?
-            else {
-                return None;
-            };
-            let summary = format!(
-                "the instances of {} differ in $source: {:?} and {:?}",
-                requirement.package, one.value, other.value
-            );
-            let help = "a provider package can only have one source: give all its instances the \
-                        same $source";
-            Some(
-                Diagnostic::error("specification.source", summary)
-                    .at(other.span, "")
-                    .at(one.span, "the other")
-                    .with_help(help),
-            )
-        };
-        let errors: Vec<Diagnostic> = self.packages.iter().filter_map(conflict).collect();
+        let errors: Vec<Diagnostic> = self.packages.iter().filter_map(source_conflict).collect();
         if errors.is_empty() {
             Ok(())
         } else {
             Err(errors)
         }
     }
+}
+
+/// The error for a package whose instances have different values for `$source`.
+fn source_conflict(requirement: &ProviderRequirement) -> Option<Diagnostic> {
+    let [one, other] = requirement
+        .sources
+        .windows(2)
+        .find(|pair| matches!(pair, [a, b] if a.value != b.value))?
+    else {
+        return None;
+    };
+    let summary = format!(
+        "the instances of {} differ in $source: {:?} and {:?}",
+        requirement.package, one.value, other.value
+    );
+    let help = "a provider package can only have one source: give all its instances the \
+                        same $source";
+    Some(
+        Diagnostic::error("specification.source", summary)
+            .at(other.span, "")
+            .at(one.span, "the other")
+            .with_help(help),
+    )
 }
 
 /// The requirements of the files of CUE packages, of which the root's comes first.
@@ -201,13 +206,11 @@ pub(crate) fn requirements<'a>(
     packages: impl IntoIterator<Item = &'a [File]>,
     gateway: Gateway,
 ) -> Result<Requirements, Vec<Diagnostic>> {
-    let (mut found, mut errors) = (
-        Requirements {
-            gateway,
-            ..Requirements::default()
-        },
-        Vec::new(),
-    );
+    let mut found = Requirements {
+        gateway,
+        ..Requirements::default()
+    };
+    let mut errors = Vec::new();
     for (index, files) in packages.into_iter().enumerate() {
         for (package, span) in files
             .iter()
@@ -438,7 +441,8 @@ impl Declared<'_> {
             ..
         } in &self.uses
         {
-            let (requirement, mut allows) = (found.entry(package), Vec::new());
+            let requirement = found.entry(package);
+            let mut allows = Vec::new();
             for (field, own_conditions) in &self.fields {
                 let span = literals::span(&field.value);
                 let result = match label_text(&field.label).as_str() {
@@ -447,10 +451,8 @@ impl Declared<'_> {
                     "$source" => literals::text(&field.value)
                         .map(|value| requirement.sources.push(Written { value, span })),
                     _ => allow(&field.value).map(|value| {
-                        allows.push((
-                            Written { value, span },
-                            conditions.starts_with(own_conditions),
-                        ))
+                        let always_applies = conditions.starts_with(own_conditions);
+                        allows.push((Written { value, span }, always_applies))
                     }),
                 };
                 errors.extend(result.err());
@@ -463,7 +465,8 @@ impl Declared<'_> {
 /// Reads an `$allow`. Refuses one that grants a host twice, with credentials that cannot both be
 /// sent.
 pub(crate) fn allow(expression: &Expression) -> Result<Grant, Diagnostic> {
-    let (allow, span) = (literals::allow(expression)?, literals::span(expression));
+    let allow = literals::allow(expression)?;
+    let span = literals::span(expression);
     let checked = allow.capabilities.asked().check_repeated_hosts();
     checked
         .map(|()| allow)

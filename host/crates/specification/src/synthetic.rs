@@ -15,7 +15,8 @@ pub(crate) fn string(text: &str, span: Span) -> Expression {
 
 /// `"name": value`
 pub(crate) fn field(name: &str, value: Expression, span: Span) -> Declaration {
-    let (label, colon) = (Label::Literal(literal(name, span)), Place::default());
+    let label = Label::Literal(literal(name, span));
+    let colon = Place::default();
     Declaration::Field(Box::new(Field {
         span,
         label,
@@ -37,7 +38,8 @@ pub(crate) fn structure(
         .into_iter()
         .map(|(name, value)| field(&name, value, span))
         .collect();
-    let (open, close) = (Some(Place::default()), Some(Place::default()));
+    let open = Some(Place::default());
+    let close = Some(Place::default());
     Expression::Struct(Box::new(Struct {
         span,
         open,
@@ -67,7 +69,8 @@ pub(crate) fn select(operand: Expression, name: &str) -> Expression {
 
 /// `left & right`
 pub(crate) fn unification(left: Expression, right: Expression) -> Expression {
-    let (span, operator) = (right.span(), BinaryOperator::Unification);
+    let span = right.span();
+    let operator = BinaryOperator::Unification;
     Expression::Binary(Box::new(Binary {
         span,
         left,

@@ -7,13 +7,15 @@ use pravo_secrets::classifier::{
 
 /// Whether an error may quote a write-only value, or a credential of a provider or a state.
 pub(crate) fn is_about_credential(error: &Diagnostic) -> bool {
-    let names = Vec::from_iter(
-        error
-            .path
-            .split(['.', '['])
-            .map(|name| name.trim_matches('"')),
-    );
-    let Some((name, above)) = names.split_last().filter(|_| error.code == "cue.eval") else {
+    if error.code != "cue.eval" {
+        return false;
+    }
+    let names: Vec<_> = error
+        .path
+        .split(['.', '['])
+        .map(|name| name.trim_matches('"'))
+        .collect();
+    let Some((name, above)) = names.split_last() else {
         return false;
     };
     // A grant only says where a credential comes from, and a bare `key` names a state in a bucket.
@@ -32,10 +34,9 @@ pub(super) fn hide_message(error: &mut Diagnostic) {
         error.path
     );
     error.detail.clear();
-    error
-        .labels
-        .iter_mut()
-        .for_each(|label| label.message.clear());
+    for label in &mut error.labels {
+        label.message.clear();
+    }
     "check the field's name, and that its value meets each of its declarations"
         .clone_into(&mut error.help);
 }

@@ -27,7 +27,10 @@ pub(crate) fn instance_warnings(
     packages: &[Package],
     sources: &SourceMap,
 ) -> Vec<Diagnostic> {
-    let files = Vec::from_iter(packages.iter().flat_map(|package| package.files.iter()));
+    let files: Vec<_> = packages
+        .iter()
+        .flat_map(|package| package.files.iter())
+        .collect();
     let fields = || {
         files
             .iter()
@@ -128,7 +131,8 @@ impl<'a> Code<'a> {
 
     /// `site: #Site`, although the root configures the provider that `#Site` takes.
     fn omissions(&self) -> Vec<Diagnostic> {
-        let (configured, mut found) = (self.configured(), Vec::new());
+        let configured = self.configured();
+        let mut found = Vec::new();
         let users = self
             .fields_of_root()
             .filter(|(field, _)| !configured.is_empty() && uses_definition(field));

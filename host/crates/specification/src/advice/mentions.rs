@@ -75,8 +75,9 @@ impl Mentions {
 
     fn within(&self, span: Span) -> impl Iterator<Item = usize> {
         let words = self.files.get(&span.file).map_or(&[][..], Vec::as_slice);
-        let [start, end] = [span.start, span.end]
-            .map(|at| words.partition_point(|(offset, _)| *offset < at as usize));
+        let first_word_from = |at: u32| words.partition_point(|(offset, _)| *offset < at as usize);
+        let start = first_word_from(span.start);
+        let end = first_word_from(span.end);
         words
             .get(start..end)
             .into_iter()

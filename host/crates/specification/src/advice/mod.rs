@@ -76,7 +76,13 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
         }
     }
     advised.extend_from_slice(rest);
-    for error in &mut advised {
+    hide_secrets(&mut advised, sources, &outline);
+    advised
+}
+
+/// Removes the messages and the labels that could show a secret.
+fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &Outline<'_>) {
+    for error in errors.iter_mut() {
         if credentials::is_about_credential(error) {
             credentials::hide_message(error);
             error.labels.retain(|label| !outline.is_tag(label.span));
@@ -94,13 +100,12 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
     let is_in_code = |label: &&Label| {
         is_cue(label.span) || outline.is_generated(label.span) || outline.is_tag(label.span)
     };
-    for error in advised
+    for error in errors
         .iter_mut()
         .filter(|error| error.labels.iter().filter(is_in_code).count() == 1)
     {
         error.labels.retain(|label| !outline.is_tag(label.span));
     }
-    advised
 }
 
 fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
@@ -130,9 +135,12 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         "cue.cycle" | "cue.structural-cycle" => references::hidden(&outline.site(at)?, outline),
         "cue.eval" => match outline.field_at(at) {
             Some(_) if error.path.contains(".$lifecycle.") => None,
-            Some(field) => hcl::meta_argument(&field.name)
-                .filter(|_| error.help.is_empty() && outline.has_providers())
-                .map(str::to_owned),
+            Some(field) => match hcl::meta_argument(&field.name) {
+                Some(help) if error.help.is_empty() && outline.has_providers() => {
+                    Some(help.to_owned())
+                }
+                _ => None,
+            },
             None => literal_type(error, at, outline)
                 .or_else(|| provider_member(at, outline))
                 .or_else(|| call_of_own_field(error, at, outline)),
@@ -141,15 +149,24 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         code if INCOMPLETE.contains(&code) => self_reference(at, outline)
             .or_else(|| provider_member(at, outline))
             .or_else(|| missing_parameters(at, outline))
-            .or_else(|| {
-                let site = outline.site(at)?;
-                // A template rules out its variant even if every use sets the field.
-                let can_be_set =
-                    outline.has_providers() && !error.help.contains("out of the variant");
-                references::hidden(&site, outline)
-                    .or_else(|| values::unset(&site, outline).filter(|_| can_be_set))
-            }),
+            .or_else(|| hidden_or_unset_field(error, at, outline)),
         _ => None,
+    }
+}
+
+/// Advice for an incomplete value that refers to the wrong field, or to a field without a value.
+fn hidden_or_unset_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
+    let site = outline.site(at)?;
+    if let Some(help) = references::hidden(&site, outline) {
+        return Some(help);
+    }
+
+    // A template rules out its variant even if every use sets the field.
+    let can_be_set = outline.has_providers() && !error.help.contains("out of the variant");
+    if can_be_set {
+        values::unset(&site, outline)
+    } else {
+        None
     }
 }
 
@@ -283,8 +300,11 @@ fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         .iter()
         .map(|label| label.span)
         .partition(|span| outline.is_tag(*span));
-    tags.first()
-        .filter(|tag| error.code == "cue.eval" && outline.text(**tag).starts_with('"'))?;
+    let tag = *tags.first()?;
+    let is_rejected_string = error.code == "cue.eval" && outline.text(tag).starts_with('"');
+    if !is_rejected_string {
+        return None;
+    }
     let (declared, attribute) = fields
         .iter()
         .find_map(|field| outline.rest(*field).split_once("@tag("))?;
@@ -292,9 +312,10 @@ fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
         .split_once(')')
         .map(|(name, _)| name)
         .filter(|name| !name.contains(','))?;
-    let kind = words(declared)
-        .find(|word| matches!(*word, "int" | "number" | "bool"))
-        .filter(|_| words(declared).all(|word| word != "string"))?;
+    let kind = words(declared).find(|word| matches!(*word, "int" | "number" | "bool"))?;
+    if words(declared).any(|word| word == "string") {
+        return None;
+    }
     Some(format!(
         "a variable is a string unless it has a type: write @tag({name},type={kind})"
     ))
@@ -318,14 +339,23 @@ fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
     let is_instance = outline
         .named(base)
         .any(|field| outline.text(field.value).contains(".#Provider"));
-    let holder = outline.holder_of(member).filter(|_| is_instance)?;
+    if !is_instance {
+        return None;
+    }
+    let holder = outline.holder_of(member)?;
     Some(format!("write {base}.{holder}.{member}"))
 }
 
 /// `length: length(xs)`: CUE has no such function, so the name resolves to the field.
 fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
     let rest = outline.rest(at);
-    hcl::name(rest).filter(|_| rest.split('(').next() == error.path.rsplit('.').next())
+    let callee = rest.split('(').next();
+    let field = error.path.rsplit('.').next();
+    if callee == field {
+        hcl::name(rest)
+    } else {
+        None
+    }
 }
 
 /// `filename: filename`: the name resolves to the field itself.
@@ -399,10 +429,10 @@ fn unset_tags<'o>(at: Span, outline: &'o Outline<'_>) -> BTreeSet<&'o str> {
 
 /// Returns the resource's path if the error rejects an attribute that the provider itself declares.
 fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Option<&'e str> {
-    let (resource, attribute) = error
-        .path
-        .rsplit_once('.')
-        .filter(|_| error.code == "cue.eval")?;
+    if error.code != "cue.eval" {
+        return None;
+    }
+    let (resource, attribute) = error.path.rsplit_once('.')?;
     let mut places = error.labels.iter().map(|label| label.span);
     let is_label = |span| words(outline.rest(span)).next() == Some(attribute);
     (places.clone().all(is_label) && places.any(|span| outline.is_generated(span)))

@@ -60,15 +60,16 @@ pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
         start: Start::Top,
         ..Position::default()
     };
-    let mut open = Vec::from_iter(
-        files
-            .iter()
-            .rev()
-            .map(|file| (Node::File(file), top.clone())),
-    );
+    let mut open: Vec<_> = files
+        .iter()
+        .rev()
+        .map(|file| (Node::File(file), top.clone()))
+        .collect();
     let mut found = Vec::new();
     while let Some((node, position)) = open.pop() {
-        found.extend(node.field().map(|field| (field, position.clone())));
+        if let Some(field) = node.field() {
+            found.push((field, position.clone()));
+        }
         let inner = match node {
             Node::Field(field) if !is_copied(field) => position.below(field),
             Node::Field(_) | Node::Expression(Expression::Selector(_) | Expression::Index(_)) => {

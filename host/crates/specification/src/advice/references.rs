@@ -82,7 +82,7 @@ fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<
         .flat_map(imports)
         .find(|(other, _)| other == name);
     let Some((_, path)) = elsewhere else {
-        let own = Vec::from_iter(imports(site.file).map(|(name, _)| name));
+        let own: Vec<_> = imports(site.file).map(|(name, _)| name).collect();
         let is_misspelt = nearest(name, own.iter().map(String::as_str)).is_some();
         return (member == "#Provider" && !is_misspelt)
             .then(|| format!("add import \"{PROVIDERS}NAMESPACE/{name}\", and run pravo init"));
@@ -104,9 +104,9 @@ fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<
 /// `$random.#Resource` without a field `$random`.
 fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     site.selected().filter(|member| HOLDERS.contains(member))?;
-    let providers = Vec::from_iter(
-        imports(site.file).filter_map(|(name, path)| path.starts_with(PROVIDERS).then_some(name)),
-    );
+    let providers: Vec<_> = imports(site.file)
+        .filter_map(|(name, path)| path.starts_with(PROVIDERS).then_some(name))
+        .collect();
     let nodes = outline
         .files()
         .iter()

@@ -13,21 +13,25 @@ use crate::load::Package;
 const MOST_EXAMINED: usize = 200;
 
 pub(crate) fn self_references(packages: &[Package]) -> Vec<Diagnostic> {
-    let of_package = |package: &Package| {
-        let fields = package
-            .files
-            .iter()
-            .flat_map(|file| Node::File(file).descendants())
-            .filter_map(Node::field);
-        let suspects =
-            fields.filter_map(|field| Some((field, operand_named(&field.value, label(field)?)?)));
-        Vec::from_iter(
-            suspects
-                .take(MOST_EXAMINED)
-                .filter_map(|(field, reference)| warning(&package.files, field, reference)),
-        )
-    };
-    packages.iter().flat_map(of_package).take(MOST).collect()
+    packages
+        .iter()
+        .flat_map(package_warnings)
+        .take(MOST)
+        .collect()
+}
+
+fn package_warnings(package: &Package) -> Vec<Diagnostic> {
+    let fields = package
+        .files
+        .iter()
+        .flat_map(|file| Node::File(file).descendants())
+        .filter_map(Node::field);
+    let suspects =
+        fields.filter_map(|field| Some((field, operand_named(&field.value, label(field)?)?)));
+    suspects
+        .take(MOST_EXAMINED)
+        .filter_map(|(field, reference)| warning(&package.files, field, reference))
+        .collect::<Vec<_>>()
 }
 
 /// A use of a name that CUE ignores if it leads back to the same value.

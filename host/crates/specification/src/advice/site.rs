@@ -31,9 +31,10 @@ impl<'a> Site<'a> {
         let file = files.iter().find(|file| file.span.file == span.file)?;
         let contains =
             |node: &Node<'_>| node.span().start <= span.start && span.end <= node.span().end;
-        let mut nodes = Vec::from_iter(std::iter::successors(Some(Node::File(file)), |node| {
+        let mut nodes: Vec<_> = std::iter::successors(Some(Node::File(file)), |node| {
             node.children().into_iter().find(contains)
-        }));
+        })
+        .collect();
         nodes.reverse();
         Some(Self {
             files,

@@ -21,7 +21,10 @@ pub(super) fn conflict(error: &Diagnostic, outline: &Outline<'_>) -> Option<Stri
                  {kind}`"
             ));
         }
-        let other = outline.site(other).filter(|_| outline.has_providers())?;
+        let other = outline.site(other)?;
+        if !outline.has_providers() {
+            return None;
+        }
         overridden(&one, &other).or_else(|| list_for_pattern(&one, &other)).or_else(|| repeated(&one))
     })
 }
@@ -52,11 +55,10 @@ fn overridden(one: &Site<'_>, other: &Site<'_>) -> Option<String> {
 
 /// `for n in names {pet: prefix: n}`: a loop's variable below labels that are all fixed.
 fn repeated(site: &Site<'_>) -> Option<String> {
-    let names = Vec::from_iter(
-        Node::Expression(site.expression()?)
-            .descendants()
-            .filter_map(|node| identifier(node.expression()?)),
-    );
+    let names: Vec<_> = Node::Expression(site.expression()?)
+        .descendants()
+        .filter_map(|node| identifier(node.expression()?))
+        .collect();
     let mut outermost = None;
     for node in &site.nodes {
         match node {
@@ -96,7 +98,10 @@ pub(super) fn unset(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let &[field] = outline.resolver().targets(reference).as_slice() else {
         return None;
     };
-    let name = label(field).filter(|_| field.constraint.is_none())?;
+    if field.constraint.is_some() {
+        return None;
+    }
+    let name = label(field)?;
     if lacks_default(&field.value) {
         return Some(format!(
             "{name} has no default: set it, or mark one alternative with *, as in `*1 | int`"

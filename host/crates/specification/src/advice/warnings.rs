@@ -51,7 +51,10 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
 
 /// `$setting: …`
 fn misspelt_settings(name: &str, field: &Field) -> Option<Diagnostic> {
-    nearest(name.strip_prefix('$')?, ["settings"]).filter(|_| name != SETTINGS)?;
+    if name == SETTINGS {
+        return None;
+    }
+    nearest(name.strip_prefix('$')?, ["settings"])?;
     Some(ordinary_field(name, field, SETTINGS))
 }
 
@@ -95,8 +98,11 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Optio
 /// `"${x}"`, where `x` is a top-level field. Multi-line strings are skipped because they are often
 /// scripts.
 fn interpolation(value: Span, names: &BTreeSet<&str>, outline: &Outline<'_>) -> Option<Diagnostic> {
-    let text = Some(outline.text(value))
-        .filter(|text| text.starts_with('"') && text.ends_with('"') && !text.contains('\n'))?;
+    let text = outline.text(value);
+    let is_one_line_string = text.starts_with('"') && text.ends_with('"') && !text.contains('\n');
+    if !is_one_line_string {
+        return None;
+    }
     text.split("${").skip(1).find_map(|rest| {
         let (inner, _) = rest.split_once('}')?;
         let reference = inner

@@ -23,12 +23,16 @@ impl Attributes {
                 undecided: Vec::new(),
             };
         }
-        let (mut fields, mut undecided) = (configured_fields(session, owner), Vec::new());
+        let mut fields = configured_fields(session, owner);
+        let mut undecided = Vec::new();
         let attributes = block
             .attributes
             .iter()
             .filter(|(_, attribute)| attribute.required || attribute.optional);
-        let settable = Vec::from_iter(attributes.map(|(name, _)| name).chain(block.blocks.keys()));
+        let settable: Vec<_> = attributes
+            .map(|(name, _)| name)
+            .chain(block.blocks.keys())
+            .collect();
         for gap in session.gaps(owner) {
             let name: Option<Name> = match gap.place {
                 Place::Field(label) if !label.is_regular() => continue,
@@ -39,22 +43,27 @@ impl Attributes {
                 .iter()
                 .filter(|other| name.as_ref().is_none_or(|name| name == **other))
             {
-                let unknown = Tree {
-                    node: owner,
-                    data: Data::Unknown,
-                };
-                match fields.iter_mut().find(|(set, _)| set == *attribute) {
-                    Some((_, field)) if matches!(field.data, Data::Invalid(Defect::Missing)) => {
-                        *field = unknown
-                    }
-                    Some(_) => {}
-                    None => fields.push(((*attribute).clone(), unknown)),
-                }
+                set_unknown(&mut fields, attribute, owner);
             }
             if name.as_ref().is_none_or(|name| name.starts_with('$')) {
                 undecided.push((name, gap));
             }
         }
         Self { fields, undecided }
+    }
+}
+
+/// Makes an attribute of `owner` unknown, unless the specification has already given it a value.
+fn set_unknown(fields: &mut Vec<Field>, attribute: &Name, owner: Node) {
+    let unknown = Tree {
+        node: owner,
+        data: Data::Unknown,
+    };
+    match fields.iter_mut().find(|(set, _)| set == attribute) {
+        Some((_, field)) if matches!(field.data, Data::Invalid(Defect::Missing)) => {
+            *field = unknown
+        }
+        Some(_) => {}
+        None => fields.push((attribute.clone(), unknown)),
     }
 }

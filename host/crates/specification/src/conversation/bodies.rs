@@ -42,22 +42,8 @@ impl Bodies {
         questions: &Questions,
         ignored: &mut IgnoredAttributes,
     ) -> bool {
-        self.queued.extend(
-            cx.registry
-                .resources_since(self.seen)
-                .chain(self.blocked.drain(..)),
-        );
-        self.seen = cx.registry.resources().len();
-        let seen_instances = std::mem::replace(
-            &mut self.seen_instances,
-            cx.registry.emitted_instances().len(),
-        );
-        let configured = cx.registry.emitted_instances().iter().skip(seen_instances);
-        self.queued.extend(
-            configured
-                .filter_map(|instance| self.unconfigured.remove(instance))
-                .flatten(),
-        );
+        self.queue_candidates(cx);
+
         let mut progressed = false;
         while let Some(id) = self.queued.pop_front() {
             if cx.registry.resource(id).state == BodyState::Withdrawn {
@@ -98,6 +84,25 @@ impl Bodies {
         progressed
     }
 
+    /// Queues the resources that are new, that were blocked, or whose provider instance has been
+    /// emitted since the last turn.
+    fn queue_candidates(&mut self, cx: &Context) {
+        self.queued.extend(
+            cx.registry
+                .resources_since(self.seen)
+                .chain(self.blocked.drain(..)),
+        );
+        self.seen = cx.registry.resources().len();
+
+        let emitted = cx.registry.emitted_instances();
+        for instance in emitted.iter().skip(self.seen_instances) {
+            if let Some(waiting) = self.unconfigured.remove(instance) {
+                self.queued.extend(waiting);
+            }
+        }
+        self.seen_instances = emitted.len();
+    }
+
     fn complete(
         &mut self,
         cx: &mut Context,
@@ -131,16 +136,15 @@ impl Bodies {
         {
             return Err(NotReady::Blocked);
         }
-        let (depends_on, triggers) = (
-            self.depends_on.of_resource(cx, walk, id)?,
-            triggers(cx, walk, id)?,
-        );
+        let depends_on = self.depends_on.of_resource(cx, walk, id)?;
+        let triggers = triggers(cx, walk, id)?;
         let replace_triggers = replace_triggers::read(cx, walk, id)?;
         let (mut body, previous) = body::read(cx, questions, id).map_err(NotReady::Invalid)?;
         if let Some(unchecked) = ignored.awaited_by(cx, &body) {
             return Err(NotReady::Held(unchecked));
         }
-        (body.depends_on, body.meta.triggers) = (depends_on, triggers);
+        body.depends_on = depends_on;
+        body.meta.triggers = triggers;
         if !replace_triggers.is_empty() {
             body.depends_on = body.depends_on.union(
                 &replace_triggers
@@ -181,7 +185,7 @@ impl Bodies {
     }
 
     pub(super) fn wake_all(&mut self) {
-        let mut all = Vec::from_iter(self.parked.drain().flat_map(|(_, parked)| parked));
+        let mut all: Vec<_> = self.parked.drain().flat_map(|(_, parked)| parked).collect();
         all.sort_unstable();
         self.queued.extend(all);
     }

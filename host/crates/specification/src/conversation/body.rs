@@ -64,7 +64,8 @@ pub(super) fn read(
         drop_incomplete_lifecycle(cx, address, &mut fields);
     }
 
-    let (evaluator, session) = (&cx.evaluator, &cx.evaluator.session);
+    let evaluator = &cx.evaluator;
+    let session = &cx.evaluator.session;
     if cx.purpose.demand == Demand::Nothing {
         if undecided.iter().any(|(name, _)| name.is_none()) {
             return Ok((body, Vec::new()));
@@ -108,9 +109,13 @@ pub(super) fn read(
         .groups
         .moves_of(&own_moves, resource.group, address, instance)
         .map_err(|error| vec![error])?;
-    let mut moves = moves
-        .into_iter()
-        .filter(|_| resource.kind != Kind::Ephemeral);
+    // An ephemeral has no record to move, even if its group has moved.
+    let moves = if resource.kind == Kind::Ephemeral {
+        Vec::new()
+    } else {
+        moves
+    };
+    let mut moves = moves.into_iter();
     body.meta = Meta {
         from: moves.next(),
         ..meta
@@ -157,11 +162,13 @@ fn drop_incomplete_lifecycle(cx: &mut Context, address: &Address, fields: &mut V
     fields.retain(|(name, field)| {
         let failures = Scan::of(session, field).failures;
         let error = cx.incomplete.blame(session, &failures, address).pop();
-        let Some(error) = error.filter(|_| name == "$lifecycle") else {
-            return true;
-        };
-        cx.kept.add(Some(address.clone()), error);
-        false
+        match error {
+            Some(error) if name == "$lifecycle" => {
+                cx.kept.add(Some(address.clone()), error);
+                false
+            }
+            _ => true,
+        }
     });
 }
 
@@ -205,13 +212,12 @@ fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
 /// A resource depends on whatever its attributes (`scan`) and hidden fields refer to, and on its
 /// nested resources.
 fn references(cx: &mut Context, id: ResourceId, mut scan: Scan) -> Dependencies {
-    let (session, registry) = (&mut cx.evaluator.session, &cx.registry);
+    let session = &mut cx.evaluator.session;
+    let registry = &cx.registry;
     let resource = registry.resource(id);
     scan.add_reads(session, resource.node);
-    let (mut named, mut stack) = (
-        registry.nested(id).to_vec(),
-        session.hidden_fields(resource.node),
-    );
+    let mut named = registry.nested(id).to_vec();
+    let mut stack = session.hidden_fields(resource.node);
     while let Some(node) = stack.pop() {
         if registry.resource_at(node).is_some() {
             continue;
@@ -240,16 +246,18 @@ pub(super) fn check_address_marks(
     span: Span,
 ) -> Result<(), Vec<Diagnostic>> {
     let presence = evaluator.session.presence_trace(node);
-    let what = match evaluator
+    let marks = evaluator
         .session
         .trace(node)
         .marks
         .with(presence.marks)
-        .with(presence.guard_marks)
-    {
-        marks if marks.sensitive => "a sensitive value",
-        marks if marks.ephemeral => "an ephemeral value",
-        _ => return Ok(()),
+        .with(presence.guard_marks);
+    let what = if marks.sensitive {
+        "a sensitive value"
+    } else if marks.ephemeral {
+        "an ephemeral value"
+    } else {
+        return Ok(());
     };
     // The address itself may be the secret.
     let summary = format!("the address or existence of a {type_name} depends on {what}");
@@ -335,10 +343,12 @@ pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagn
         .first()
         .map(|first| first.at)
         .or_else(|| evaluator.span(node));
-    let cause = evaluator.describe_unknown(&Vec::from_iter(
-        open.into_iter()
-            .flat_map(|comprehension| comprehension.asks),
-    ));
+    let cause = evaluator.describe_unknown(
+        &open
+            .into_iter()
+            .flat_map(|comprehension| comprehension.asks)
+            .collect::<Vec<_>>(),
+    );
     let address = evaluator.address(node).map_or_else(
         || evaluator.session.path(node),
         |address| address.to_string(),

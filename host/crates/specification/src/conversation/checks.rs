@@ -13,12 +13,19 @@ use crate::package::{BUNDLE_MARK, EMBEDDED_MARK};
 pub(super) struct Checks {
     /// Plain structs, each with a field that only a resource should have.
     meta_fields: Vec<(Node, Node)>,
-    /// Plain structs, each with a field whose name is almost that of this meta field.
-    misspelt: Vec<(Node, Node, &'static str)>,
+    misspelt: Vec<MisspeltField>,
     /// Scalars and function calls.
     leaves: Vec<Node>,
     /// Structs and lists that do not satisfy a validator, although none of their code was skipped.
     unsatisfied: Vec<Node>,
+}
+
+/// A field of a plain struct whose name is almost that of a meta field.
+struct MisspeltField {
+    group: Node,
+    field: Node,
+    /// The name of the meta field.
+    meant: &'static str,
 }
 
 impl Checks {
@@ -35,7 +42,11 @@ impl Checks {
         const OF_GROUPS: [&str; 2] = ["$from", crate::meta::DEPENDS_ON];
         if name.starts_with('$') && !OF_GROUPS.contains(&name) {
             self.misspelt
-                .extend(nearest(name, OF_GROUPS).map(|meant| (group, field, meant)));
+                .extend(nearest(name, OF_GROUPS).map(|meant| MisspeltField {
+                    group,
+                    field,
+                    meant,
+                }));
         }
     }
 
@@ -45,25 +56,33 @@ impl Checks {
         evaluator: &RootEvaluator,
         registry: &Registry,
     ) -> Vec<Diagnostic> {
-        let (session, mut reported) = (&evaluator.session, Set::default());
-        let warning = |(group, field, meant): (Node, Node, &str)| {
+        let session = &evaluator.session;
+        let mut reported = Set::default();
+        let mut warnings = Vec::new();
+        for MisspeltField {
+            group,
+            field,
+            meant,
+        } in std::mem::take(&mut self.misspelt)
+        {
             let is_meant = (Kinds::STRING | Kinds::LIST).contains(session.kinds(field))
                 && !registry.resources_below(evaluator, group).is_empty()
                 && reported.insert(evaluator.span(field));
+            if !is_meant {
+                continue;
+            }
+
             let summary = format!(
                 "{} is an ordinary field and has no effect",
                 session.path(field)
             );
-            is_meant.then(|| {
+            warnings.push(
                 Diagnostic::warning("specification.habit", summary)
                     .at_known(evaluator.span(field))
-                    .with_help(format!("did you mean \"{meant}\"?"))
-            })
-        };
-        std::mem::take(&mut self.misspelt)
-            .into_iter()
-            .filter_map(warning)
-            .collect()
+                    .with_help(format!("did you mean \"{meant}\"?")),
+            );
+        }
+        warnings
     }
 
     pub(super) fn add_leaf(&mut self, session: &mut Session, node: Node) {
@@ -95,12 +114,11 @@ impl Checks {
         registry: &Registry,
     ) -> Vec<Diagnostic> {
         let session = &evaluator.session;
-        let (mut reported, mut errors) = (Set::default(), Vec::new());
+        let mut reported = Set::default();
+        let mut errors = Vec::new();
         for (group, field) in std::mem::take(&mut self.meta_fields) {
-            let (address, below) = (
-                evaluator.address(group),
-                registry.resources_below(evaluator, group),
-            );
+            let address = evaluator.address(group);
+            let below = registry.resources_below(evaluator, group);
             let owns_resources = below.iter().any(|resource| {
                 address
                     .as_ref()

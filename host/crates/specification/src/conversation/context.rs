@@ -54,7 +54,6 @@ impl Context {
         terraform: Option<Arc<Terraform>>,
         gateway: Gateway,
     ) -> Self {
-        let (purpose, registry, groups, edges, events, errors) = Default::default();
         Self {
             evaluator,
             sources,
@@ -62,14 +61,14 @@ impl Context {
             schemas: Arc::new(schemas),
             terraform,
             gateway,
-            purpose,
-            registry,
-            groups,
-            edges,
+            purpose: Purpose::default(),
+            registry: Registry::default(),
+            groups: Groups::default(),
+            edges: EdgeCache::default(),
             incomplete: Incomplete::default(),
             kept: Kept::default(),
-            events,
-            errors,
+            events: Vec::new(),
+            errors: Vec::new(),
         }
     }
 

@@ -92,12 +92,11 @@ impl Copies {
         node: Node,
         around: &EnclosingCopies,
     ) -> bool {
-        let mut others = Vec::from_iter(
-            around
-                .0
-                .iter()
-                .filter_map(|copy| Some((copy.original(&mut cx.evaluator, node)?, *copy))),
-        );
+        let mut others: Vec<_> = around
+            .0
+            .iter()
+            .filter_map(|copy| Some((copy.original(&mut cx.evaluator, node)?, *copy)))
+            .collect();
         let Some(&(_, first)) = others.first() else {
             self.added.extend(
                 around
@@ -110,11 +109,9 @@ impl Copies {
         };
         let session = &mut cx.evaluator.session;
         let Some(index) = others.iter().position(|(_, copy)| copy.origin.bare) else {
-            cx.errors.extend(
-                self.reported
-                    .insert(first.node)
-                    .then(|| copy_error(session, first)),
-            );
+            if self.reported.insert(first.node) {
+                cx.errors.push(copy_error(session, first));
+            }
             return false;
         };
         let (original, through) = others.remove(index);
@@ -152,7 +149,8 @@ impl Copies {
 
     /// Checks that what was passed is unchanged. Everything must have been evaluated.
     pub(super) fn errors(&mut self, cx: &Context) -> Vec<Diagnostic> {
-        let (session, mut errors) = (&cx.evaluator.session, Vec::new());
+        let session = &cx.evaluator.session;
+        let mut errors = Vec::new();
         let passed_structs: Set<Node> = self
             .passed
             .iter()
@@ -170,8 +168,9 @@ impl Copies {
         for passed in std::mem::take(&mut self.passed) {
             if !self.reported.contains(&passed.through.node) {
                 let found = passed.errors(cx);
-                self.reported
-                    .extend(found.first().map(|_| passed.through.node));
+                if !found.is_empty() {
+                    self.reported.insert(passed.through.node);
+                }
                 errors.extend(found);
             }
         }
@@ -181,7 +180,8 @@ impl Copies {
 
 impl Passed {
     fn errors(&self, cx: &Context) -> Vec<Diagnostic> {
-        let (evaluator, session) = (&cx.evaluator, &cx.evaluator.session);
+        let evaluator = &cx.evaluator;
+        let session = &cx.evaluator.session;
         let end = |node| cx.registry.follow_aliases(session, node);
         if end(self.original).is_none() {
             return vec![copy_error(session, self.through)];
@@ -208,15 +208,20 @@ impl Passed {
                 difference = Some((verb, path.clone(), part.node));
             }
         });
-        let [depends_on, inherited] =
-            [self.node, self.original].map(|node| session.member(node, DEPENDS_ON));
-        let added = depends_on
-            .filter(|_| inherited.is_none())
-            .map(|list| ("sets", Path::attribute(DEPENDS_ON), list));
-        Vec::from_iter(difference.or(added).map(|(verb, path, node)| {
-            let what = format!("{verb} {}", qualified(session.path(self.node), &path));
-            changed(session, self.through, &what).at_known(evaluator.value_span(node))
-        }))
+        let depends_on = session.member(self.node, DEPENDS_ON);
+        let inherited = session.member(self.original, DEPENDS_ON);
+        if difference.is_none()
+            && inherited.is_none()
+            && let Some(list) = depends_on
+        {
+            difference = Some(("sets", Path::attribute(DEPENDS_ON), list));
+        }
+
+        let Some((verb, path, node)) = difference else {
+            return Vec::new();
+        };
+        let what = format!("{verb} {}", qualified(session.path(self.node), &path));
+        vec![changed(session, self.through, &what).at_known(evaluator.value_span(node))]
     }
 }
 
@@ -248,7 +253,8 @@ fn change(session: &Session, part: &Tree, original: &Value) -> Option<&'static s
 }
 
 fn changed(session: &Session, copy: CopiedStruct, what: &str) -> Diagnostic {
-    let (name, target) = (session.path(copy.node), session.path(copy.origin.target));
+    let name = session.path(copy.node);
+    let target = session.path(copy.origin.target);
     Diagnostic::error("specification.copy", format!("{name} refers to {target}, but also {what}"))
         .with_path(name)
         .at(copy.origin.at, "")
@@ -256,7 +262,8 @@ fn changed(session: &Session, copy: CopiedStruct, what: &str) -> Diagnostic {
 }
 
 fn copy_error(session: &Session, CopiedStruct { node, origin }: CopiedStruct) -> Diagnostic {
-    let (copy, target) = (session.path(node), session.path(origin.target));
+    let copy = session.path(node);
+    let target = session.path(origin.target);
     let summary = format!("{copy} copies {target}; make it a definition");
     let help = format!(
         "a copy would create a second object; move the body of {target} into a definition (#Name: \

@@ -48,13 +48,21 @@ pub(super) fn explain(cx: &Context, walk: &Walk, mounts: &Mounts) -> Diagnostic 
     mounts.add_waits(cx, &mut graph);
     if let Some(error) = cycle(&graph) {
         return error.with_detail(
-            Vec::from_iter(mounts.awaited_inputs(cx).into_iter().take(MAXIMUM_LINES)).join("\n"),
+            mounts
+                .awaited_inputs(cx)
+                .into_iter()
+                .take(MAXIMUM_LINES)
+                .collect::<Vec<_>>()
+                .join("\n"),
         );
     }
     let bodies = graph.iter().map(|(from, to)| {
         format!(
             "{from} waits for {}",
-            Vec::from_iter(to.iter().map(Address::as_str)).join(", ")
+            to.iter()
+                .map(Address::as_str)
+                .collect::<Vec<_>>()
+                .join(", ")
         )
     });
     let structs = walk.unfinished(&evaluator.session).map(|node| {
@@ -79,33 +87,35 @@ pub(super) fn wait_graph(
     session: &Session,
     registry: &Registry,
 ) -> BTreeMap<Address, BTreeSet<Address>> {
-    let awaited = |resource: &Resource| {
-        let instance = registry.instance(resource.instance);
-        let nodes = instance
-            .dependencies
-            .is_none()
-            .then_some(instance.node)
-            .into_iter()
-            .chain([resource.node]);
-        let held_by = if let BodyState::Held(other) = resource.state {
-            Some(registry.resource(other).address.clone())
-        } else {
-            None
-        };
-        (
-            resource.address.clone(),
-            nodes
-                .flat_map(|node| awaited_owners(session, registry, node))
-                .chain(held_by)
-                .collect(),
-        )
-    };
     registry
         .resources()
         .iter()
         .filter(|resource| !matches!(resource.state, BodyState::Emitted | BodyState::Withdrawn))
-        .map(awaited)
+        .map(|resource| {
+            (
+                resource.address.clone(),
+                awaited_by_body(session, registry, resource),
+            )
+        })
         .collect()
+}
+
+/// The resources and mounts that keep the body of `resource` from being emitted.
+fn awaited_by_body(
+    session: &Session,
+    registry: &Registry,
+    resource: &Resource,
+) -> BTreeSet<Address> {
+    let mut awaited = BTreeSet::new();
+    let instance = registry.instance(resource.instance);
+    if instance.dependencies.is_none() {
+        awaited.extend(awaited_owners(session, registry, instance.node));
+    }
+    awaited.extend(awaited_owners(session, registry, resource.node));
+    if let BodyState::Held(other) = resource.state {
+        awaited.insert(registry.resource(other).address.clone());
+    }
+    awaited
 }
 
 /// The resources and mounts whose attributes a node is waiting for.

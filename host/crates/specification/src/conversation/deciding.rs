@@ -9,7 +9,8 @@ use crate::nodes;
 /// A struct or list has the trace of its loops and conditions, even of those that yielded nothing.
 pub(super) fn inputs(cx: &Context) -> Vec<Address> {
     let session = &cx.evaluator.session;
-    let (mut open, mut read) = (vec![session.root()], Set::default());
+    let mut open = vec![session.root()];
+    let mut read = Set::default();
     while let Some(node) = open.pop() {
         if !session.kinds(node).intersects(Kinds::STRUCT | Kinds::LIST) {
             continue;

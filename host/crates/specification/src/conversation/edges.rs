@@ -66,18 +66,20 @@ impl EdgeCache {
             mounts,
             ..
         } = self.convert(session, registry, set);
-        for questions in scan.questions.iter().filter(|_| mounts > 0) {
-            let of_outputs = || {
-                Dependencies::union_of(
-                    session
-                        .questions(*questions)
-                        .iter()
-                        .filter_map(|id| self.outputs.get(id))
-                        .cloned(),
-                )
-            };
-            resources =
-                resources.union(self.of_outputs.entry(*questions).or_insert_with(of_outputs));
+        if mounts > 0 {
+            for questions in &scan.questions {
+                let of_outputs = || {
+                    Dependencies::union_of(
+                        session
+                            .questions(*questions)
+                            .iter()
+                            .filter_map(|id| self.outputs.get(id))
+                            .cloned(),
+                    )
+                };
+                resources =
+                    resources.union(self.of_outputs.entry(*questions).or_insert_with(of_outputs));
+            }
         }
         instances
             .iter()
@@ -97,10 +99,8 @@ impl EdgeCache {
             return owners;
         }
         let derived = self.recent.iter().find_map(|base| {
-            let (added, removed) = (
-                session.difference(set, *base, SMALL)?,
-                session.difference(*base, set, SMALL)?,
-            );
+            let added = session.difference(set, *base, SMALL)?;
+            let removed = session.difference(*base, set, SMALL)?;
             Some(
                 self.cache
                     .get(base)

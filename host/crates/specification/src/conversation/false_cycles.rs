@@ -17,7 +17,8 @@ use crate::nodes;
 
 /// Returns whether the evaluation can go on.
 pub(super) fn resolve(cx: &mut Context, needs: Needs) -> bool {
-    let (session, registry) = (&mut cx.evaluator.session, &cx.registry);
+    let session = &mut cx.evaluator.session;
+    let registry = &cx.registry;
     if needs == Needs::Everything {
         return session.break_cycles_through(session.root(), None);
     }
@@ -35,8 +36,11 @@ fn dependencies(
     by_address: &HashMap<&Address, &Resource>,
     question: QuestionId,
 ) -> Vec<Node> {
-    let mut open = Vec::from_iter(nodes::question_owner(session, question));
-    let (mut needed, mut seen) = (Vec::new(), Set::default());
+    let mut open: Vec<_> = nodes::question_owner(session, question)
+        .into_iter()
+        .collect();
+    let mut needed = Vec::new();
+    let mut seen = Set::default();
     while let Some(node) = open.pop() {
         if !seen.insert(node) {
             continue;

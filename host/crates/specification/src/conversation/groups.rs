@@ -75,19 +75,19 @@ impl Groups {
                     errors.extend(evaluator.errors(field.node));
                     Vec::new()
                 }
-                _ => Some(Tree::answered(&evaluator.session, field.node))
-                    .filter(|from| {
-                        *demand != Demand::Nothing || from.find(Tree::is_unknown).is_none()
-                    })
-                    .map(|from| {
-                        MetaReader {
+                _ => {
+                    let from = Tree::answered(&evaluator.session, field.node);
+                    if *demand == Demand::Nothing && from.find(Tree::is_unknown).is_some() {
+                        Vec::new()
+                    } else {
+                        let mut reader = MetaReader {
                             evaluator,
                             address: &field.owner,
                             errors,
-                        }
-                        .group(&from)
-                    })
-                    .unwrap_or_default(),
+                        };
+                        reader.group(&from)
+                    }
+                }
             };
             if !field.is_resource {
                 events.extend(moves.iter().filter(|from| !from.is_relative).map(|from| {
@@ -127,7 +127,8 @@ impl Groups {
             .then_some((resource, own))
             .into_iter()
             .chain(groups);
-        let (mut found, mut open) = (Vec::new(), vec![(resource.clone(), None)]);
+        let mut found = Vec::new();
+        let mut open = vec![(resource.clone(), None)];
         for (owner, entries) in levels {
             for (address, moved_instance) in open.clone() {
                 for Previous { moved, is_relative } in entries {
@@ -139,7 +140,9 @@ impl Groups {
                         .unwrap_or(instance)
                         .rebase(owner, &moved.from)
                         .or_else(|| moved_instance.clone());
-                    open.extend(is_relative.then(|| (from.clone(), instance.clone())));
+                    if *is_relative {
+                        open.push((from.clone(), instance.clone()));
+                    }
                     found.push(Move {
                         from,
                         instance,

@@ -67,8 +67,9 @@ impl IgnoredAttributes {
 
     /// Registers an emitted body.
     pub(super) fn add(&mut self, cx: &Context, id: ResourceId, body: &Body) {
-        self.due
-            .extend(self.unchecked.contains_key(&id).then_some(id));
+        if self.unchecked.contains_key(&id) {
+            self.due.insert(id);
+        }
         if body.meta.ignore_changes == IgnoreChanges::None {
             return;
         }
@@ -105,11 +106,12 @@ impl IgnoredAttributes {
 
     pub(super) fn awaited_among<'a>(
         &self,
-        addresses: impl Iterator<Item = &'a Address>,
+        mut addresses: impl Iterator<Item = &'a Address>,
     ) -> Option<ResourceId> {
-        addresses
-            .take_while(|_| !self.awaited.is_empty())
-            .find_map(|address| self.awaited.get(address).copied())
+        if self.awaited.is_empty() {
+            return None;
+        }
+        addresses.find_map(|address| self.awaited.get(address).copied())
     }
 
     /// Checks the reads that the engine has answered, and requests the rest. Returns the resources
@@ -124,12 +126,13 @@ impl IgnoredAttributes {
             let Some(mut reads) = self.unchecked.remove(&id) else {
                 continue;
             };
+            if let Some(ignore) = self.unread.remove(&id)
+                && let Some(ignoring) = Ignoring::new(cx, id, &ignore)
+            {
+                self.ignoring.insert(id, ignoring);
+            }
+
             let mut questions = Vec::new();
-            self.ignoring.extend(
-                self.unread
-                    .remove(&id)
-                    .and_then(|ignore| Some((id, Ignoring::new(cx, id, &ignore)?))),
-            );
             match self.ignoring.get_mut(&id) {
                 Some(ignoring) => {
                     reads = ignoring.check(
@@ -274,9 +277,9 @@ impl Ignoring {
             if let Some(answer) = self.ask(cx, id, name)? {
                 questions.extend(cx.evaluator.session.waits_for(answer));
                 waiting.push(read);
-            } else if let Some(reader) = read
-                .reader
-                .filter(|_| refuses && self.differing(cx, id, &read.path).is_some())
+            } else if let Some(reader) = read.reader
+                && refuses
+                && self.differing(cx, id, &read.path).is_some()
             {
                 cx.errors.push(self.refusal(cx, id, &read.path, reader));
             }
@@ -331,10 +334,8 @@ impl Ignoring {
         let (PathStep::Attribute(name), below) = path.steps().split_first()? else {
             return None;
         };
-        let ((answer, object), schema) = (
-            self.object.get(name)?,
-            cx.registry.schema(cx.registry.resource(id))?,
-        );
+        let (answer, object) = self.object.get(name)?;
+        let schema = cx.registry.schema(cx.registry.resource(id))?;
         let differs = self.ignored.hides_difference(
             &schema.block,
             path,
@@ -350,16 +351,14 @@ impl Ignoring {
     }
 
     fn refusal(&self, cx: &Context, id: ResourceId, path: &Path, reader: Node) -> Diagnostic {
-        let (session, Resource { address, node, .. }) =
-            (&cx.evaluator.session, cx.registry.resource(id));
+        let session = &cx.evaluator.session;
+        let Resource { address, node, .. } = cx.registry.resource(id);
         // A field of a copied struct has the position of the original, so the reference is the more
         // useful location.
         let mut references = nodes::ancestors(session, reader).flat_map(|at| session.origins(at));
         let reference = references.find(|origin| nodes::is_within(session, origin.target, *node));
-        let (read, actual) = (
-            qualified(address, path),
-            qualified(format!("{address}.{VIEW}"), path),
-        );
+        let read = qualified(address, path);
+        let actual = qualified(format!("{address}.{VIEW}"), path);
         let has = if self.configured.get(path).is_some_and(Value::is_unknown) {
             "may have"
         } else {

@@ -40,7 +40,8 @@ impl InstanceQueue {
     /// Emits the instances whose configuration has been evaluated. Returns whether any were
     /// emitted.
     pub(super) fn emit(&mut self, cx: &mut Context, requirements: &Requirements) -> bool {
-        let new = std::mem::replace(&mut self.seen, cx.registry.instance_count())..self.seen;
+        let new = self.seen..cx.registry.instance_count();
+        self.seen = new.end;
         let mut progressed = false;
         let mut woken = self.waiting.wake(&cx.evaluator.session);
         woken.sort_unstable_by_key(|id| id.0);
@@ -70,13 +71,15 @@ impl InstanceQueue {
             return;
         }
         let sources = sources(cx, id);
-        for &source in sources.iter().filter(|_| depth < MAXIMUM_ALIASES) {
-            let node = cx.registry.instance(source).node;
-            if matches!(Readiness::of(&cx.evaluator.session, node), Readiness::Ready) {
-                self.emit_ready(cx, source, requirements, depth + 1);
-                // The copy would repeat its errors.
-                if !self.emitted.contains_key(&source) && !cx.errors.is_empty() {
-                    return;
+        if depth < MAXIMUM_ALIASES {
+            for &source in &sources {
+                let node = cx.registry.instance(source).node;
+                if matches!(Readiness::of(&cx.evaluator.session, node), Readiness::Ready) {
+                    self.emit_ready(cx, source, requirements, depth + 1);
+                    // The copy would repeat its errors.
+                    if !self.emitted.contains_key(&source) && !cx.errors.is_empty() {
+                        return;
+                    }
                 }
             }
         }
@@ -90,8 +93,9 @@ impl InstanceQueue {
             .map(|source| cx.registry.original_instance(source.id));
         cx.registry
             .emit_instance(id, instance.dependencies.clone(), original);
-        cx.events
-            .extend(original.map(|original| Event::PassedInstance { copy: id, original }));
+        if let Some(original) = original {
+            cx.events.push(Event::PassedInstance { copy: id, original });
+        }
         cx.events.push(Event::Instance(Box::new(instance.clone())));
         self.emitted.insert(id, instance);
     }
@@ -117,7 +121,8 @@ pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
 }
 
 fn describe(cx: &Context, node: Node) -> Result<RegisteredInstance, Diagnostic> {
-    let (session, span) = (&cx.evaluator.session, cx.evaluator.span(node));
+    let session = &cx.evaluator.session;
+    let span = cx.evaluator.span(node);
     let error = |summary: String, help| {
         Diagnostic::error("specification.instance", summary)
             .at_known(span)
@@ -182,7 +187,8 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         ..
     } = cx;
     let instance = registry.instance(id);
-    let (address, block) = (&instance.address, &instance.schema.provider);
+    let address = &instance.address;
+    let block = &instance.schema.provider;
     let Attributes { fields, undecided } =
         Attributes::read(&mut evaluator.session, instance.node, block);
     let session = &evaluator.session;
@@ -193,15 +199,12 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
             .flat_map(|(_, gap)| session.failures(gap.asks)),
     );
     let mut refusals = incomplete.blame(session, &failures, address);
-    refusals.extend(
-        undecided
-            .iter()
-            .filter(|_| failures.is_empty())
-            .filter_map(|(name, gap)| {
-                let name = format!("{address}.{}", name.as_ref()?);
-                Some(unknown_presence(evaluator, instance.node, gap, &name))
-            }),
-    );
+    if failures.is_empty() {
+        refusals.extend(undecided.iter().filter_map(|(name, gap)| {
+            let name = format!("{address}.{}", name.as_ref()?);
+            Some(unknown_presence(evaluator, instance.node, gap, &name))
+        }));
+    }
     // Unknown settings keep a provider from being configured, but it would still start with its grants.
     let may_change_grants =
         !failures.is_empty() && undecided.iter().any(|(name, _)| name.is_some());

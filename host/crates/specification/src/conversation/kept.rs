@@ -38,7 +38,8 @@ impl Kept {
 
 /// The error for an address in a field that is required, but not set.
 pub(super) fn in_missing_field(evaluator: &RootEvaluator, address: &Address) -> Option<Diagnostic> {
-    let (session, segments) = (&evaluator.session, address.segments());
+    let session = &evaluator.session;
+    let segments = address.segments();
     let (parent, [Segment::Field(name), ..]) = lookup::find(evaluator, &segments) else {
         return None;
     };

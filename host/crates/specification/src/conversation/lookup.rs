@@ -22,7 +22,8 @@ pub(super) fn find_below<'p>(
     while let [segment, rest @ ..] = path
         && let Some(child) = evaluator.child(node, segment)
     {
-        (node, path) = (child, rest);
+        node = child;
+        path = rest;
     }
     (node, path)
 }
@@ -60,7 +61,8 @@ pub(super) fn span(evaluator: &RootEvaluator, path: &Address) -> Option<Span> {
 /// written as a struct.
 pub(super) fn written_path(evaluator: &RootEvaluator, path: &Address) -> Option<Address> {
     let session = &evaluator.session;
-    let (mut node, mut written) = (Some(session.root()), Vec::new());
+    let mut node = Some(session.root());
+    let mut written = Vec::new();
     for segment in path.segments() {
         let is_struct = node.is_some_and(|node| {
             matches!(

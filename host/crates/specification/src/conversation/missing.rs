@@ -32,7 +32,8 @@ impl Missing {
         if std::mem::replace(&mut self.is_finished, true) {
             return Vec::new();
         }
-        let (mut found, mut declarations) = (session.invalid_variants(), Set::default());
+        let mut found = session.invalid_variants();
+        let mut declarations = Set::default();
         found.extend(session.conflicts_in_tested_values());
         for field in std::mem::take(&mut self.fields) {
             if declarations.insert(session.span(field)) {

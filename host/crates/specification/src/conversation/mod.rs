@@ -200,11 +200,15 @@ impl CueConversation {
                 return Ok(true);
             }
             progressed = progressed || self.walk.run(&mut self.cx)?;
-            if !(progressed
-                || self.is_stuck()
-                    && (self.resolve_false_cycles(Needs::Dependencies)
-                        || self.resolve_false_cycles(Needs::Everything)))
-            {
+            if progressed {
+                continue;
+            }
+
+            // Bodies that seem to wait for each other may only be waiting for a loop or a condition.
+            let can_go_on = self.is_stuck()
+                && (self.resolve_false_cycles(Needs::Dependencies)
+                    || self.resolve_false_cycles(Needs::Everything));
+            if !can_go_on {
                 return Ok(false);
             }
         }
@@ -220,14 +224,15 @@ impl CueConversation {
 
     /// Runs the checks that need the whole specification.
     fn finish(&mut self) {
-        let (evaluator, session) = (&self.cx.evaluator, &self.cx.evaluator.session);
+        let evaluator = &self.cx.evaluator;
+        let session = &self.cx.evaluator.session;
         let field = |name: &str| nodes::field(session, session.root(), name);
         let late = self.absent_settings.iter().filter_map(|name| field(name));
         self.cx
             .errors
             .extend(late.map(|node| evaluator.changed_after_use(node, NO_SPAN)));
         // A plan reports these when it reads the values.
-        let mut published = Vec::from_iter(field(PUBLISH));
+        let mut published: Vec<_> = field(PUBLISH).into_iter().collect();
         while let Some(node) = published.pop() {
             let failures = match session.error_code(node) {
                 Some(_) => session.failures_at(node),
@@ -257,9 +262,12 @@ impl CueConversation {
     }
 
     fn warn_of_dead_tests(&mut self) {
-        let (cx, root) = (&mut self.cx, &self.root);
-        if !cx.purpose.is_apply && !std::mem::replace(&mut self.has_examined_tests, true) {
-            let (program, module) = (cx.evaluator.session.program(), root.module.as_deref());
+        let cx = &mut self.cx;
+        let root = &self.root;
+        if !cx.purpose.is_apply && !self.has_examined_tests {
+            self.has_examined_tests = true;
+            let program = cx.evaluator.session.program();
+            let module = root.module.as_deref();
             let found = crate::dead_tests::warnings(program, &root.packages, module, &cx.sources);
             cx.events
                 .extend(found.into_iter().map(Box::new).map(Event::Warning));
@@ -456,12 +464,10 @@ impl Locator for CueConversation {
     }
 
     fn locate(&self, path: &str) -> Option<Span> {
-        let (
-            Context {
-                evaluator, decoded, ..
-            },
-            path,
-        ) = (&self.cx, path.parse().ok()?);
+        let Context {
+            evaluator, decoded, ..
+        } = &self.cx;
+        let path = path.parse().ok()?;
         let in_cue = || {
             lookup::span(evaluator, &path)
                 .map(|written| decoded.locate(&path, evaluator).unwrap_or(written))

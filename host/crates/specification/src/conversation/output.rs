@@ -64,9 +64,9 @@ impl WantedOutputs {
             let (waiting, settled): (Vec<Node>, Vec<Node>) = unsettled
                 .into_iter()
                 .partition(|node| !session.is_final(*node));
-            waiting
-                .into_iter()
-                .for_each(|node| self.unsettled.park(node, &session.waits_for(node)));
+            for node in waiting {
+                self.unsettled.park(node, &session.waits_for(node));
+            }
             nodes = settled;
         }
     }
@@ -80,7 +80,9 @@ impl WantedOutputs {
             let node = nodes::resolve_default(session, node);
             want(session, node);
             let shape = session.shape(node);
-            unsettled.extend((!session.is_final(node)).then_some(node));
+            if !session.is_final(node) {
+                unsettled.push(node);
+            }
             if may_show_objects(session, node)
                 && matches!(
                     shape,
@@ -136,7 +138,8 @@ fn want(session: &mut Session, node: Node) {
 
 /// What a root publishes if the conditions and loops that declare `$publish` have not done so.
 pub(super) fn without_publish(session: &mut Session) -> Option<Output> {
-    let (root, label) = (session.root(), session.regular_label(PUBLISH));
+    let root = session.root();
+    let label = session.regular_label(PUBLISH);
     if nodes::member(session, root, label).is_some() {
         return None;
     }
@@ -159,8 +162,9 @@ pub(super) fn read(
     ignored: &IgnoredAttributes,
     path: Option<&str>,
 ) -> Result<Output, Vec<Diagnostic>> {
-    let (evaluator, segments, path) =
-        (&mut cx.evaluator, segments(path)?, path.unwrap_or_default());
+    let evaluator = &mut cx.evaluator;
+    let segments = segments(path)?;
+    let path = path.unwrap_or_default();
     if let Some(node) = expression(&mut evaluator.session, &segments) {
         return read_node(cx, ignored, node, "expression");
     }
@@ -170,26 +174,31 @@ pub(super) fn read(
                 .with_help(help),
         ]
     };
-    let (node, rest) = find(evaluator, &segments).map_err(|(parent, segment)| {
-        let causes = incomplete_declarations(&mut evaluator.session, parent, segment);
-        if !causes.is_empty() {
-            return causes;
+    let (node, rest) = match find(evaluator, &segments) {
+        Ok(found) => found,
+        Err((parent, segment)) => {
+            let causes = incomplete_declarations(&mut evaluator.session, parent, segment);
+            if !causes.is_empty() {
+                return Err(causes);
+            }
+            return Err(missing(suggest_field(evaluator, parent, segment)));
         }
-        let root = evaluator.session.root();
-        let of_project = project(evaluator).filter(|_| parent == root);
-        let fields: Vec<(String, Node)> = [parent]
-            .into_iter()
-            .chain(of_project)
-            .flat_map(|node| evaluator.fields(node))
-            .collect();
-        missing(nearest(
-            segment,
-            fields.iter().map(|(name, _)| name.as_str()),
-        ))
-    })?;
+    };
     rest.iter()
         .try_fold(read_node(cx, ignored, node, path)?, select)
         .map_err(missing)
+}
+
+/// Suggests a field of `parent` whose name is close to the `missing` one. At the root, the outputs
+/// of the project count as fields.
+fn suggest_field(evaluator: &RootEvaluator, parent: Node, missing: &Segment) -> String {
+    let mut fields: Vec<(String, Node)> = evaluator.fields(parent).collect();
+    if parent == evaluator.session.root()
+        && let Some(project) = project(evaluator)
+    {
+        fields.extend(evaluator.fields(project));
+    }
+    nearest(missing, fields.iter().map(|(name, _)| name.as_str()))
 }
 
 /// The errors of the code that might have declared a missing field.
@@ -220,7 +229,8 @@ pub(super) fn origins(
     let segments = segments(path).ok()?;
     let node = expression(&mut cx.evaluator.session, &segments)
         .or_else(|| Some(find(&mut cx.evaluator, &segments).ok()?.0))?;
-    let (session, registry) = (&cx.evaluator.session, &cx.registry);
+    let session = &cx.evaluator.session;
+    let registry = &cx.registry;
     let address = |node| {
         Some(
             registry
@@ -236,7 +246,8 @@ pub(super) fn origins(
             Some(session.label_name(session.label(node)).into()),
         ))
     };
-    let (mut origins, mut read) = (BTreeSet::new(), Set::default());
+    let mut origins = BTreeSet::new();
+    let mut read = Set::default();
     export(&cx.evaluator, node, |_| false).visit(&mut Path::root(), &mut |_, tree| {
         match nodes::ancestors(session, tree.node).find_map(attribute) {
             Some(shown) => origins.insert(shown),
@@ -303,11 +314,13 @@ fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Outp
         (Value::List(elements), PathStep::Index(index)) => elements.get(*index as usize),
         _ => None,
     };
-    let visible = value
-        .as_map()
-        .filter(|_| !sensitive.contains(&Path::root()))
-        .into_iter()
-        .flatten();
+    let has_secret_names = sensitive.contains(&Path::root());
+    let entries = if has_secret_names {
+        None
+    } else {
+        value.as_map()
+    };
+    let visible = entries.into_iter().flatten();
     let member = member.ok_or_else(|| nearest(segment, visible.map(|(name, _)| name.as_str())))?;
     let marks = sensitive.iter().filter_map(|mark| match mark.steps() {
         [] => Some(Path::root()),
@@ -399,7 +412,10 @@ fn segments(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
 
 /// If the session has an expression, the empty path names it.
 fn expression(session: &mut Session, path: &[Segment]) -> Option<Node> {
-    let holder = session.asked().filter(|_| path.is_empty())?;
+    let holder = session.asked()?;
+    if !path.is_empty() {
+        return None;
+    }
     session.want(holder, Want::Value);
     // The next run reports an exceeded limit.
     let _ = session.run();
@@ -424,10 +440,10 @@ fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tre
                 .collect(),
         );
     }
-    if let (Data::Struct(fields), Some(project)) = (
-        &mut tree.data,
-        project(evaluator).filter(|_| node == session.root()),
-    ) {
+    if node == session.root()
+        && let Data::Struct(fields) = &mut tree.data
+        && let Some(project) = project(evaluator)
+    {
         let outputs = evaluator
             .fields(project)
             .filter(|(name, _)| nodes::field(session, node, name).is_none());
@@ -468,9 +484,9 @@ fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool, is_strict:
                 let is_meta = name.starts_with('$') && !is_data(session, tree.node);
                 !(is_meta || is_internal(field.node) || is_omitted(field))
             });
-            fields
-                .iter_mut()
-                .for_each(|(_, field)| prune(session, field, omit, is_strict));
+            for (_, field) in fields {
+                prune(session, field, omit, is_strict);
+            }
         }
         Data::List(elements) => elements
             .iter_mut()

@@ -85,7 +85,7 @@ impl<T: Copy + Eq + Hash> Parked<T> {
 
     /// Has the next turn take all items.
     pub(super) fn wake_all(&mut self) {
-        let mut lists = Vec::from_iter(self.by_question.drain());
+        let mut lists: Vec<_> = self.by_question.drain().collect();
         lists.sort_unstable_by_key(|(question, _)| *question);
         self.unattached
             .extend(lists.into_iter().flat_map(|(_, items)| items));

@@ -9,8 +9,10 @@ use crate::nodes;
 
 /// The instances that were passed to the field of this one, alone or as part of a struct.
 pub(super) fn sources(cx: &Context, id: InstanceId) -> Vec<InstanceId> {
-    let (session, registry) = (&cx.evaluator.session, &cx.registry);
-    let (node, mut found) = (registry.instance(id).node, Vec::new());
+    let session = &cx.evaluator.session;
+    let registry = &cx.registry;
+    let node = registry.instance(id).node;
+    let mut found = Vec::new();
     for holder in nodes::ancestors(session, node) {
         for origin in nodes::passed_origins(session, holder).filter(|origin| origin.bare) {
             let source = nodes::relative_path(session, holder, node)

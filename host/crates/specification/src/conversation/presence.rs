@@ -45,7 +45,8 @@ impl PresenceCheck {
     }
 
     fn check_gap(&mut self, cx: &mut Context, node: Node, gap: &Gap) {
-        let (evaluator, session) = (&cx.evaluator, &cx.evaluator.session);
+        let evaluator = &cx.evaluator;
+        let session = &cx.evaluator.session;
         let failures = session.failures(gap.asks);
         cx.incomplete.note(failures.clone());
         let is_unknown = failures.is_empty();
@@ -71,7 +72,7 @@ impl PresenceCheck {
             .iter()
             .flat_map(Address::segments)
             .chain(segment.clone());
-        let address = Address::from_segments(&Vec::from_iter(segments)).ok();
+        let address = Address::from_segments(&segments.collect::<Vec<_>>()).ok();
         let name = match (gap.place, &address) {
             (_, None) => "a resource".to_owned(),
             (Place::Members | Place::Choice, Some(group)) => format!("a resource in {group}"),

@@ -58,7 +58,8 @@ impl Questions {
         walk: &Walk,
         mounts: &mut Mounts,
     ) -> Vec<QuestionId> {
-        let new = std::mem::replace(&mut self.seen, cx.evaluator.session.raised())..self.seen;
+        let new = self.seen..cx.evaluator.session.raised();
+        self.seen = new.end;
         let mut answered = Vec::new();
         for id in std::mem::take(&mut self.postponed)
             .into_iter()
@@ -139,9 +140,13 @@ impl Questions {
                 (Value::Unknown, Marks::default())
             }
         };
-        let answer = match translate(cx, id, owner, value).map_err(|error| cx.errors.push(error)) {
-            Ok(Value::Unknown) | Err(()) => Answer::Unknown,
+        let answer = match translate(cx, id, owner, value) {
+            Ok(Value::Unknown) => Answer::Unknown,
             Ok(value) => Answer::Known(to_cue(value)),
+            Err(error) => {
+                cx.errors.push(error);
+                Answer::Unknown
+            }
         };
         cx.evaluator.session.answer(id, answer, marks);
     }
@@ -178,7 +183,8 @@ fn route_attribute(
     owner: Node,
     path: Path,
 ) -> Result<Route, Diagnostic> {
-    let (session, path) = (&cx.evaluator.session, without_view(path));
+    let session = &cx.evaluator.session;
+    let path = without_view(path);
     // This comes first, because the path of an unknown in `$roots` looks like that of a meta field.
     if HostKind::of(session, owner) == Some(HostKind::Unknown) {
         return Ok(Route::Local(Answer::Unknown));
@@ -227,7 +233,8 @@ fn has_no_object(
     path: &Path,
 ) -> Diagnostic {
     let session = &evaluator.session;
-    let (template, reader) = (session.path(owner), session.waiters(id).first().copied());
+    let template = session.path(owner);
+    let reader = session.waiters(id).first().copied();
     let mut references = reader
         .into_iter()
         .flat_map(|reader| nodes::origins(session, reader));
@@ -266,7 +273,8 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
         return Err(error);
     }
     let session = &cx.evaluator.session;
-    let (path, span) = (session.path(node), cx.evaluator.span(node));
+    let path = session.path(node);
+    let span = cx.evaluator.span(node);
     let error = |summary: String| {
         Diagnostic::error("specification.call", summary)
             .at_known(span)
@@ -302,17 +310,8 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
         else {
             return Ok(Value::Null);
         };
-        typing::value(&parameter.kind, argument).map_err(|mismatch| {
-            let at = if mismatch.path.steps().is_empty() {
-                String::new()
-            } else {
-                format!(" at {}", mismatch.path)
-            };
-            error(format!(
-                "{path}: the parameter {}{at} must be a {}, not a {}",
-                parameter.name, mismatch.expected, mismatch.found
-            ))
-        })
+        typing::value(&parameter.kind, argument)
+            .map_err(|mismatch| error(describe_wrong_argument(&path, &parameter.name, &mismatch)))
     });
     let arguments = arguments.collect::<Result<_, _>>()?;
     let allow = cx
@@ -335,6 +334,19 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
     })
 }
 
+/// The summary of the error for an argument of the call at `path` that has the wrong type.
+fn describe_wrong_argument(path: &str, parameter: &str, mismatch: &typing::Mismatch) -> String {
+    let at = if mismatch.path.steps().is_empty() {
+        String::new()
+    } else {
+        format!(" at {}", mismatch.path)
+    };
+    format!(
+        "{path}: the parameter {}{at} must be a {}, not a {}",
+        parameter, mismatch.expected, mismatch.found
+    )
+}
+
 /// Converts a provider's value to the form that CUE reads. For a path into a set, the engine
 /// returns the whole set and the element is selected here.
 fn translate(
@@ -346,7 +358,8 @@ fn translate(
     let (Some(owner), Value::List(_) | Value::Map(_)) = (owner, &value) else {
         return Ok(value);
     };
-    let (session, resource) = (&cx.evaluator.session, cx.registry.resource(owner));
+    let session = &cx.evaluator.session;
+    let resource = cx.registry.resource(owner);
     let (Some(schema), Some(Question::Attribute { path, .. })) =
         (cx.registry.schema(resource), session.question(id))
     else {

@@ -124,24 +124,18 @@ impl DependsOn {
         let session = &cx.evaluator.session;
         let groups = nodes::ancestors(session, member)
             .filter(|node| *node != session.root() && session.host_kind(*node).is_none());
-        for (group, list) in Vec::from_iter(
-            groups.filter_map(|group| Some((group, session.member(group, DEPENDS_ON)?))),
-        ) {
+        let lists: Vec<_> = groups
+            .filter_map(|group| Some((group, session.member(group, DEPENDS_ON)?)))
+            .collect();
+
+        for (group, list) in lists {
             let owner = cx
                 .evaluator
                 .address(group)
                 .unwrap_or_else(|| address.clone());
             check_list_of_group(cx, &owner, list)?;
-            let is_member = |cx: &Context, list, target| {
-                let session = &cx.evaluator.session;
-                cx.registry
-                    .follow_aliases(session, target)
-                    .is_some_and(|target| {
-                        cx.registry.resource_at(target).is_some()
-                            && nodes::is_within(session, target, group)
-                            && !nodes::is_within(session, target, list)
-                    })
-            };
+            let is_member =
+                |cx: &Context, list, target| is_resource_in_group(cx, group, list, target);
             all = all.union(
                 &self
                     .read(cx, walk, group, &owner, is_member)?
@@ -167,7 +161,9 @@ impl DependsOn {
         evaluate_bindings(cx, list, &elements)?;
         check_members_known(cx, walk, address, &elements)?;
 
-        let (mut found, mut errors, mut questions) = (Vec::new(), Vec::new(), Vec::new());
+        let mut found = Vec::new();
+        let mut errors = Vec::new();
+        let mut questions = Vec::new();
         for (span, target) in elements {
             if target.is_some_and(|target| is_self_reference(cx, list, target)) {
                 errors.push(cycle::diagnostic(&[address], |_| Some(span)));
@@ -185,8 +181,8 @@ impl DependsOn {
         if !questions.is_empty() {
             return Err(NotReady::waiting_for(&questions.concat()));
         }
-        let (Targets { resources, mounts }, own) =
-            (Targets::union(found), cx.registry.mount_at(owner));
+        let Targets { resources, mounts } = Targets::union(found);
+        let own = cx.registry.mount_at(owner);
         let in_mounts: Vec<_> = mounts
             .into_iter()
             .filter(|id| Some(*id) != own)
@@ -209,7 +205,8 @@ impl DependsOn {
         node: Node,
         depth: u32,
     ) -> Result<Targets, Unresolved> {
-        let (session, registry) = (&cx.evaluator.session, &cx.registry);
+        let session = &cx.evaluator.session;
+        let registry = &cx.registry;
         let node = registry
             .follow_aliases(session, node)
             .ok_or(Unresolved::NoResource)?;
@@ -264,8 +261,10 @@ impl DependsOn {
         node: Node,
         depth: u32,
     ) -> Result<Targets, Unresolved> {
-        let origins =
-            nodes::walked_origins(&cx.evaluator.session, node).filter(|_| depth < MAXIMUM_ALIASES);
+        if depth >= MAXIMUM_ALIASES {
+            return Err(Unresolved::NoResource);
+        }
+        let origins = nodes::walked_origins(&cx.evaluator.session, node);
         let found = Targets::union(
             origins
                 .map(|origin| self.resolve(cx, walk, origin.target, depth + 1))
@@ -296,7 +295,7 @@ fn check_list_of_group(cx: &mut Context, group: &Address, list: Node) -> Result<
     let is_new = |element: &Node| {
         session.shape(*element) == Shape::Waiting && session.waits_for(*element).is_empty()
     };
-    let new = Vec::from_iter(nodes::members(session, list).filter(is_new));
+    let new: Vec<_> = nodes::members(session, list).filter(is_new).collect();
     if !new.is_empty() {
         cx.evaluator
             .evaluate(new, Want::Value)
@@ -315,8 +314,9 @@ pub(super) fn triggers(
     walk: &Walk,
     id: ResourceId,
 ) -> Result<Vec<(Trigger, Address)>, NotReady> {
-    let (session, resource, mut found) =
-        (&cx.evaluator.session, cx.registry.resource(id), Vec::new());
+    let session = &cx.evaluator.session;
+    let resource = cx.registry.resource(id);
+    let mut found = Vec::new();
     let Some(lifecycle) = session.member(resource.node, "$lifecycle") else {
         return Ok(found);
     };
@@ -380,9 +380,10 @@ pub(super) fn check_members_known(
                 .at(*span, format!("{owner} depends on the whole group")),
         )
     });
-    error
-        .filter(|_| selected.iter().any(|address| owner.contains(address)))
-        .map_or(Ok(()), Err)
+    match error {
+        Some(error) if selected.iter().any(|address| owner.contains(address)) => Err(error),
+        _ => Ok(()),
+    }
 }
 
 /// Evaluates the targets that are a `let`, or an inner list as in `[for x in [pet, web] {x}]`. They
@@ -445,10 +446,8 @@ pub(super) fn elements(
             .with_help("list.Concat reads the resources' values; join lists of references with fn.Concat from pravo.dev/fn")
             .into());
     }
-    if let Some(open) = session
-        .open_comprehensions(list)
-        .first()
-        .filter(|_| cx.purpose.demand != Demand::Nothing)
+    if let Some(open) = session.open_comprehensions(list).first()
+        && cx.purpose.demand != Demand::Nothing
     {
         if open.asks.iter().any(|question| session.is_open(*question)) {
             return Err(NotReady::Blocked);
@@ -484,7 +483,8 @@ fn element(session: &Session, node: Node) -> (Span, Option<Node>) {
 /// Whether a target is the resource itself or one of its attributes. Nested resources and parts of
 /// `list` are neither.
 fn is_self_reference(cx: &Context, id: ResourceId, list: Node, target: Node) -> bool {
-    let (session, registry) = (&cx.evaluator.session, &cx.registry);
+    let session = &cx.evaluator.session;
+    let registry = &cx.registry;
     registry
         .follow_aliases(session, target)
         .is_some_and(|target| {
@@ -494,6 +494,17 @@ fn is_self_reference(cx: &Context, id: ResourceId, list: Node, target: Node) -> 
                     || registry.resources_below(&cx.evaluator, target).is_empty())
                 && !nodes::is_within(session, target, list)
         })
+}
+
+/// Whether a target is a resource in `group`, other than one that is written inside `list`.
+fn is_resource_in_group(cx: &Context, group: Node, list: Node, target: Node) -> bool {
+    let session = &cx.evaluator.session;
+    let Some(target) = cx.registry.follow_aliases(session, target) else {
+        return false;
+    };
+    cx.registry.resource_at(target).is_some()
+        && nodes::is_within(session, target, group)
+        && !nodes::is_within(session, target, list)
 }
 
 fn invalid_list(owner: &Address, field: &str, span: Span, what: &str) -> Diagnostic {

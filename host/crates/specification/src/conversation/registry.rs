@@ -150,7 +150,9 @@ impl Registry {
     ) {
         let resource = self.resource_mut(id);
         resource.group = group;
-        if let (None, Some(outer)) = (std::mem::replace(&mut resource.outer, outer), outer) {
+        let was_nested = resource.outer.is_some();
+        resource.outer = outer;
+        if !was_nested && let Some(outer) = outer {
             self.nested.entry(outer).or_default().push(id);
         }
     }
@@ -192,8 +194,9 @@ impl Registry {
     /// The resources in a mount, once they are known. The first call has them collected.
     pub(super) fn await_mount(&mut self, id: MountId, dependent: &Address) -> Option<Dependencies> {
         let mount = &mut self.mounts[id.0];
-        self.newly_awaited_mounts
-            .extend(mount.dependents.is_empty().then_some(id));
+        if mount.dependents.is_empty() {
+            self.newly_awaited_mounts.push(id);
+        }
         mount.dependents.insert(dependent.clone());
         mount.resources.clone()
     }
@@ -247,7 +250,8 @@ impl Registry {
         original: Option<InstanceId>,
     ) {
         let instance = &mut self.instances[id.0 as usize];
-        (instance.dependencies, instance.original) = (Some(dependencies), original);
+        instance.dependencies = Some(dependencies);
+        instance.original = original;
         self.emitted_instances.push(id);
     }
 
@@ -264,12 +268,16 @@ impl Registry {
 
     pub(super) fn open_question(&mut self, owner: ResourceId) {
         self.resource_mut(owner).open_questions += 1;
-        self.answerable += u32::from(self.resource(owner).state == BodyState::Emitted);
+        if self.resource(owner).state == BodyState::Emitted {
+            self.answerable += 1;
+        }
     }
 
     pub(super) fn close_question(&mut self, owner: ResourceId) {
         self.resource_mut(owner).open_questions -= 1;
-        self.answerable -= u32::from(self.resource(owner).state == BodyState::Emitted);
+        if self.resource(owner).state == BodyState::Emitted {
+            self.answerable -= 1;
+        }
     }
 
     /// Whether a question is open about a body that the engine has received.
@@ -308,7 +316,9 @@ impl Registry {
         };
         // The walk does not see the input of a definition that is used in a `let` or an operand.
         walked(node).or_else(|| {
-            session.is_binding(node).then_some(())?;
+            if !session.is_binding(node) {
+                return None;
+            }
             nodes::passed_origins(session, node)
                 .filter(|origin| origin.bare)
                 .find_map(|origin| walked(origin.target))
@@ -345,7 +355,9 @@ impl Registry {
     }
 
     pub(super) fn members(&self, evaluator: &RootEvaluator, node: Node) -> Members {
-        let (mut found, mut seen, mut stack) = (Members::default(), Set::default(), vec![node]);
+        let mut found = Members::default();
+        let mut seen = Set::default();
+        let mut stack = vec![node];
         while let Some(node) = stack.pop() {
             if !seen.insert(node) {
                 continue;

@@ -42,7 +42,8 @@ pub(super) fn read(
     walk: &Walk,
     id: ResourceId,
 ) -> Result<Vec<ReplaceTrigger>, NotReady> {
-    let (session, resource) = (&cx.evaluator.session, cx.registry.resource(id));
+    let session = &cx.evaluator.session;
+    let resource = cx.registry.resource(id);
     let list = session
         .member(resource.node, "$lifecycle")
         .and_then(|lifecycle| nodes::field(session, lifecycle, REPLACE_TRIGGERED_BY));
@@ -60,7 +61,8 @@ pub(super) fn read(
     evaluate_bindings(cx, list, &elements)?;
     check_members_known(cx, walk, &address, &elements)?;
 
-    let (mut sources, mut errors) = (Vec::new(), Vec::new());
+    let mut sources = Vec::new();
+    let mut errors = Vec::new();
     for (span, node) in elements {
         let found = match node.map_or(Target::Nothing, |node| target(cx, walk, node, 0)) {
             Target::Resource(source, path) => {
@@ -108,7 +110,8 @@ fn check_evaluated(cx: &Context, list: Node) -> Result<(), NotReady> {
 }
 
 fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
-    let (session, registry) = (&cx.evaluator.session, &cx.registry);
+    let session = &cx.evaluator.session;
+    let registry = &cx.registry;
     if let Some((hosted, path)) = place_in_body(session, node) {
         let source = registry
             .resolve(session, hosted)

@@ -145,11 +145,9 @@ fn reference_cycle(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> 
             .find(|node| matches!(HostKind::of(session, *node), Some(HostKind::Body(_))))
     };
     let mut edges: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
-    let (mut resources, mut seen, mut stack) = (
-        BTreeMap::new(),
-        Set::from_iter([node]),
-        vec![(node, resource_of(node)?)],
-    );
+    let mut resources = BTreeMap::new();
+    let mut seen = Set::from_iter([node]);
+    let mut stack = vec![(node, resource_of(node)?)];
     while let Some((node, reader)) = stack.pop() {
         for origin in nodes::walked_origins(session, node) {
             let owner = resource_of(origin.target);

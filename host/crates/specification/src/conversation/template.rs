@@ -51,8 +51,9 @@ impl Templates {
             Some(shared) => template.name = Arc::clone(shared),
             None => _ = self.names.insert(Arc::clone(&template.name)),
         }
-        self.by_origin
-            .extend(origin.map(|origin| (origin, template.clone())));
+        if let Some(origin) = origin {
+            self.by_origin.insert(origin, template.clone());
+        }
         Ok(template)
     }
 }
@@ -61,7 +62,8 @@ impl Templates {
 /// reference.
 pub(super) fn templates(session: &Session, node: Node) -> Vec<(Template, Span)> {
     let mut found: Vec<(Template, Span)> = Vec::new();
-    let (mut seen, mut stack) = (vec![node], vec![(node, 0)]);
+    let mut seen = vec![node];
+    let mut stack = vec![(node, 0)];
     while let Some((node, depth)) = stack.pop() {
         for origin in nodes::origins(session, node) {
             let selected = as_templates(session, origin.target);

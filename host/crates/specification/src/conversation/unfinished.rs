@@ -27,7 +27,7 @@ impl<T> Default for Unfinished<T> {
 impl<T> Unfinished<T> {
     pub(super) fn insert(&mut self, session: &mut Session, node: Node, visit: T) {
         session.follow(node);
-        let ancestors = Vec::from_iter(nodes::ancestors(session, node));
+        let ancestors: Vec<_> = nodes::ancestors(session, node).collect();
         self.below.extend(
             ancestors
                 .iter()

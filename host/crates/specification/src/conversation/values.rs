@@ -147,7 +147,7 @@ impl Values {
 
     /// Unknown fields come last, because a resource can have dozens of them.
     fn write_members(&self, members: &[(Segment, Entry)], indent: &str, lines: &mut Vec<String>) {
-        let mut members = Vec::from_iter(members);
+        let mut members: Vec<_> = members.iter().collect();
         members.sort_by_key(|(segment, entry)| {
             matches!(
                 (segment, &entry.content),
@@ -227,7 +227,9 @@ impl<'e> Copier<'e> {
             && let Some(text) = searchable(value)
         {
             here.is_secret |= here.is_setting && may_be_secret(name, &text);
-            self.secrets.extend(here.is_secret.then_some(text));
+            if here.is_secret {
+                self.secrets.insert(text);
+            }
         }
         Some(Entry {
             kinds: session.kinds(node),
@@ -240,7 +242,8 @@ impl<'e> Copier<'e> {
     }
 
     fn surroundings(&self, written: Node, node: Node, above: Surroundings<'e>) -> Surroundings<'e> {
-        let (session, registry) = (&self.evaluator.session, self.registry);
+        let session = &self.evaluator.session;
+        let registry = self.registry;
         let marks = session.trace(written).marks.with(session.trace(node).marks);
         let schema = registry
             .resource_at(node)
@@ -256,7 +259,8 @@ impl<'e> Copier<'e> {
     }
 
     fn members(&mut self, node: Node, here: Surroundings<'e>) -> Option<Vec<(Segment, Entry)>> {
-        let (evaluator, mut members) = (self.evaluator, Vec::new());
+        let evaluator = self.evaluator;
+        let mut members = Vec::new();
         let session = &evaluator.session;
         // The node of an alias is that of its target, so the label has to come from the arc.
         for arc in session
@@ -289,10 +293,8 @@ impl<'e> Copier<'e> {
                     .any(|attribute| attribute == EPHEMERAL_INPUT);
             let guard = session.trace(arc.node).guard_marks;
             let is_guarded = guard.sensitive || guard.ephemeral;
-            let (is_secret, is_setting) = (
-                here.is_secret || is_hidden || is_guarded,
-                here.is_setting || name == "$settings",
-            );
+            let is_secret = here.is_secret || is_hidden || is_guarded;
+            let is_setting = here.is_setting || name == "$settings";
             let entry = self.copy(
                 arc.node,
                 &name,
@@ -304,7 +306,9 @@ impl<'e> Copier<'e> {
                 },
             )?;
             // The name of a guarded field may have been computed from the secret.
-            members.extend((!is_guarded).then_some((segment, entry)));
+            if !is_guarded {
+                members.push((segment, entry));
+            }
         }
         Some(members)
     }

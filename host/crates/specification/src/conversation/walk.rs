@@ -59,7 +59,11 @@ impl Enclosing {
     fn enter(&self, cx: &mut Context, node: Node, resource: Option<ResourceId>) -> Self {
         let address = self.address_of(&cx.evaluator, node);
         let session = &mut cx.evaluator.session;
-        let from = nodes::field(session, node, "$from").filter(|_| node != session.root());
+        let from = if node == session.root() {
+            None
+        } else {
+            nodes::field(session, node, "$from")
+        };
         let group = from.zip(address.clone()).map(|(node, owner)| {
             session.want(node, Want::Final);
             cx.groups.add(FromField {
@@ -218,7 +222,8 @@ impl Walk {
     }
 
     fn revisit(&mut self, cx: &mut Context, mut visit: Visit) {
-        let (session, node) = (&cx.evaluator.session, visit.node);
+        let session = &cx.evaluator.session;
+        let node = visit.node;
         if session.current(node) != node || matches!(session.shape(node), Shape::Disjunction(_)) {
             self.withdraw(cx, &mut visit);
         }
@@ -229,7 +234,12 @@ impl Walk {
     /// now changed its nature kept all of it from being final.
     fn withdraw(&mut self, cx: &mut Context, visit: &mut Visit) {
         visit.entered = None;
-        for node in Vec::from_iter(self.unfinished.at_or_below(visit.node).chain([visit.node])) {
+        let withdrawn: Vec<_> = self
+            .unfinished
+            .at_or_below(visit.node)
+            .chain([visit.node])
+            .collect();
+        for node in withdrawn {
             self.unfinished.remove(node);
             cx.registry.withdraw(node);
         }
@@ -242,10 +252,8 @@ impl Walk {
         if nodes::is_final_error(session, node) {
             return cx.errors.extend(cx.evaluator.errors(node));
         }
-        let (shape, has_members) = (
-            session.shape(node),
-            session.unordered_arcs(node).next().is_some(),
-        );
+        let shape = session.shape(node);
+        let has_members = session.unordered_arcs(node).next().is_some();
         if !session.is_final(node) && !matches!(shape, Shape::Scalar(_)) {
             if has_members && session.is_resolved(node) {
                 self.visit_composite(cx, &mut visit);
@@ -285,7 +293,8 @@ impl Walk {
     }
 
     fn visit_composite(&mut self, cx: &mut Context, visit: &mut Visit) {
-        let (session, node) = (&mut cx.evaluator.session, visit.node);
+        let session = &mut cx.evaluator.session;
+        let node = visit.node;
         // A short name for the types of an instance: `_R: $aws.#Resource`.
         if session.is_template(node) {
             return self.definitions.add_skipped(node);
@@ -333,7 +342,8 @@ impl Walk {
     }
 
     fn visit_plain(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
-        let (inner, node) = (enclosing.enter(cx, visit.node, None), visit.node);
+        let inner = enclosing.enter(cx, visit.node, None);
+        let node = visit.node;
         let session = &cx.evaluator.session;
         let reserved = if inner.address.is_none() {
             "$settings"
@@ -341,35 +351,35 @@ impl Walk {
             "$from"
         };
         let is_walked = |(segment, _): &(Segment, Node)| !matches!(segment, Segment::Field(name) if name == reserved);
-        let children =
-            if session.is_final(node) {
-                self.checks.add_meta_fields_of(session, node);
-                self.missing.add_fields_of(session, node);
-                self.definitions.add_fields_of(session, node);
-                cx.errors.extend(bundle_without_files(&cx.evaluator, node));
-                Vec::from_iter(cx.evaluator.children(node).filter(is_walked).map(
-                    |(segment, child)| {
-                        if let (Segment::Field(name), Some(_)) = (&segment, &inner.address) {
-                            self.checks.add_field(node, name, child);
-                        }
-                        child
-                    },
-                ))
-            } else {
-                // This happens after every answer, so it does not sort all fields again.
-                let arcs = session
-                    .unordered_arcs(node)
-                    .filter(|arc| arc.presence == Presence::Member);
-                let new = arcs.filter(|arc| {
-                    visit
-                        .entered
-                        .as_ref()
-                        .is_none_or(|(queued, _)| !queued.contains(&arc.label))
-                });
-                let new =
-                    new.filter_map(|arc| Some((cx.evaluator.segment_of(arc.label)?, arc.node)));
-                new.filter(is_walked).map(|(_, child)| child).collect()
-            };
+        let children = if session.is_final(node) {
+            self.checks.add_meta_fields_of(session, node);
+            self.missing.add_fields_of(session, node);
+            self.definitions.add_fields_of(session, node);
+            cx.errors.extend(bundle_without_files(&cx.evaluator, node));
+            let mut children = Vec::new();
+            for (segment, child) in cx.evaluator.children(node).filter(is_walked) {
+                if let Segment::Field(name) = &segment
+                    && inner.address.is_some()
+                {
+                    self.checks.add_field(node, name, child);
+                }
+                children.push(child);
+            }
+            children
+        } else {
+            // This happens after every answer, so it does not sort all fields again.
+            let arcs = session
+                .unordered_arcs(node)
+                .filter(|arc| arc.presence == Presence::Member);
+            let new = arcs.filter(|arc| {
+                visit
+                    .entered
+                    .as_ref()
+                    .is_none_or(|(queued, _)| !queued.contains(&arc.label))
+            });
+            let new = new.filter_map(|arc| Some((cx.evaluator.segment_of(arc.label)?, arc.node)));
+            new.filter(is_walked).map(|(_, child)| child).collect()
+        };
         self.queue(cx, visit, children, inner);
     }
 
@@ -394,9 +404,10 @@ impl Walk {
             .extend(new.map(|child| (child, inner.clone())));
         if inner.differs_from(&before) {
             let below = self.unfinished.at_or_below(visit.node);
-            for child in
-                Vec::from_iter(below.filter(|node| session.parent(*node) == Some(visit.node)))
-            {
+            let unfinished_children: Vec<_> = below
+                .filter(|node| session.parent(*node) == Some(visit.node))
+                .collect();
+            for child in unfinished_children {
                 if let Some(earlier) = self.unfinished.remove(child) {
                     self.revisit(
                         cx,
@@ -426,7 +437,8 @@ impl Walk {
 
     /// Registers a Terraform module, which is a group for its `$from` and its hidden fields.
     fn visit_mount(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
-        let (inner, node) = (enclosing.enter(cx, visit.node, None), visit.node);
+        let inner = enclosing.enter(cx, visit.node, None);
+        let node = visit.node;
         if let Some(address) = inner.address.clone()
             && cx.evaluator.session.is_final(node)
         {

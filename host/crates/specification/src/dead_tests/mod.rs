@@ -48,7 +48,7 @@ pub(crate) fn warnings(
     }
     let left_out = words_under_other_tags(sources, &written);
     let guards = misspelt_guards(&root.files);
-    let reported = Vec::from_iter(guards.iter().flat_map(|guard| &guard.labels));
+    let reported: Vec<_> = guards.iter().flat_map(|guard| &guard.labels).collect();
     found.retain(|dead| {
         let at = program.code.span(dead.selection);
         !left_out.contains(dead.name) && reported.iter().all(|label| label.span != at)

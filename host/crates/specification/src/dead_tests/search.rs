@@ -65,7 +65,8 @@ pub(super) fn dead_tests<'p>(
         search.run(program, own);
     }
     let name = |label| code.interner.name(label).0;
-    let (mut found, mut reported) = (Vec::new(), Set::default());
+    let mut found = Vec::new();
+    let mut reported = Set::default();
     for ((test, selection), refusal) in search.suspects {
         if let Some((place, label)) = refusal
             && search.places.spend(1)
@@ -315,9 +316,14 @@ impl Search<'_> {
     fn follow(&mut self, reference: ExprId, target: Place, site: Site) {
         let link = |at: Option<usize>| self.trails.get(at?);
         let trail = std::iter::successors(link(site.trail), |(_, before)| link(*before));
-        let (length, repeats) = trail.fold((0, 0), |(length, repeats), (earlier, _)| {
-            (length + 1, repeats + usize::from(*earlier == reference))
-        });
+        let mut length = 0;
+        let mut repeats = 0;
+        for (earlier, _) in trail {
+            length += 1;
+            if *earlier == reference {
+                repeats += 1;
+            }
+        }
         if !self.follows_references
             || !self.places.spend(length / 16)
             || repeats >= UNFOLDINGS && !self.has_new_data(site.place)

@@ -124,7 +124,7 @@ pub(super) struct Group {
 impl Shape {
     pub(super) fn group(how: Combination, parts: impl IntoIterator<Item = Self>) -> Self {
         let is_choice = how == Combination::Either;
-        let mut parts = Vec::from_iter(parts);
+        let mut parts: Vec<_> = parts.into_iter().collect();
         let count = parts.len();
         parts.retain(|part| !matches!(part, Self::Always(Absent)));
         if is_choice && parts.len() < count || !is_choice && parts.is_empty() {

@@ -73,17 +73,16 @@ impl Bundle {
         let hook = object
             .manifest
             .get(&["metadata", "annotations", hooks::ANNOTATION]);
-        match hook.map(|hook| {
-            (
-                hooks.decide(hook.value().as_str().unwrap_or_default()),
-                hook,
-            )
-        }) {
-            Some((Verdict::Refuse, hook)) => {
-                return self.refused_hooks.push((name(), span(file, hook.range())));
+        if let Some(hook) = hook {
+            let events = hook.value().as_str().unwrap_or_default();
+            match hooks.decide(events) {
+                Verdict::Refuse => {
+                    self.refused_hooks.push((name(), span(file, hook.range())));
+                    return;
+                }
+                Verdict::Skip => return,
+                Verdict::Apply => {}
             }
-            Some((Verdict::Skip, _)) => return,
-            Some((Verdict::Apply, _)) | None => {}
         }
         match self
             .kinds
@@ -164,16 +163,15 @@ fn manifest(object: &Object<'_>, hook: Option<Located<'_>>, file: FileId) -> Exp
             !as_field(annotation).is_some_and(|(name, _)| name.starts_with(hooks::ANNOTATION))
         });
     }
-    for holder in secrets::FIELDS
-        .iter()
-        .filter(|_| (object.api_version, object.kind) == ("v1", "Secret"))
-    {
-        for (_, entry) in declarations_at(&mut manifest, &[holder])
-            .into_iter()
-            .flatten()
-            .filter_map(as_field)
-        {
-            entry.attributes.push(sensitive_mark(entry.span));
+    if object.api_version == "v1" && object.kind == "Secret" {
+        for holder in &secrets::FIELDS {
+            for (_, entry) in declarations_at(&mut manifest, &[holder])
+                .into_iter()
+                .flatten()
+                .filter_map(as_field)
+            {
+                entry.attributes.push(sensitive_mark(entry.span));
+            }
         }
     }
     manifest

@@ -49,7 +49,9 @@ impl DecodedManifests {
         let mut positions = manifests
             .iter()
             .filter_map(|manifest| manifest.position(&rest));
-        positions.next().filter(|_| positions.next().is_none())
+        let first = positions.next()?;
+        let is_only = positions.next().is_none();
+        is_only.then_some(first)
     }
 
     /// Adds to an evaluation error the position of its value in the YAML or, if the YAML does not
@@ -187,14 +189,11 @@ impl Manifest {
             Segment::Index(index) => parent.elements().nth(usize::try_from(*index).ok()?),
             Segment::Hidden(..) => None,
         });
-        Some(span(
-            self.file,
-            if path.is_empty() {
-                root.get(&["kind"])?
-            } else {
-                value?
-            }
-            .range(),
-        ))
+        let located = if path.is_empty() {
+            root.get(&["kind"])?
+        } else {
+            value?
+        };
+        Some(span(self.file, located.range()))
     }
 }

@@ -48,14 +48,14 @@ pub(crate) fn differences<'f>(
         .filter_map(|embedded| if_blank(embedded, sources))
         .collect();
     warnings.extend(embedded.flat_map(|embedded| in_text(&embedded.text, embedded.file)));
-    warnings.extend(
-        files
-            .filter(|_| decodes_text)
-            .flat_map(|file| in_strings(file.span.file, sources)),
-    );
+    if decodes_text {
+        warnings.extend(files.flat_map(|file| in_strings(file.span.file, sources)));
+    }
     let omitted = warnings.len().saturating_sub(MOST);
     warnings.truncate(MOST);
-    if let Some(last) = warnings.last_mut().filter(|_| omitted > 0) {
+    if omitted > 0
+        && let Some(last) = warnings.last_mut()
+    {
         last.detail = format!("There are {omitted} more differences.");
     }
     warnings
@@ -76,11 +76,11 @@ fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> 
 }
 
 fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
-    // If CUE cannot decode it, the evaluation reports that.
-    let Some(Ok(ours)) = text
-        .contains("apiVersion")
-        .then(|| Document::cue_yaml(text))
-    else {
+    if !text.contains("apiVersion") {
+        return Vec::new();
+    }
+    // If CUE cannot decode the text, the evaluation reports that.
+    let Ok(ours) = Document::cue_yaml(text) else {
         return Vec::new();
     };
     let is_manifest = |document: &Document| {
@@ -95,10 +95,11 @@ fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
     };
     match documents::yaml(text) {
         Ok(theirs) => {
-            ours.iter()
-                .zip(&theirs)
-                .filter(|(ours, _)| is_manifest(ours))
-                .for_each(|(ours, theirs)| comparison.values(ours.root(), theirs.root()));
+            for (ours, theirs) in ours.iter().zip(&theirs) {
+                if is_manifest(ours) {
+                    comparison.values(ours.root(), theirs.root());
+                }
+            }
         }
         Err(error) => {
             let warning = Diagnostic::warning(

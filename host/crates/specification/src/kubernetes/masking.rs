@@ -99,7 +99,9 @@ fn find_secrets<'d>(part: Located<'d>, found: &mut Vec<Located<'d>>) {
             .iter()
             .any(|name| part.get(&[name]).is_some()),
     };
-    found.extend(is_secret.then_some(part));
+    if is_secret {
+        found.push(part);
+    }
     part.get(&["items"])
         .unwrap_or(part)
         .elements()
@@ -141,10 +143,9 @@ impl Mask<'_> {
             .filter(|(_, field)| !matches!(field.value(), Value::Null))
         {
             let Range { start, end } = field.label();
-            self.set(
-                start..end + usize::from(self.text.as_bytes().get(end) == Some(&b':')),
-                false,
-            );
+            let has_colon = self.text.as_bytes().get(end) == Some(&b':');
+            let end = if has_colon { end + 1 } else { end };
+            self.set(start..end, false);
         }
         let is_scalar =
             |field: &Located<'_>| !matches!(field.value(), Value::Struct(_) | Value::List(_));

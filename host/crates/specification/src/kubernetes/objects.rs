@@ -100,11 +100,10 @@ fn identify<'d>(
     let required = |path: &[&str]| {
         optional(path)?.ok_or_else(|| missing(manifest, &path.join(".")).at(start, ""))
     };
-    let (api_version, kind) = match inherited
-        .filter(|_| manifest.get(&["apiVersion"]).is_none() && manifest.get(&["kind"]).is_none())
-    {
-        Some(inherited) => inherited,
-        None => (required(&["apiVersion"])?, required(&["kind"])?),
+    let has_own_type = manifest.get(&["apiVersion"]).is_some() || manifest.get(&["kind"]).is_some();
+    let (api_version, kind) = match inherited {
+        Some(inherited) if !has_own_type => inherited,
+        _ => (required(&["apiVersion"])?, required(&["kind"])?),
     };
     let name = required(&["metadata", "name"])?;
     let key = optional(&["metadata", "namespace"])?.map_or_else(

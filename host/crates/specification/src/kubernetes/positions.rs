@@ -42,7 +42,9 @@ impl Positions<'_> {
     }
 
     fn sources(&self, node: Node, includes_own: bool) -> Vec<Span> {
-        let (mut found, mut seen, mut open) = (Vec::new(), Set::default(), vec![node]);
+        let mut found = Vec::new();
+        let mut seen = Set::default();
+        let mut open = vec![node];
         while let Some(next) = open.pop() {
             if includes_own || next != node {
                 found.extend(

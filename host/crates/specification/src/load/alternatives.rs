@@ -11,6 +11,9 @@ use pravo_diag::SourceMap;
 use super::tags::Request;
 use super::{Encoding, Tags};
 
+/// The type of [`Tags::values`].
+type TagValues = BTreeSet<(String, Option<String>)>;
+
 #[doc(hidden)]
 impl Tags {
     /// The sets of tags that differ from this one in one tag: an `@if` name is added or removed, or
@@ -20,7 +23,9 @@ impl Tags {
         let files = sources
             .iter()
             .filter(|(_, source)| Encoding::of(source.path()) == Some(Encoding::Cue));
-        let tokens = Vec::from_iter(files.flat_map(|(_, source)| tokens(source.text())));
+        let tokens: Vec<_> = files
+            .flat_map(|(_, source)| tokens(source.text()))
+            .collect();
         let declarations = tokens.split(|token| {
             matches!(
                 token.kind,
@@ -35,19 +40,14 @@ impl Tags {
                 .filter(|token| token.kind == TokenKind::Attribute)
             {
                 let body = |start: &str| attribute.text.strip_prefix(start)?.strip_suffix(')');
-                let names = body("@if(").into_iter().flat_map(|condition| {
-                    condition.split(|c: char| !c.is_alphanumeric() && c != '_')
-                });
-                for tag in names
-                    .filter(|name| !name.is_empty())
-                    .map(|name| (name.to_owned(), None))
-                {
-                    found.insert(&self.values ^ &BTreeSet::from([tag]));
+                if let Some(condition) = body("@if(") {
+                    found.extend(self.with_one_name_toggled(condition));
                 }
+
                 let Some(request) = body("@tag(").map(Request::parse) else {
                     continue;
                 };
-                let mut values = BTreeSet::from_iter(request.listed_values());
+                let mut values: BTreeSet<_> = request.listed_values().into_iter().collect();
                 values.extend(
                     declaration
                         .iter()
@@ -55,23 +55,33 @@ impl Tags {
                         .flatten()
                         .cloned(),
                 );
-                let others = self
-                    .values
-                    .iter()
-                    .filter(|(name, _)| request.names().all(|own| own != *name))
-                    .cloned();
-                found.extend(values.into_iter().map(|value| {
-                    others
-                        .clone()
-                        .chain([(request.name.clone(), Some(value))])
-                        .collect()
-                }));
+                for value in values {
+                    found.insert(self.with_value(&request, value));
+                }
             }
         }
         found
             .into_iter()
             .filter(|values| *values != self.values)
             .map(|values| Self { values })
+            .collect()
+    }
+
+    /// For each name in the `condition` of an `@if`, these tags with that name added or removed.
+    fn with_one_name_toggled(&self, condition: &str) -> impl Iterator<Item = TagValues> {
+        condition
+            .split(|c: char| !c.is_alphanumeric() && c != '_')
+            .filter(|name| !name.is_empty())
+            .map(|name| &self.values ^ &BTreeSet::from([(name.to_owned(), None)]))
+    }
+
+    /// These tags, with `value` in place of whatever sets the field of `request`.
+    fn with_value(&self, request: &Request, value: String) -> TagValues {
+        self.values
+            .iter()
+            .filter(|(name, _)| request.names().all(|own| own != *name))
+            .cloned()
+            .chain([(request.name.clone(), Some(value))])
             .collect()
     }
 }

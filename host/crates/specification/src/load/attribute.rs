@@ -16,9 +16,12 @@ pub(super) fn arguments(body: &str) -> impl Iterator<Item = (String, String)> {
 
 /// A pattern that matches a separator unless it is quoted.
 fn outside_quotes(separator: char) -> impl FnMut(char) -> bool {
-    let (mut quoted, mut escaped) = (false, false);
+    let mut quoted = false;
+    let mut escaped = false;
     move |c| {
-        quoted ^= c == '"' && !escaped;
+        if c == '"' && !escaped {
+            quoted = !quoted;
+        }
         escaped = c == '\\' && !escaped;
         c == separator && !quoted
     }

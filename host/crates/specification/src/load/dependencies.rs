@@ -45,13 +45,22 @@ pub(super) struct Supplier {
     pub(super) directory: PathBuf,
 }
 
+/// The files in the `cue.mod` directory of the main module.
+#[derive(Clone, Debug, Default)]
+pub(super) struct MainModuleFiles {
+    /// `module.cue`.
+    pub(super) main: ModuleFile,
+    /// `local-module.cue`, or an empty file if there is none.
+    pub(super) local: ModuleFile,
+}
+
 /// What a reader knows about the dependencies of the main module.
 #[derive(Clone, Debug)]
 pub(super) struct Graph {
     store: Option<Arc<dyn ModuleStore>>,
     /// `module.cue` and `local-module.cue`. Errors in their `deps` are reported only when those are
     /// needed.
-    pub(super) files: Result<[ModuleFile; 2], Diagnostic>,
+    pub(super) files: Result<MainModuleFiles, Diagnostic>,
     mounted: BTreeMap<Release, Arc<Mounted>>,
 }
 
@@ -75,8 +84,8 @@ impl Reader {
 
     /// Uses these dependencies instead of those in `module.cue`.
     pub fn set_dependencies(&mut self, dependencies: Dependencies) {
-        if let Ok([main, _]) = &mut self.graph.files {
-            main.dependencies = dependencies;
+        if let Ok(files) = &mut self.graph.files {
+            files.main.dependencies = dependencies;
         }
     }
 
@@ -84,8 +93,8 @@ impl Reader {
     #[must_use]
     pub fn without_replacements(mut self) -> Self {
         self.replacements.clear();
-        if let Ok([_, local]) = &mut self.graph.files {
-            *local = ModuleFile::default();
+        if let Ok(files) = &mut self.graph.files {
+            files.local = ModuleFile::default();
         }
         self
     }
@@ -95,13 +104,13 @@ impl Reader {
         self.graph
             .files
             .as_ref()
-            .map(|[main, _]| main)
+            .map(|files| &files.main)
             .map_err(|error| vec![error.clone()])
     }
 
     /// The dependencies in `module.cue` and `local-module.cue`.
     pub fn dependencies(&self) -> Read<Dependencies> {
-        let [main, local] = self
+        let MainModuleFiles { main, local } = self
             .graph
             .files
             .as_ref()
@@ -117,9 +126,9 @@ impl Reader {
             .values()
             .filter_map(|entry| Release::parse(entry.replacement.as_deref()?))
             .collect();
-        targets
-            .into_iter()
-            .for_each(|target| require(&mut dependencies, target));
+        for target in targets {
+            require(&mut dependencies, target);
+        }
         Ok(dependencies)
     }
 
@@ -145,11 +154,13 @@ impl Reader {
         for release in self.listed_releases()? {
             required.extend(self.mount(&release)?.file.requirements());
         }
-        let (mut all, main) = (Dependencies::new(), self.module_file()?.id().ok());
-        required
-            .into_iter()
-            .filter(|release| Some(release.id()) != main)
-            .for_each(|release| require(&mut all, release));
+        let mut all = Dependencies::new();
+        let main = self.module_file()?.id().ok();
+        for release in required {
+            if Some(release.id()) != main {
+                require(&mut all, release);
+            }
+        }
         all.extend(self.dependencies()?);
         Ok(all)
     }
@@ -214,11 +225,10 @@ impl Reader {
         directory: &Path,
         name: Option<&str>,
     ) -> Option<Read<Package>> {
-        let path = directory
-            .strip_prefix(&self.directory)
-            .ok()
-            .filter(|_| !directory.exists())?
-            .to_str()?;
+        if directory.exists() {
+            return None;
+        }
+        let path = directory.strip_prefix(&self.directory).ok()?.to_str()?;
         candidates(&self.dependencies().ok()?, ImportPath::new(path)).next()?;
         Some(self.import(
             &name.map_or_else(|| path.to_owned(), |name| format!("{path}:{name}")),
@@ -261,10 +271,8 @@ impl Reader {
         let (Ok(main_file), Ok(listed)) = (self.module_file(), self.dependencies()) else {
             return;
         };
-        let (main, own) = (
-            with_itself(listed, main_file),
-            with_itself(module_file.dependencies.clone(), module_file),
-        );
+        let main = with_itself(listed, main_file);
+        let own = with_itself(module_file.dependencies.clone(), module_file);
         let is_fetched = |path: &str| {
             main.keys()
                 .any(|id| id.path == path && matches!(release_of(&main, id), Ok(Some(_))))
@@ -282,10 +290,10 @@ impl Reader {
                 continue;
             };
             let import = ImportPath::new(&text);
-            let Some((id, _)) = candidates(&own, import)
-                .next()
-                .filter(|_| import.version.is_none())
-            else {
+            if import.version.is_some() {
+                continue;
+            }
+            let Some((id, _)) = candidates(&own, import).next() else {
                 continue;
             };
             if default_major(&main, &id.path) != Some(id.major) && is_fetched(&id.path) {
@@ -311,14 +319,11 @@ pub(super) fn candidates<'a>(
         } else {
             default_major(dependencies, path)
         }?;
-        Some((
-            ModuleId {
-                path: path.to_owned(),
-                major,
-            },
-            directory,
-        ))
-        .filter(|(id, _)| dependencies.contains_key(id))
+        let id = ModuleId {
+            path: path.to_owned(),
+            major,
+        };
+        dependencies.contains_key(&id).then_some((id, directory))
     })
 }
 

@@ -13,7 +13,8 @@ pub(super) fn below(
     name: &str,
     extensions: &[&str],
 ) -> Result<Vec<String>, String> {
-    let (mut names, mut open) = (Vec::new(), vec![PathBuf::from(name)]);
+    let mut names = Vec::new();
+    let mut open = vec![PathBuf::from(name)];
     while let Some(parent) = open.pop() {
         let unreadable = |error| format!("{}: {}", parent.display(), pravo_diag::reason(&error));
         for name in tree.names(&directory.join(&parent)).map_err(unreadable)? {
@@ -123,7 +124,10 @@ enum Token {
     /// `?`
     One,
     /// `[a-z]`, `[^a-z]`
-    Class(bool, Vec<(char, char)>),
+    Class {
+        negated: bool,
+        ranges: Vec<(char, char)>,
+    },
     /// A literal character.
     Sign(char),
 }
@@ -133,7 +137,7 @@ impl Token {
         match self {
             Self::Any => false,
             Self::One => true,
-            Self::Class(negated, ranges) => {
+            Self::Class { negated, ranges } => {
                 ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated
             }
             Self::Sign(sign) => *sign == c,
@@ -165,7 +169,7 @@ fn class(signs: &mut std::str::Chars<'_>) -> Option<Token> {
     let mut ranges = Vec::new();
     loop {
         let low = match signs.next()? {
-            ']' if !ranges.is_empty() => return Some(Token::Class(negated, ranges)),
+            ']' if !ranges.is_empty() => return Some(Token::Class { negated, ranges }),
             ']' | '-' => return None,
             '\\' => signs.next()?,
             c => c,
@@ -190,7 +194,9 @@ pub fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
         tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
     let name: Vec<char> = name.chars().collect();
     // `star` is where to resume after the last `*`, in the pattern and in the name.
-    let (mut at, mut from, mut star) = (0, 0, None);
+    let mut at = 0;
+    let mut from = 0;
+    let mut star = None;
     while let Some(c) = name.get(from) {
         match pattern.get(at) {
             Some(Token::Any) => {
@@ -203,7 +209,8 @@ pub fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
             }
             _ => match star {
                 Some((after, tried)) => {
-                    (at, from) = (after, tried + 1);
+                    at = after;
+                    from = tried + 1;
                     star = Some((after, tried + 1));
                 }
                 None => return Ok(false),

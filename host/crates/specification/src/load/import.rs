@@ -110,11 +110,10 @@ impl Reader {
             return Ok(found);
         }
         let imported_here = |errors: Vec<Diagnostic>| {
-            Vec::from_iter(
-                errors
-                    .into_iter()
-                    .map(|error| error.at(at, "imported here")),
-            )
+            errors
+                .into_iter()
+                .map(|error| error.at(at, "imported here"))
+                .collect::<Vec<_>>()
         };
         let listed = listed?;
         let mut suppliers = self.suppliers(&listed, import).map_err(imported_here)?;
@@ -166,19 +165,14 @@ impl Reader {
                 Origin::Replacement(Box::new(replacement.clone())),
             )
         });
-        let own =
-            Some((main, Origin::Main)).filter(|_| import.version.is_none() || is_meant(main, None));
+        let may_be_in_main = import.version.is_none() || is_meant(main, None);
+        let own = may_be_in_main.then_some((main, Origin::Main));
         let has_package = |module: &Module, directory: &Path| {
             // A directory that belongs to a nested module, or that only leads to other packages,
             // does not hide a dependency.
-            let is_nested = || {
-                directory
-                    .ancestors()
-                    .take_while(|above| *above != module.directory)
-                    .any(|above| above.join(MODULE_FILE).is_file())
-            };
             directory.is_dir()
-                && (candidates.is_empty() || self.has_cue_files(directory) && !is_nested())
+                && (candidates.is_empty()
+                    || self.has_cue_files(directory) && !is_in_nested_module(module, directory))
         };
         let found = replacements.chain(own).filter_map(|(module, origin)| {
             Some((module, origin, module.package_directory(import.path)?))
@@ -267,6 +261,14 @@ impl Reader {
         }
         Ok((name, files))
     }
+}
+
+/// Whether a directory below `module` belongs to another module that is nested in `module`.
+fn is_in_nested_module(module: &Module, directory: &Path) -> bool {
+    directory
+        .ancestors()
+        .take_while(|above| *above != module.directory)
+        .any(|above| above.join(MODULE_FILE).is_file())
 }
 
 fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<Diagnostic> {

@@ -62,7 +62,8 @@ impl Reader {
 /// Refuses a language version that is missing, malformed or too new, since it decides what the
 /// module's files mean.
 pub(super) fn check_language(file: &File) -> Read<LanguageVersion> {
-    let (current, language) = (LanguageVersion::CURRENT, text_at(file, &VERSION));
+    let current = LanguageVersion::CURRENT;
+    let language = text_at(file, &VERSION);
     let LanguageVersion { major, minor, .. } = LanguageVersion::NEWEST;
     let (problem, help) = match language
         .as_deref()

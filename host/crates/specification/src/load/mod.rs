@@ -482,7 +482,9 @@ impl Reader {
         let left_out = files
             .extract_if(.., |file| !self.injector.takes_part(file))
             .last();
-        if let (Some(file), true) = (left_out, files.is_empty()) {
+        if let Some(file) = left_out
+            && files.is_empty()
+        {
             self.inject(&mut files)?;
             let help = "use -t to set the tags that @if(…) requires";
             let attribute = file

@@ -5,6 +5,7 @@ use std::path::{Path, PathBuf};
 use pravo_cue::syntax::ast::{Expression, File};
 use pravo_diag::Diagnostic;
 
+use super::dependencies::MainModuleFiles;
 use super::language::check_language;
 use super::module_file::text_at;
 use super::{ImportPath, MODULE_FILE, ModuleFile, Read, Reader};
@@ -75,7 +76,12 @@ impl Reader {
         let local = local
             .as_ref()
             .map_or_else(|| Ok(ModuleFile::default()), ModuleFile::of);
-        self.graph.files = ModuleFile::of(&file).and_then(|main| Ok([main, local?]));
+        self.graph.files = ModuleFile::of(&file).and_then(|main| {
+            Ok(MainModuleFiles {
+                main,
+                local: local?,
+            })
+        });
         self.options.version = self.language_in(&module.directory)?;
         self.module = Some(module);
         Ok(())
@@ -97,7 +103,8 @@ impl Reader {
                 "the path is relative to the directory that contains cue.mod",
             )]);
         }
-        let ((module, file), name) = (self.read_module(home.join(path))?, ImportPath::new(name));
+        let (module, file) = self.read_module(home.join(path))?;
+        let name = ImportPath::new(name);
         let file = ModuleFile::of(&file).unwrap_or_default();
         self.replacements.push(Replacement {
             module: Module {
@@ -112,10 +119,8 @@ impl Reader {
 
     fn read_module(&mut self, directory: PathBuf) -> Read<(Module, File)> {
         let file = self.file(&directory.join(MODULE_FILE))?;
-        let (path, language) = (
-            text_at(&file, &["module"]).unwrap_or_default(),
-            text_at(&file, &["language", "version"]),
-        );
+        let path = text_at(&file, &["module"]).unwrap_or_default();
+        let language = text_at(&file, &["language", "version"]);
         self.languages
             .insert(directory.clone(), check_language(&file)?);
         Ok((

@@ -139,9 +139,10 @@ fn add(dependencies: &mut Dependencies, name: &str, dependency: Dependency) -> R
             id.path
         ));
     }
-    dependencies
-        .insert(id.clone(), dependency)
-        .map_or(Ok(()), |_| Err(format!("{id} is listed twice")))
+    if dependencies.insert(id.clone(), dependency).is_some() {
+        return Err(format!("{id} is listed twice"));
+    }
+    Ok(())
 }
 
 /// The major version that imports of a module path mean if they name none: the one that is marked
@@ -180,9 +181,10 @@ fn positions(declarations: &[Declaration]) -> Vec<(String, Span)> {
     let found = declarations
         .iter()
         .flat_map(|declaration| match declaration {
-            Declaration::Field(field) => {
-                Vec::from_iter(literals::name(&field.label).map(|name| (name, field.span)))
-            }
+            Declaration::Field(field) => match literals::name(&field.label) {
+                Some(name) => vec![(name, field.span)],
+                None => Vec::new(),
+            },
             Declaration::Embedding(embedding) => match &embedding.value {
                 Expression::Struct(inner) => positions(&inner.declarations),
                 _ => Vec::new(),

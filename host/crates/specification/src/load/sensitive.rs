@@ -31,22 +31,22 @@ pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
             );
         }
     });
-    let (source, mut labels) = (file.span.file, BTreeSet::new());
+    let source = file.span.file;
+    let mut labels = BTreeSet::new();
     file.visit_fields(&mut |field, _| {
         let nearest = marked
             .range(..=field.span.start)
             .next_back()
             .map(|(_, mark)| mark);
-        field.attributes.extend(
-            nearest
-                .filter(|mark| field.span.file == source && field.span.start < mark.span.end)
-                .cloned(),
-        );
-        labels.extend(
-            is_marked(&field.attributes)
-                .then(|| crate::literals::name(field.label.without_alias()))
-                .flatten(),
-        );
+        if let Some(mark) = nearest
+            && field.span.file == source
+            && field.span.start < mark.span.end
+        {
+            field.attributes.push(mark.clone());
+        }
+        if is_marked(&field.attributes) {
+            labels.extend(crate::literals::name(field.label.without_alias()));
+        }
     });
     labels
 }

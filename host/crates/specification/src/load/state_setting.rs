@@ -71,10 +71,14 @@ fn tokens_may_name_state(texts: &[String]) -> bool {
 
 /// Whether a file gets no fields from the user's other packages, embedded files or decoded data.
 fn is_self_contained(tokens: &[Token<'_>]) -> bool {
-    let (mut is_in_import, mut is_in_group) = (false, false);
+    let mut is_in_import = false;
+    let mut is_in_group = false;
     for token in tokens {
         match (token.kind, &*token.text) {
-            (TokenKind::Identifier, "import") => (is_in_import, is_in_group) = (true, false),
+            (TokenKind::Identifier, "import") => {
+                is_in_import = true;
+                is_in_group = false;
+            }
             (TokenKind::LeftParenthesis, _) => is_in_group = true,
             (TokenKind::RightParenthesis, _) => is_in_import = false,
             (TokenKind::Comma, _) if !is_in_group => is_in_import = false,
@@ -91,7 +95,9 @@ fn is_self_contained(tokens: &[Token<'_>]) -> bool {
 
 /// `None` if a string or an attribute is malformed, because it may have swallowed other tokens.
 pub(super) fn tokens(text: &str) -> Option<Vec<Token<'_>>> {
-    let (mut lexer, mut tokens, mut open) = (Lexer::new(text), Vec::new(), Vec::new());
+    let mut lexer = Lexer::new(text);
+    let mut tokens = Vec::new();
+    let mut open = Vec::new();
     loop {
         lexer.errors.clear();
         let mut token = lexer.token();

@@ -37,11 +37,10 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
             .collect();
         collector.declarations(&file.declarations);
     }
-    let (mut choices, mut conditions) = (BTreeSet::new(), BTreeSet::new());
-    let (mut open, mut seen) = (
-        vec![vec![Some("$settings".to_owned()), Some("state".to_owned())]],
-        HashSet::new(),
-    );
+    let mut choices = BTreeSet::new();
+    let mut conditions = BTreeSet::new();
+    let mut open = vec![vec![Some("$settings".to_owned()), Some("state".to_owned())]];
+    let mut seen = HashSet::new();
     while let Some(wanted) = open.pop() {
         for part in collector
             .parts
@@ -49,10 +48,11 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
         {
             // Anything that is unified with an enclosing struct may read any of that struct's
             // fields.
-            let enclosing = wanted
-                .get(..part.path.len())
-                .filter(|_| !part.reads.is_empty())
-                .map(<[_]>::to_vec);
+            let enclosing = if part.reads.is_empty() {
+                None
+            } else {
+                wanted.get(..part.path.len()).map(<[_]>::to_vec)
+            };
             open.extend(
                 part.reads
                     .into_iter()
@@ -68,7 +68,9 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
             }
         }
     }
-    choices.extend((!conditions.is_empty()).then_some(conditions));
+    if !conditions.is_empty() {
+        choices.insert(conditions);
+    }
     choices
 }
 
@@ -97,14 +99,13 @@ struct Collector<'a> {
 
 impl<'a> Collector<'a> {
     fn add(&mut self, reads: Vec<Path>, tag: Option<&'a Attribute>) {
-        let (reads, attributes) = (
-            [reads, self.guards.clone()].concat(),
-            self.conditions
-                .iter()
-                .copied()
-                .chain(tag)
-                .collect::<Vec<_>>(),
-        );
+        let reads = [reads, self.guards.clone()].concat();
+        let attributes = self
+            .conditions
+            .iter()
+            .copied()
+            .chain(tag)
+            .collect::<Vec<_>>();
         if !reads.is_empty() || !attributes.is_empty() {
             self.parts.push(Part {
                 path: self.path.clone(),
@@ -116,14 +117,17 @@ impl<'a> Collector<'a> {
 
     fn below(&mut self, label: Option<String>, collect: impl FnOnce(&mut Self)) {
         let depth = self.path.len();
-        self.path.extend((!self.is_in_operand).then_some(label));
+        if !self.is_in_operand {
+            self.path.push(label);
+        }
         collect(self);
         self.path.truncate(depth);
     }
 
     /// Runs `collect` under the condition of these expressions.
     fn guarded(&mut self, by: Vec<&'a Expression>, collect: impl FnOnce(&mut Self)) {
-        let (first, guards) = (self.parts.len(), self.guards.len());
+        let first = self.parts.len();
+        let guards = self.guards.len();
         self.operands(by);
         let reads: BTreeSet<Path> = self
             .parts
@@ -271,7 +275,9 @@ impl<'a> Collector<'a> {
         let Expression::Identifier(first) = expression else {
             return Some(expression);
         };
-        labels.extend((first.name != "self").then(|| Some(first.name.clone())));
+        if first.name != "self" {
+            labels.push(Some(first.name.clone()));
+        }
         let reads = (0..=self.path.len())
             .map(|depth| {
                 self.path

@@ -21,11 +21,9 @@ pub struct Survey {
 impl Reader {
     #[doc(hidden)]
     pub fn survey(&mut self) -> Read<Survey> {
-        let (mut survey, mut seen, mut open) = (
-            Survey::default(),
-            BTreeSet::new(),
-            self.imports_of_module()?,
-        );
+        let mut survey = Survey::default();
+        let mut seen = BTreeSet::new();
+        let mut open = self.imports_of_module()?;
         let own_major = self.module_file()?.id().ok().map(|id| id.major);
         while let Some((path, at)) = open.pop() {
             if is_built_in(&path) || path.starts_with("tool/") || !seen.insert(path.clone()) {
@@ -55,10 +53,12 @@ impl Reader {
     }
 
     fn imports_of_module(&mut self) -> Read<Vec<(String, Span)>> {
-        let (mut imports, mut directories) = (
-            Vec::new(),
-            Vec::from_iter(self.module.as_ref().map(|module| module.directory.clone())),
-        );
+        let mut imports = Vec::new();
+        let mut directories: Vec<_> = self
+            .module
+            .iter()
+            .map(|module| module.directory.clone())
+            .collect();
         while let Some(directory) = directories.pop() {
             let names = self
                 .tree

@@ -191,11 +191,9 @@ impl Injector {
                 "if" => !self.condition(attribute),
                 _ => false,
             });
-        self.left_out.extend(
-            excluding
-                .filter(|attribute| attribute.name() == "if")
-                .map(|_| file.clone()),
-        );
+        if excluding.is_some_and(|attribute| attribute.name() == "if") {
+            self.left_out.push(file.clone());
+        }
         excluding.is_none()
     }
 
@@ -289,23 +287,13 @@ impl Injector {
                 self.usage.has_secret |= is_sensitive;
                 match literal(&text, &request, is_sensitive, sources) {
                     Some(value) => unify(field, value),
-                    None => {
-                        // A pattern or a definition may mark the field.
-                        let shown = if is_sensitive || super::has_marks(sources) {
-                            SENSITIVE.to_owned()
-                        } else {
-                            format!("{text:?}")
-                        };
-                        let summary = format!(
-                            "the variable {} expects a value of type {}, not {shown}",
-                            request.name, request.kind
-                        );
-                        self.errors.push(
-                            Diagnostic::error("cue.tag", summary)
-                                .at(attribute.span, "the variable")
-                                .with_help("change -t or the type in @tag"),
-                        );
-                    }
+                    None => self.errors.push(invalid_value(
+                        &text,
+                        &request,
+                        is_sensitive,
+                        sources,
+                        &attribute,
+                    )),
                 }
             }
         }
@@ -322,15 +310,15 @@ impl Injector {
                 _ => continue,
             };
             self.usage.used.insert(name.clone());
-            self.usage.overriding.extend(
-                self.defaults
-                    .named(&request.name)
-                    .filter(|default| *default != text)
-                    .map(|_| name.clone()),
-            );
+            let default = self.defaults.named(&request.name);
+            if default.is_some_and(|default| default != text) {
+                self.usage.overriding.insert(name.clone());
+            }
             found.push(text.to_owned());
         }
-        if let Some(default) = self.defaults.get(request).filter(|_| found.is_empty()) {
+        if found.is_empty()
+            && let Some(default) = self.defaults.get(request)
+        {
             self.tags
                 .values
                 .insert((request.name.clone(), Some(default.clone())));
@@ -344,6 +332,29 @@ impl Injector {
     pub(super) fn take_errors(&mut self) -> Vec<Diagnostic> {
         std::mem::take(&mut self.errors)
     }
+}
+
+/// The error for a value that does not have the type that its `@tag` attribute names.
+fn invalid_value(
+    text: &str,
+    request: &Request,
+    is_sensitive: bool,
+    sources: &SourceMap,
+    attribute: &Attribute,
+) -> Diagnostic {
+    // A pattern or a definition may mark the field.
+    let shown = if is_sensitive || super::has_marks(sources) {
+        SENSITIVE.to_owned()
+    } else {
+        format!("{text:?}")
+    };
+    let summary = format!(
+        "the variable {} expects a value of type {}, not {shown}",
+        request.name, request.kind
+    );
+    Diagnostic::error("cue.tag", summary)
+        .at(attribute.span, "the variable")
+        .with_help("change -t or the type in @tag")
 }
 
 /// Describes the enclosing construct if `@tag` is not allowed in it.

@@ -29,11 +29,9 @@ pub fn import_file(
     block: &Block,
     objects: &[Import<'_>],
 ) -> String {
-    let (mut writer, level, type_name) = (
-        Writer::default(),
-        Level::Object(Fields::Block(block)),
-        label(type_name),
-    );
+    let mut writer = Writer::default();
+    let level = Level::Object(Fields::Block(block));
+    let type_name = label(type_name);
     writer.line(&format!("package {package}"));
     for object in objects {
         writer.line("");
@@ -71,7 +69,8 @@ pub fn configuration(
     missing: &[String],
     ignored: &[String],
 ) -> Option<String> {
-    let (mut open, mut close) = (String::new(), String::new());
+    let mut open = String::new();
+    let mut close = String::new();
     for segment in address.segments() {
         if open.ends_with([',', '[']) && !matches!(segment, Segment::Index(_)) {
             open.push('{');
@@ -87,7 +86,8 @@ pub fn configuration(
             }
         }
     }
-    let (mut writer, mut config) = (Writer::default(), config.clone());
+    let mut writer = Writer::default();
+    let mut config = config.clone();
     if Conventions::of(schema).unwraps_singletons {
         config = unwrap_singletons(
             Level::Object(Fields::Block(&schema.get(Kind::Resource, type_name)?.block)),

@@ -103,15 +103,17 @@ fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool
             || "_".to_owned(),
             |constraint| type_text(constraint.ty(), Some(constraint)),
         );
+        let mut mark = String::new();
         let marks = [
             (variable.sensitive, "@mark(sensitive)"),
             (variable.ephemeral, EPHEMERAL_INPUT),
         ];
-        let mark: String = marks
-            .into_iter()
-            .filter(|(applies, _)| *applies)
-            .map(|(_, mark)| format!(" {mark}"))
-            .collect();
+        for (applies, text) in marks {
+            if applies {
+                mark.push(' ');
+                mark.push_str(text);
+            }
+        }
         writer.line(&format!(
             "{}{}: {kind}{mark}",
             label(&variable.name),
@@ -143,13 +145,12 @@ fn type_text(kind: &Type, constraint: Option<&Constraint>) -> String {
         Type::Map(kind) => format!("{{[string]: {}}}", element(0, kind)),
         Type::Tuple(kinds) => format!(
             "[{}]",
-            Vec::from_iter(
-                kinds
-                    .iter()
-                    .enumerate()
-                    .map(|(index, kind)| element(index, kind))
-            )
-            .join(", ")
+            kinds
+                .iter()
+                .enumerate()
+                .map(|(index, kind)| element(index, kind))
+                .collect::<Vec<_>>()
+                .join(", ")
         ),
         Type::Object(attributes) => {
             let attribute = |(name, kind): (&pravo_terraform::hcl::value::Name, _)| {
@@ -169,7 +170,11 @@ fn type_text(kind: &Type, constraint: Option<&Constraint>) -> String {
             };
             format!(
                 "{{{}}}",
-                Vec::from_iter(attributes.iter().map(attribute)).join(", ")
+                attributes
+                    .iter()
+                    .map(attribute)
+                    .collect::<Vec<_>>()
+                    .join(", ")
             )
         }
     };

@@ -163,10 +163,9 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
     writer.line("@templates()");
     let all = schema.type_names(kind);
     let mut meant = selection.meant(&all);
-    meant.extend(
-        (kind == Kind::Resource && bundle::has_bundles(schema, selection))
-            .then_some(bundle::OBJECT),
-    );
+    if kind == Kind::Resource && bundle::has_bundles(schema, selection) {
+        meant.insert(bundle::OBJECT);
+    }
     let selected = all
         .into_iter()
         .filter(|name| selection.contains(name) || meant.contains(name));

@@ -96,9 +96,8 @@ fn short_name(line: &str) -> Option<&str> {
         .filter(|(_, holder)| HOLDERS.contains(holder))?;
     let (name, instance) = match instance.strip_prefix("let ") {
         Some(binding) => binding.split_once('=')?,
-        None => instance
-            .split_once(':')
-            .filter(|_| instance.starts_with(['_', '#']))?,
+        None if instance.starts_with(['_', '#']) => instance.split_once(':')?,
+        None => return None,
     };
     let is_plain = instance
         .trim()

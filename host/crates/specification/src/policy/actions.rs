@@ -38,28 +38,32 @@ pub(super) fn check(policy: &Package, imported: &[Package]) -> Vec<Diagnostic> {
     let words = roles::action_words(&files);
     let is_wrong =
         |word: &&Word| !word.text.is_empty() && !ACTIONS.iter().any(|one| word.matches(one));
-    let report = |word: &Word| {
-        let summary = format!("{:?} is not an action, so no change ever has it", word.text);
-        let (is_harmless, advice) = match meant(&word.text) {
-            Some(meant) if is_next_to(word, meant, &words, &files) => {
-                (true, "remove it; the".to_owned())
-            }
-            Some(meant) => (false, format!("did you mean {meant:?}? The")),
-            None if matches!(word.text.as_str(), "no-op" | "noop") => {
-                (true, "a policy sees only what changes; the".to_owned())
-            }
-            None => (false, "the".to_owned()),
-        };
-        let report = if is_harmless {
-            Diagnostic::warning(CODE, summary)
-        } else {
-            Diagnostic::error(CODE, summary)
-        };
-        report
-            .at(word.span, "")
-            .with_help(format!("{advice} actions are {}", ACTIONS.join(", ")))
+    words
+        .iter()
+        .filter(is_wrong)
+        .map(|word| unknown_action(word, &words, &files))
+        .collect()
+}
+
+/// The error or warning for a `word` that is not an action. `words` has all words of the policy.
+fn unknown_action(word: &Word, words: &[Word], files: &[File]) -> Diagnostic {
+    let summary = format!("{:?} is not an action, so no change ever has it", word.text);
+    let (is_harmless, advice) = match meant(&word.text) {
+        Some(meant) if is_next_to(word, meant, words, files) => (true, "remove it; the".to_owned()),
+        Some(meant) => (false, format!("did you mean {meant:?}? The")),
+        None if matches!(word.text.as_str(), "no-op" | "noop") => {
+            (true, "a policy sees only what changes; the".to_owned())
+        }
+        None => (false, "the".to_owned()),
     };
-    words.iter().filter(is_wrong).map(report).collect()
+    let report = if is_harmless {
+        Diagnostic::warning(CODE, summary)
+    } else {
+        Diagnostic::error(CODE, summary)
+    };
+    report
+        .at(word.span, "")
+        .with_help(format!("{advice} actions are {}", ACTIONS.join(", ")))
 }
 
 fn meant(word: &str) -> Option<&'static str> {

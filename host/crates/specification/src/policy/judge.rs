@@ -37,11 +37,9 @@ impl Judge<'_> {
     pub(super) fn run(mut self) -> Result<Findings, Vec<Diagnostic>> {
         self.evaluator.session.check_given_data(self.plan_file);
         evaluate_all(&mut self.evaluator)?;
-        let (mut found, mut seen, mut stack) = (
-            Findings::default(),
-            HashSet::new(),
-            vec![(self.evaluator.session.root(), false)],
-        );
+        let mut found = Findings::default();
+        let mut seen = HashSet::new();
+        let mut stack = vec![(self.evaluator.session.root(), false)];
         while let Some((node, is_in_helper)) = stack.pop() {
             let session = &self.evaluator.session;
             if !seen.insert(node) || self.label(node).starts_with(UNKNOWN) {
@@ -146,22 +144,25 @@ impl Judge<'_> {
             {
                 Vec::new()
             }
-            Some(_) => Vec::from_iter(failures(&self.evaluator, node).into_iter().map(
-                |mut error| {
+            Some(_) => {
+                let mut errors = failures(&self.evaluator, node);
+                for error in &mut errors {
                     if error.help.is_empty() {
                         "if the field may be missing, test for it first: if FIELD != _|_"
                             .clone_into(&mut error.help);
                     }
-                    error
-                },
-            )),
+                }
+                errors
+            }
             None if nodes::is_final_error(session, node)
                 || session.shape(node) == Shape::Bottom && !is_in_helper =>
             {
                 failures(&self.evaluator, node)
             }
             None if self.is_misspelt(node) => self.not_in_plan(node),
-            None if session.is_given(node) => Vec::from_iter(tags::unset(&self.evaluator, node)),
+            None if session.is_given(node) => {
+                tags::unset(&self.evaluator, node).into_iter().collect()
+            }
             None => Vec::new(),
         };
         if errors.is_empty()
@@ -217,16 +218,17 @@ impl Judge<'_> {
         if session.absent_field(node).is_none() && nodes::is_final_error(session, node) {
             return failures(&self.evaluator, node);
         }
-        let (path, name) = (session.path(node), self.label(node));
+        let path = session.path(node);
+        let name = self.label(node);
         let is_secret =
             nodes::ancestors(session, node).any(|above| session.trace(above).marks.sensitive);
-        let mut help = suggestion(
-            &name,
+        // The names of the fields in a sensitive value are secret too.
+        let siblings = if is_secret {
+            Vec::new()
+        } else {
             self.planned_siblings(node)
-                .iter()
-                .map(String::as_str)
-                .filter(|_| !is_secret),
-        );
+        };
+        let mut help = suggestion(&name, siblings.iter().map(String::as_str));
         if help.is_empty() {
             help = format!(
                 "if the rule should apply only where the plan has this field, write {}?: …",
@@ -310,7 +312,8 @@ fn name(path: String) -> String {
 
 /// Evaluates all regular and hidden fields, and answers every question with "unknown".
 fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
-    let (mut wanted, mut new) = (HashSet::new(), vec![evaluator.session.root()]);
+    let mut wanted = HashSet::new();
+    let mut new = vec![evaluator.session.root()];
     while !new.is_empty() {
         evaluator.evaluate(
             new.into_iter().rev().filter(|node| wanted.insert(*node)),

@@ -118,7 +118,8 @@ impl CuePolicy {
         plan: &PlanDocument,
         circumstances: &Circumstances<'_>,
     ) -> Result<Verdict, Vec<Diagnostic>> {
-        let (mut package, mut imported) = (self.package.clone(), self.imported.clone());
+        let mut package = self.package.clone();
+        let mut imported = self.imported.clone();
         let Findings {
             violations,
             undecided,
@@ -130,17 +131,16 @@ impl CuePolicy {
         if undecided.is_empty() {
             return Ok(verdict);
         }
-        let immediate = match imported
+        let deferred_fields: usize = imported
             .iter_mut()
             .chain([&mut package])
             .map(remove_deferred)
-            .sum()
-        {
-            0_usize => undecided.clone(),
-            _ => {
-                self.evaluate(package, imported, plan, circumstances)?
-                    .undecided
-            }
+            .sum();
+        let immediate = if deferred_fields == 0 {
+            undecided.clone()
+        } else {
+            self.evaluate(package, imported, plan, circumstances)?
+                .undecided
         };
         if !immediate.is_empty() {
             let help = "to check the rule during the apply instead, add @defer() to a field that contains it";

@@ -107,7 +107,7 @@ pub(super) fn action_words(files: &[File]) -> Vec<Word> {
             .any(|name| matches!(name, "plan" | "resources" | "action" | "#Plan" | "#Change"))
     };
     let rules = files.iter().map(Node::File).filter(mentions_plan);
-    let nodes = Vec::from_iter(rules.flat_map(Node::descendants));
+    let nodes: Vec<_> = rules.flat_map(Node::descendants).collect();
     while !roles.open.is_empty() {
         while let Some((expression, role)) = roles.open.pop() {
             roles.spread(expression, role);
@@ -252,7 +252,8 @@ impl<'a> Roles<'a> {
             Expression::Call(call) => match last_name(&call.function) {
                 Some("or" | "and" | "matchN") => role.several(),
                 Some("close" | "matchIf") => Some(role),
-                _ => role.member(None).filter(|_| searches_list(call)),
+                _ if searches_list(call) => role.member(None),
+                _ => None,
             },
             Expression::List(_) => role.member(None),
             Expression::Unary(unary) => match unary.operator {
@@ -280,7 +281,8 @@ impl<'a> Roles<'a> {
 
     /// The part of the plan that an expression yields.
     fn role(&self, expression: &'a Expression) -> Option<Role> {
-        self.role_within(expression, &mut { MOST_STEPS })
+        let mut steps_left = MOST_STEPS;
+        self.role_within(expression, &mut steps_left)
     }
 
     fn role_within(&self, expression: &'a Expression, steps: &mut usize) -> Option<Role> {
@@ -350,16 +352,11 @@ impl<'a> Roles<'a> {
                 .take_while(|scope| scope.fields().all(|field| label(field) != Some(name)))
                 .find_map(|scope| variable(scope, name, reference.span()))
         });
-        variable.map_or_else(
-            || {
-                Resolver::new(self.files)
-                    .targets(reference)
-                    .into_iter()
-                    .map(Target::Field)
-                    .collect()
-            },
-            |variable| vec![variable],
-        )
+        if let Some(variable) = variable {
+            return vec![variable];
+        }
+        let fields = Resolver::new(self.files).targets(reference);
+        fields.into_iter().map(Target::Field).collect()
     }
 }
 
@@ -399,7 +396,8 @@ fn has_alias(field: &Field, name: &str) -> bool {
 
 /// The fields and embedded values of a struct, including those in its comprehensions.
 fn members(node: Node<'_>) -> Vec<Node<'_>> {
-    let (mut found, mut open) = (Vec::new(), Vec::from_iter(node.declarations()));
+    let mut found = Vec::new();
+    let mut open: Vec<_> = node.declarations().iter().collect();
     while let Some(declaration) = open.pop() {
         match declaration {
             Declaration::Field(field) => found.push(Node::Field(field)),

@@ -495,17 +495,23 @@ impl Root {
         schemas: Schemas<'_>,
         expression: Option<&str>,
     ) -> Result<(CueConversation, RootSettings), Rejected> {
+        // The evaluation of the settings can be continued, unless an expression has to be compiled.
         let started = self
             .started
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
-            .take()
-            .filter(|_| expression.is_none());
+            .take();
         let Started {
             evaluator,
             sources,
             settings,
-        } = started.map_or_else(|| self.evaluate(schemas, expression), Ok)?;
+        } = match started {
+            Some(started) if expression.is_none() => started,
+            unusable => {
+                drop(unusable);
+                self.evaluate(schemas, expression)?
+            }
+        };
         let mut engine = settings.engine;
         engine.parallelism = self.parallelism.unwrap_or(engine.parallelism);
         let root = RootInfo {

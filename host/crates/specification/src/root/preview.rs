@@ -35,7 +35,8 @@ impl Root {
         &mut self,
         is_selected: impl Fn(&str) -> bool,
     ) -> BTreeMap<String, Span> {
-        let (given, mut assumed) = (self.reader.tags().clone(), BTreeMap::new());
+        let given = self.reader.tags().clone();
+        let mut assumed = BTreeMap::new();
         let is_given = |tag: &TagRequest| {
             tag.names()
                 .any(|name| given.values.iter().any(|(other, _)| *other == name))
@@ -127,7 +128,9 @@ fn remove_settings(file: &mut File) {
             .into_iter()
             .filter(|(name, _)| name == "roots")
             .flat_map(|(_, roots)| literals::members(roots));
-        let roots = Vec::from_iter(roots.map(|(name, _)| (name.clone(), local_state(&name, span))));
+        let roots: Vec<_> = roots
+            .map(|(name, _)| (name.clone(), local_state(&name, span)))
+            .collect();
         let gateway = literals::members(&field.value)
             .into_iter()
             .filter(|(name, _)| name == "gateway")

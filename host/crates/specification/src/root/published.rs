@@ -47,17 +47,8 @@ impl Published {
         name: &str,
         published: &Output,
     ) -> Result<(), Vec<Diagnostic>> {
-        // CUE has no attributes on elements: a list with a secret is sensitive as a whole.
-        let fields = |path: &Path| {
-            Path(
-                path.steps()
-                    .iter()
-                    .take_while(|step| matches!(step, PathStep::Attribute(_)))
-                    .cloned()
-                    .collect(),
-            )
-        };
-        let (mut hash, mut names) = (blake3::Hasher::new(), Vec::new());
+        let mut hash = blake3::Hasher::new();
+        let mut names = Vec::new();
         if published.value.is_unknown() {
             hash.update(
                 self.add_unknown(package, sources, &[ROOTS, name])?
@@ -78,17 +69,7 @@ impl Published {
                 );
                 continue;
             }
-            let own = Path::attribute(field.clone());
-            let marks = published.sensitive.iter().map(|path| {
-                if path.steps().is_empty() {
-                    own.clone()
-                } else {
-                    fields(path)
-                }
-            });
-            let marks: Vec<Path> = marks
-                .filter(|path| path.steps().starts_with(own.steps()))
-                .collect();
+            let marks = sensitive_paths_in(published, &Path::attribute(field.clone()));
             let mut text = format!("{}{ROOTS}: {}: ", package.clause(), quote(name));
             // Diagnostics quote sources, so the source map gets a redacted version of the text that
             // is parsed.
@@ -103,8 +84,9 @@ impl Published {
             hash.update(text.as_bytes());
             let parsed = parse_generated(&mut sources.clone(), name, text.clone());
             let file = sources.add(format!("published by {name}"), shown.unwrap_or(text));
-            self.secret_files
-                .extend((!marks.is_empty()).then_some(file));
+            if !marks.is_empty() {
+                self.secret_files.push(file);
+            }
             Arc::make_mut(&mut package.files).extend(parsed?.files.iter().cloned());
         }
         self.names.insert(name.to_owned(), names);
@@ -135,9 +117,9 @@ impl Published {
         write_value(&mut text, &Value::Unknown, &mut Path::root(), &[]);
         let generated = parse_generated(sources, "pravo.dev/roots", text.clone())?;
         let files = Arc::make_mut(&mut package.files);
-        files
-            .iter_mut()
-            .for_each(|file| set_aside(&mut file.declarations, path, self.unknown.len()));
+        for file in files.iter_mut() {
+            set_aside(&mut file.declarations, path, self.unknown.len());
+        }
         files.extend(generated.files.iter().cloned());
         self.unknown
             .push(path.iter().map(|name| (*name).to_owned()).collect());
@@ -147,9 +129,10 @@ impl Published {
     /// Rejects values that conflict with `$roots`, and fields of `$roots` that have neither a value
     /// nor a default.
     pub(super) fn check(&self, evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
-        let Some(roots) = nodes::field(&evaluator.session, evaluator.session.root(), ROOTS)
-            .filter(|_| !self.names.is_empty())
-        else {
+        if self.names.is_empty() {
+            return Ok(());
+        }
+        let Some(roots) = nodes::field(&evaluator.session, evaluator.session.root(), ROOTS) else {
             return Ok(());
         };
         evaluator.evaluate([roots], Want::Final)?;
@@ -221,6 +204,27 @@ impl Published {
             .iter()
             .fold(hidden, |hidden, label| hidden.at(label.span, ""))
     }
+}
+
+/// The paths to mark as sensitive in the published value at `own`, which is a top-level field.
+fn sensitive_paths_in(published: &Output, own: &Path) -> Vec<Path> {
+    let mut marks = Vec::new();
+    for path in &published.sensitive {
+        let mark = if path.steps().is_empty() {
+            own.clone()
+        } else {
+            // CUE has no attributes on elements: a list with a secret is sensitive as a whole.
+            let fields = path
+                .steps()
+                .iter()
+                .take_while(|step| matches!(step, PathStep::Attribute(_)));
+            Path(fields.cloned().collect())
+        };
+        if mark.steps().starts_with(own.steps()) {
+            marks.push(mark);
+        }
+    }
+    marks
 }
 
 /// Turns the declarations of the field at a path into hidden fields. Removing them could leave an

@@ -55,7 +55,8 @@ impl Root {
 
     /// The `local-exec` provisioners of the project and the called modules.
     pub fn commands(&self) -> Result<Vec<Code>, Diagnostic> {
-        let (mut commands, mut seen) = (Vec::new(), BTreeSet::new());
+        let mut commands = Vec::new();
+        let mut seen = BTreeSet::new();
         for tree in self.terraform_trees() {
             commands.extend(pins::all(tree, self.sources())?);
         }
@@ -241,8 +242,9 @@ impl Root {
         evaluator: &mut RootEvaluator,
     ) -> Result<(), Vec<Diagnostic>> {
         let field = nodes::field(&evaluator.session, evaluator.session.root(), PROJECT);
-        let Some(field) = field.filter(|_| self.ignores_project()) else {
-            return Ok(());
+        let field = match field {
+            Some(field) if self.ignores_project() => field,
+            _ => return Ok(()),
         };
         evaluator.evaluate([field], Want::Value)?;
         if HostKind::of(&evaluator.session, field).is_some() {
@@ -284,10 +286,8 @@ impl Root {
         let Some(terraform) = &*self.terraform else {
             return Vec::new();
         };
-        let (schemas, mut sources) = (
-            Arc::new(self.available_schemas(schemas)),
-            self.sources().clone(),
-        );
+        let schemas = Arc::new(self.available_schemas(schemas));
+        let mut sources = self.sources().clone();
         let mut paths = BTreeSet::new();
         trees
             .filter(|tree| paths.insert(&tree.path))

@@ -46,37 +46,15 @@ pub(crate) fn select(
     let Some((step, rest)) = path.split_first() else {
         return Ok(value.clone());
     };
-    let (inner, configured) = (
-        level.step(step),
-        configured
-            .get(&Path(vec![step.clone()]))
-            .unwrap_or(&Value::Null),
-    );
+    let inner = level.step(step);
+    let configured = configured
+        .get(&Path(vec![step.clone()]))
+        .unwrap_or(&Value::Null);
     match (value, step) {
         (Value::Unknown, _) => Ok(Value::Unknown),
         (_, PathStep::Attribute(name)) => select(inner, value.attribute(name), configured, rest),
         (Value::List(elements), PathStep::Index(_)) if level.is_set() => {
-            if !configured.is_wholly_known() {
-                return Ok(Value::Unknown);
-            }
-            let distances: Vec<Distance> = elements
-                .iter()
-                .map(|element| distance(inner, configured, element))
-                .collect();
-            let least = distances.iter().min();
-            let nearest = elements
-                .iter()
-                .zip(&distances)
-                .filter(|(_, distance)| Some(*distance) == least);
-            let mut found = nearest
-                .map(|(element, _)| select(inner, element, configured, rest))
-                .collect::<Result<Vec<_>, _>>()?;
-            found.dedup();
-            match found.len() {
-                0 | 1 => Ok(found.pop().unwrap_or_default()),
-                _ if value.is_wholly_known() => Err(Ambiguous),
-                _ => Ok(Value::Unknown),
-            }
+            select_in_set(inner, elements, configured, rest)
         }
         (Value::List(elements), PathStep::Index(index)) => select(
             inner,
@@ -85,6 +63,37 @@ pub(crate) fn select(
             rest,
         ),
         _ => Ok(Value::Null),
+    }
+}
+
+/// Finds the element of a set that is closest to the `configured` element, and selects the part at
+/// `rest` in that element. `inner` is the schema of the elements.
+fn select_in_set(
+    inner: Level<'_>,
+    elements: &[Value],
+    configured: &Value,
+    rest: &[PathStep],
+) -> Result<Value, Ambiguous> {
+    if !configured.is_wholly_known() {
+        return Ok(Value::Unknown);
+    }
+    let distances: Vec<Distance> = elements
+        .iter()
+        .map(|element| distance(inner, configured, element))
+        .collect();
+    let least = distances.iter().min();
+    let nearest = elements
+        .iter()
+        .zip(&distances)
+        .filter(|(_, distance)| Some(*distance) == least);
+    let mut found = nearest
+        .map(|(element, _)| select(inner, element, configured, rest))
+        .collect::<Result<Vec<_>, _>>()?;
+    found.dedup();
+    match found.len() {
+        0 | 1 => Ok(found.pop().unwrap_or_default()),
+        _ if elements.iter().all(Value::is_wholly_known) => Err(Ambiguous),
+        _ => Ok(Value::Unknown),
     }
 }
 

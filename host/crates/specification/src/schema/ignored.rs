@@ -23,13 +23,10 @@ impl Ignored {
         let segments = |name: &String| {
             let is_member = block.attributes.contains_key(name.as_str())
                 || block.blocks.contains_key(name.as_str());
-            name.parse::<Address>()
-                .ok()
-                .filter(|_| !is_member)
-                .map_or_else(
-                    || vec![Segment::Field(name.clone())],
-                    |path| path.segments(),
-                )
+            match name.parse::<Address>() {
+                Ok(path) if !is_member => path.segments(),
+                _ => vec![Segment::Field(name.clone())],
+            }
         };
         Self(match ignore {
             IgnoreChanges::None => Vec::new(),
@@ -66,11 +63,9 @@ impl Ignored {
         let Some((first, below)) = path.steps().split_first() else {
             return false;
         };
-        let (mut level, mut configured, mut object) = (
-            Level::Object(Fields::Block(block)).step(first),
-            configured,
-            object,
-        );
+        let mut level = Level::Object(Fields::Block(block)).step(first);
+        let mut configured = configured;
+        let mut object = object;
         for step in below {
             if is_unordered(level) {
                 break;
@@ -79,11 +74,9 @@ impl Ignored {
             let Some(inner) = configured.get(&step_path) else {
                 return false;
             };
-            (level, configured, object) = (
-                level.step(step),
-                inner,
-                object.get(&step_path).unwrap_or(&Value::Null),
-            );
+            level = level.step(step);
+            configured = inner;
+            object = object.get(&step_path).unwrap_or(&Value::Null);
         }
         let is_covered = self.covers(path.steps());
         match (configured, object) {

@@ -101,9 +101,9 @@ impl<'s> SchemaPath<'s> {
                 self.path.0.push(PathStep::Key(name.clone()))
             }
             (level, PathStep::Attribute(name)) => {
-                self.path
-                    .0
-                    .extend(matches!(level, Level::Singleton(..)).then_some(PathStep::Index(0)));
+                if matches!(level, Level::Singleton(..)) {
+                    self.path.0.push(PathStep::Index(0));
+                }
                 self.path.0.push(step.clone());
                 self.write_only |= level
                     .attribute(name)

@@ -53,7 +53,8 @@ impl Mismatch {
 
 /// The attributes and blocks of a body, or the first mismatch in each. Meta fields are skipped.
 pub(crate) fn config(block: &Block, fields: Vec<Field>) -> Result<Value, Vec<Mismatch>> {
-    let (mut entries, mut mismatches) = (Entries::new(), Vec::new());
+    let mut entries = Entries::new();
+    let mut mismatches = Vec::new();
     for (name, tree) in fields
         .into_iter()
         .filter(|(name, _)| !name.starts_with('$'))
@@ -116,7 +117,7 @@ fn typed(kind: &Type, tree: Tree) -> Typed {
                     tree.node,
                     format!(
                         "one of the attributes {}",
-                        Vec::from_iter(kinds.keys().cloned()).join(", ")
+                        kinds.keys().cloned().collect::<Vec<_>>().join(", ")
                     ),
                     name,
                 )),
@@ -146,7 +147,8 @@ fn attribute(schema: Option<&Attribute>, name: &str, tree: Tree) -> Typed {
 }
 
 fn nested_block(nested: &NestedBlock, tree: Tree) -> Typed {
-    let (block, node) = (&nested.block, tree.node);
+    let block = &nested.block;
+    let node = tree.node;
     let element = |tree| {
         object(tree, block.attributes.keys(), |name, tree| {
             member(block, name, tree)

@@ -15,10 +15,8 @@ pub(super) fn root_field(
     name: &str,
 ) -> Result<Option<Tree>, Vec<Diagnostic>> {
     let session = &mut evaluator.session;
-    let (root, label) = (
-        nodes::resolve_default(session, session.root()),
-        session.regular_label(name),
-    );
+    let root = nodes::resolve_default(session, session.root());
+    let label = session.regular_label(name);
     while evaluator.session.break_cycles_through(root, Some(label)) {
         evaluator.run()?;
     }
@@ -28,7 +26,9 @@ pub(super) fn root_field(
         .into_iter()
         .filter(|gap| gap.place == Place::Field(label));
     let failures = gaps.flat_map(|gap| session.failures(gap.asks));
-    let mut errors = Vec::from_iter(failures.filter_map(|id| Some(session.failure(id)?.error)));
+    let mut errors: Vec<_> = failures
+        .filter_map(|id| Some(session.failure(id)?.error))
+        .collect();
     errors.extend(set_too_late(evaluator, name));
 
     let mut tree = None;
@@ -74,10 +74,8 @@ fn set_too_late(evaluator: &mut RootEvaluator, name: &str) -> Option<Diagnostic>
 
 /// Whether the root has `$publish`, or may get it from code that has not been evaluated.
 pub(super) fn may_publish(session: &mut Session) -> bool {
-    let (root, label) = (
-        nodes::resolve_default(session, session.root()),
-        session.regular_label(PUBLISH),
-    );
+    let root = nodes::resolve_default(session, session.root());
+    let label = session.regular_label(PUBLISH);
     session.field(root, label).is_some()
         || !session.pending_declarations(root, label).is_empty()
         || session

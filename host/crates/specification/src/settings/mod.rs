@@ -43,10 +43,8 @@ pub(crate) const FIELDS: [&str; 10] = [
 pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Vec<Diagnostic>> {
     let root = evaluator.session.root();
     evaluator.evaluate([root], Want::Value)?;
-    let (written, forget) = (
-        root_field(evaluator, SETTINGS)?,
-        root_field(evaluator, FORGET)?,
-    );
+    let written = root_field(evaluator, SETTINGS)?;
+    let forget = root_field(evaluator, FORGET)?;
     if written.is_none() && nodes::is_final_error(&evaluator.session, root) {
         return Err(evaluator.errors(root));
     }

@@ -26,10 +26,8 @@ impl SettingsReader<'_> {
                 "login" => state.uses_backend_login = self.is_backend_login(&at, tree),
                 "postgres" => {
                     let fields = self.fields(&at, tree, &["url", "name", "schema"]);
-                    let (url, name) = (
-                        self.optional(&at, fields, "url"),
-                        self.required(&at, fields, "name"),
-                    );
+                    let url = self.optional(&at, fields, "url");
+                    let name = self.required(&at, fields, "name");
                     state.schema = self.optional(&at, fields, "schema");
                     stores.extend(name.map(|name| ("postgres", Location::Postgres { url, name })));
                 }
@@ -130,22 +128,12 @@ impl SettingsReader<'_> {
         let mut bucket = Bucket::default();
         bucket.name = self.required(path, fields, container)?;
         bucket.key = self.required(path, fields, "key")?;
-        [
-            bucket.endpoint,
-            bucket.region,
-            bucket.profile,
-            bucket.account,
-            bucket.server_side_encryption,
-            bucket.kms_key_id,
-        ] = [
-            "endpoint",
-            "region",
-            "profile",
-            "account",
-            "server_side_encryption",
-            "kms_key_id",
-        ]
-        .map(|field| self.optional(path, fields, field));
+        bucket.endpoint = self.optional(path, fields, "endpoint");
+        bucket.region = self.optional(path, fields, "region");
+        bucket.profile = self.optional(path, fields, "profile");
+        bucket.account = self.optional(path, fields, "account");
+        bucket.server_side_encryption = self.optional(path, fields, "server_side_encryption");
+        bucket.kms_key_id = self.optional(path, fields, "kms_key_id");
         Some(bucket)
     }
 

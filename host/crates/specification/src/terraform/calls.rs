@@ -85,7 +85,8 @@ pub(super) fn read(
             );
         }
     }
-    let (mut called, mut errors) = (Vec::new(), Vec::new());
+    let mut called = Vec::new();
+    let mut errors = Vec::new();
     for call in calls {
         match call.read(reader, warnings) {
             Ok(tree) => called.push(Called {
@@ -108,10 +109,8 @@ fn find(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, D
     let mut redirected = HashMap::new();
     for (path, declared) in uses(files, MODULES, "#Module") {
         for used in &declared.uses {
-            let (source, version) = (
-                literal(&declared, used, "$source")?,
-                literal(&declared, used, "$version")?,
-            );
+            let source = literal(&declared, used, "$source")?;
+            let version = literal(&declared, used, "$version")?;
             let index = add(
                 calls,
                 Selection {

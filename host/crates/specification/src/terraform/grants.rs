@@ -103,7 +103,8 @@ impl Grants {
 impl Project {
     /// What `$allow` can name: the packages, and the project's `provider` blocks with an alias.
     pub(crate) fn grantees(&self) -> BTreeMap<String, Slot> {
-        let (mut all, blocks) = (slots(&self.tree, true), self.tree.module.providers.keys());
+        let mut all = slots(&self.tree, true);
+        let blocks = self.tree.module.providers.keys();
         let packages = self.packages().into_iter();
         blocks
             .filter_map(|name| all.remove_entry(&name.to_string()))

@@ -147,7 +147,8 @@ fn files(
 
 /// HCL's limits rise and fall in proportion to CUE's.
 fn scaled(limits: &Limits) -> hcl::limits::Limits {
-    let (cue, hcl) = (Limits::default(), hcl::limits::Limits::default());
+    let cue = Limits::default();
+    let hcl = hcl::limits::Limits::default();
     let scale = |limit: usize, given: u128, default: u128| {
         usize::try_from(limit as u128 * given / default).unwrap_or(usize::MAX)
     };

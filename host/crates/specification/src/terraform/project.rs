@@ -173,12 +173,12 @@ fn command_allow(
 }
 
 fn written<'a>(root: &'a Package, path: &[&str]) -> impl Iterator<Item = &'a Expression> + use<'a> {
-    Vec::from_iter(
-        root.files
-            .iter()
-            .flat_map(|file| literals::lookup(&file.declarations, path)),
-    )
-    .into_iter()
+    let values: Vec<_> = root
+        .files
+        .iter()
+        .flat_map(|file| literals::lookup(&file.declarations, path))
+        .collect();
+    values.into_iter()
 }
 
 fn by_provider<T>(

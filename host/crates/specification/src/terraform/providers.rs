@@ -17,7 +17,8 @@ const PUBLIC_REGISTRIES: [&str; 2] = ["registry.terraform.io", "registry.opentof
 /// The configurations that `$providers` can set, by their names there. In a project, that includes
 /// every alias that it uses.
 pub(crate) fn slots(tree: &Tree, is_project: bool) -> BTreeMap<String, Slot> {
-    let (module, mut packages) = (&tree.module, tree.provider_slots());
+    let module = &tree.module;
+    let mut packages = tree.provider_slots();
     let of_resources = module.resources.values().map(|resource| &resource.provider);
     let used = module.providers.keys().chain(of_resources).chain(
         module
@@ -31,7 +32,9 @@ pub(crate) fn slots(tree: &Tree, is_project: bool) -> BTreeMap<String, Slot> {
             module.required_providers.get(&name.local)?.package.clone(),
         ))
     };
-    packages.extend(used.filter(|_| is_project).filter_map(package));
+    if is_project {
+        packages.extend(used.filter_map(package));
+    }
     packages
         .into_iter()
         .map(|(name, package)| {
@@ -107,6 +110,10 @@ fn choose_source(
     requirement: &mut ProviderRequirement,
     all: &[&RequiredProvider],
 ) -> Result<(), Diagnostic> {
+    if !requirement.sources.is_empty() {
+        return Ok(());
+    }
+
     let hosts = all.iter().map(|required| {
         (
             required
@@ -117,11 +124,7 @@ fn choose_source(
         )
     });
     let mut hosts = hosts.chain(requirement.imports.iter().map(|span| (None, *span)));
-    let Some((host, span)) = hosts
-        .clone()
-        .find_map(|(host, span)| Some((host?, span)))
-        .filter(|_| requirement.sources.is_empty())
-    else {
+    let Some((host, span)) = hosts.clone().find_map(|(host, span)| Some((host?, span))) else {
         return Ok(());
     };
     let name = requirement
@@ -146,7 +149,9 @@ fn choose_source(
 
 /// The packages that have a `provider` block anywhere in a tree.
 fn configured(tree: &Tree) -> BTreeSet<&str> {
-    let (mut packages, mut seen, mut open) = (BTreeSet::new(), BTreeSet::new(), vec![tree]);
+    let mut packages = BTreeSet::new();
+    let mut seen = BTreeSet::new();
+    let mut open = vec![tree];
     while let Some(Tree {
         module, children, ..
     }) = open.pop()
@@ -252,7 +257,7 @@ impl Project {
             .helpers
             .iter()
             .flat_map(|tree| tree.required_providers());
-        let of_helpers = BTreeSet::from_iter(of_helpers.map(|required| &required.package));
+        let of_helpers: BTreeSet<_> = of_helpers.map(|required| &required.package).collect();
         for package in of_helpers {
             if package != BUILTIN_PROVIDER && !own.contains(package) {
                 requirements.add_instance(package, &[], requirements.gateway);

@@ -104,7 +104,8 @@ impl<'a> Matcher<'a> {
     }
 
     fn check(&mut self, place: Place<'_>) -> Evaluated {
-        let (before, spans) = (self.mismatches.len(), self.spans(place.unified));
+        let before = self.mismatches.len();
+        let spans = self.spans(place.unified);
         self.applied
             .extend(spans.iter().map(|span| (span.file.0, span.start)));
         self.check_value(place)?;
@@ -121,15 +122,13 @@ impl<'a> Matcher<'a> {
                 .mismatches
                 .drain(before..)
                 .find_map(|mismatch| mismatch.span);
-            let (expected, actual) = (
-                SENSITIVE.to_owned(),
-                if place.actual.is_unknown() {
-                    UNKNOWN
-                } else {
-                    SENSITIVE
-                }
-                .to_owned(),
-            );
+            let expected = SENSITIVE.to_owned();
+            let actual = if place.actual.is_unknown() {
+                UNKNOWN
+            } else {
+                SENSITIVE
+            }
+            .to_owned();
             self.mismatches.push(Mismatch {
                 path: place.path.clone(),
                 expected,
@@ -259,10 +258,8 @@ impl<'a> Matcher<'a> {
             let help = "hidden fields are not compared; use resources for a hidden resource, and \
                         let for a helper"
                 .to_owned();
-            let (path, span) = (
-                place.path.then(PathStep::Attribute(name.into())),
-                self.spans(hidden).first().copied(),
-            );
+            let path = place.path.then(PathStep::Attribute(name.into()));
+            let span = self.spans(hidden).first().copied();
             self.mismatches.push(Mismatch {
                 path,
                 expected: "a hidden field".to_owned(),
@@ -313,10 +310,8 @@ impl<'a> Matcher<'a> {
                 _ => None,
             };
             let Some(help) = help else { continue };
-            let (path, span) = (
-                place.path.then(PathStep::Attribute(name.as_str().into())),
-                self.spans(arc.node).first().copied(),
-            );
+            let path = place.path.then(PathStep::Attribute(name.as_str().into()));
+            let span = self.spans(arc.node).first().copied();
             self.impossible.push(Mismatch {
                 path,
                 expected: "an optional field".to_owned(),
@@ -350,10 +345,8 @@ impl<'a> Matcher<'a> {
                     .flat_map(|field| self.spans(field))
                     .any(|span| spans.contains(&span))
             {
-                let (expected, actual) = (
-                    format!("a field that matches [{}]", self.source(label)),
-                    MISSING.to_owned(),
-                );
+                let expected = format!("a field that matches [{}]", self.source(label));
+                let actual = MISSING.to_owned();
                 let help = "a pattern that matches no field checks nothing".to_owned();
                 self.mismatches.push(Mismatch {
                     path: place.path.clone(),
@@ -387,8 +380,11 @@ impl<'a> Matcher<'a> {
             );
         }
         for (index, actual) in (0..).zip(elements) {
-            let [expected, unified] = [place.expected, Some(place.unified)]
-                .map(|list| self.evaluator.child(list?, &Segment::Index(index)));
+            let segment = Segment::Index(index);
+            let expected = place
+                .expected
+                .and_then(|list| self.evaluator.child(list, &segment));
+            let unified = self.evaluator.child(place.unified, &segment);
             match unified {
                 Some(unified) => self.check(Place {
                     path: &place.path.then(PathStep::Index(index)),
@@ -427,9 +423,10 @@ impl<'a> Matcher<'a> {
                     actual.as_list().unwrap_or_default(),
                 )?,
             }
-            if self.mismatches.drain(before..).count() == 0 {
+            if self.mismatches.len() == before {
                 return Ok(());
             }
+            self.mismatches.truncate(before);
         }
         self.differs(place, "");
         Ok(())
@@ -440,19 +437,14 @@ impl<'a> Matcher<'a> {
         // A mistake in the expectation itself, such as a reference to a field that does not exist.
         let is_mistake = session.shape(place.unified) == Shape::Bottom
             && !nodes::is_final_error(session, place.unified);
-        let mistake = session
-            .error(place.unified)
-            .filter(|_| is_mistake && !self.may_quote_secret(place));
-        let help = mistake.map_or_else(
-            || help.to_owned(),
-            |error| {
-                error
-                    .summary
-                    .rsplit_once(".expect.")
-                    .map_or(&*error.summary, |(_, rest)| rest)
-                    .replace("pravo_unified.", "")
-            },
-        );
+        let help = match session.error(place.unified) {
+            Some(error) if is_mistake && !self.may_quote_secret(place) => error
+                .summary
+                .rsplit_once(".expect.")
+                .map_or(&*error.summary, |(_, rest)| rest)
+                .replace("pravo_unified.", ""),
+            _ => help.to_owned(),
+        };
         self.mismatch(place, self.expected(place), &help);
     }
 
@@ -565,37 +557,31 @@ fn is_within(path: &Path, above: &Path) -> bool {
 
 fn show(value: &Value, path: &Path, sensitive: &[Path]) -> String {
     let below = |step, member| show(member, &path.then(step), sensitive);
-    let mut out = String::new();
-    match value {
-        Value::Unknown => out.push_str(UNKNOWN),
-        _ if sensitive.iter().any(|mark| is_within(path, mark)) => out.push_str(SENSITIVE),
+    let text = match value {
+        Value::Unknown => UNKNOWN.to_owned(),
+        _ if sensitive.iter().any(|mark| is_within(path, mark)) => SENSITIVE.to_owned(),
         Value::List(elements) => {
-            out = format!(
-                "[{}]",
-                Vec::from_iter(
-                    (0..)
-                        .zip(elements)
-                        .map(|(index, one)| below(PathStep::Index(index), one))
-                )
-                .join(", ")
-            )
+            let shown: Vec<_> = (0..)
+                .zip(elements)
+                .map(|(index, element)| below(PathStep::Index(index), element))
+                .collect();
+            format!("[{}]", shown.join(", "))
         }
         Value::Map(entries) => {
-            let entry = |(name, one): (&pravo_model::Name, _)| {
-                format!(
-                    "{}: {}",
-                    Path::attribute(name.clone()),
-                    below(PathStep::Attribute(name.clone()), one)
-                )
-            };
-            out = format!(
-                "{{{}}}",
-                Vec::from_iter(entries.iter().map(entry)).join(", ")
-            );
+            let mut shown = Vec::new();
+            for (name, entry) in entries.iter() {
+                let entry = below(PathStep::Attribute(name.clone()), entry);
+                shown.push(format!("{}: {}", Path::attribute(name.clone()), entry));
+            }
+            format!("{{{}}}", shown.join(", "))
         }
-        scalar => write_value(&mut out, scalar, &mut Path::root(), &[]),
-    }
-    shorten(out)
+        scalar => {
+            let mut text = String::new();
+            write_value(&mut text, scalar, &mut Path::root(), &[]);
+            text
+        }
+    };
+    shorten(text)
 }
 
 fn shorten(mut text: String) -> String {

@@ -204,12 +204,11 @@ impl TestFile {
             } = self.unify(test, earlier, result, &names)?;
             // A comprehension may have added fields, and their values may make another one add
             // more.
-            let added = Vec::from_iter(
-                evaluator
-                    .fields(unified)
-                    .map(|(name, _)| name)
-                    .filter(|name| !names.contains(name)),
-            );
+            let added: Vec<_> = evaluator
+                .fields(unified)
+                .map(|(name, _)| name)
+                .filter(|name| !names.contains(name))
+                .collect();
             if added.is_empty() {
                 return Matcher::new(&mut evaluator, &self.sources, result)
                     .compare(&found, expected, unified);
@@ -251,13 +250,12 @@ impl TestFile {
         evaluator.check()?;
         if evaluator.fields(unified).next().is_none() {
             // The message of a conflict could quote a sensitive value.
-            let cause = evaluator
-                .session
-                .error(unified)
-                .filter(|_| !nodes::is_final_error(&evaluator.session, unified));
-            let detail = cause
-                .map(|error| error.summary.replace(text::UNIFIED, "expect"))
-                .unwrap_or_default();
+            let detail = match evaluator.session.error(unified) {
+                Some(error) if !nodes::is_final_error(&evaluator.session, unified) => {
+                    error.summary.replace(text::UNIFIED, "expect")
+                }
+                _ => String::new(),
+            };
             return Err(vec![
                 Diagnostic::error(CODE, "expect has no fields, so it checks nothing")
                     .with_detail(detail),
@@ -293,7 +291,11 @@ impl TestFile {
 
 fn read(reader: &mut Reader, path: &FilePath) -> Result<(Package, Vec<Package>), Vec<Diagnostic>> {
     let mut package = reader.single(path)?;
-    let errors = Vec::from_iter(package.files.iter().flat_map(self_reference::errors));
+    let errors: Vec<_> = package
+        .files
+        .iter()
+        .flat_map(self_reference::errors)
+        .collect();
     if !errors.is_empty() {
         return Err(errors);
     }
@@ -370,7 +372,8 @@ fn test(
     name: String,
     node: Node,
 ) -> Result<WrittenTest, Vec<Diagnostic>> {
-    let (fields, span) = (data(evaluator, node, "steps")?, evaluator.span(node));
+    let fields = data(evaluator, node, "steps")?;
+    let span = evaluator.span(node);
     let mut steps = Vec::new();
     if let Some(list) = field(evaluator, Some(node), "steps")? {
         members(evaluator, list)?;

@@ -18,10 +18,12 @@ impl Mounts {
     pub(in crate::conversation) fn locate(&self, cx: &Context, path: &Address) -> Option<Span> {
         self.started.iter().find_map(|(id, mount)| {
             let registered = cx.registry.mount(*id);
-            mount
-                .as_ref()
-                .filter(|_| registered.called.is_none() || registered.address.contains(path))?
-                .locate(path)
+            let is_project = registered.called.is_none();
+            if is_project || registered.address.contains(path) {
+                mount.as_ref()?.locate(path)
+            } else {
+                None
+            }
         })
     }
 
@@ -45,7 +47,8 @@ impl Mounts {
         cx: &Context,
         graph: &mut BTreeMap<Address, BTreeSet<Address>>,
     ) {
-        let (registry, session) = (&cx.registry, &cx.evaluator.session);
+        let registry = &cx.registry;
+        let session = &cx.evaluator.session;
         let mut add = |from: &Address, to: BTreeSet<Address>| {
             graph.entry(from.clone()).or_default().extend(to)
         };
@@ -77,10 +80,9 @@ impl Mounts {
             .iter()
             .filter(|mount| mount.resources.is_none())
         {
-            mount
-                .dependents
-                .iter()
-                .for_each(|dependent| add(dependent, [mount.address.clone()].into()));
+            for dependent in &mount.dependents {
+                add(dependent, [mount.address.clone()].into());
+            }
         }
     }
 
@@ -90,11 +92,10 @@ impl Mounts {
         let session = &cx.evaluator.session;
         let line = |(_, input)| {
             let questions = awaited_questions(session, input);
-            let awaited = Vec::from_iter(
-                questions
-                    .into_iter()
-                    .map(|question| cx.evaluator.describe_question(question)),
-            );
+            let awaited: Vec<_> = questions
+                .into_iter()
+                .map(|question| cx.evaluator.describe_question(question))
+                .collect();
             format!("{} waits for {}", session.path(input), awaited.join(", "))
         };
         self.inputs.items().map(line).collect()
@@ -113,10 +114,10 @@ pub(in crate::conversation) fn advise(error: &mut Diagnostic, cx: &Context) {
 
 /// The name of the variable that an error is about, if that is written or read like an output.
 fn misplaced_input(error: &Diagnostic, cx: &Context) -> Option<String> {
-    let terraform = cx
-        .terraform
-        .as_ref()
-        .filter(|_| error.code.starts_with("cue."))?;
+    if !error.code.starts_with("cue.") {
+        return None;
+    }
+    let terraform = cx.terraform.as_ref()?;
     let segments = error.path.parse::<Address>().ok()?.segments();
     let (Segment::Field(name), above) = segments.split_last()? else {
         return None;

@@ -96,15 +96,14 @@ impl Mounts {
         for (id, input) in inputs {
             match inputs::read(cx, parts, &self.outputs, id, input) {
                 Ok(traced) => {
-                    let (name, span) = (
-                        cx.evaluator
-                            .session
-                            .label_name(cx.evaluator.session.label(input)),
-                        cx.evaluator.value_span(input),
-                    );
-                    self.activate(id)
-                        .into_iter()
-                        .for_each(|mount| mount.set_input(&name, traced.clone(), span));
+                    let name = cx
+                        .evaluator
+                        .session
+                        .label_name(cx.evaluator.session.label(input));
+                    let span = cx.evaluator.value_span(input);
+                    if let Some(mount) = self.activate(id) {
+                        mount.set_input(&name, traced.clone(), span);
+                    }
                 }
                 Err(reason) => set_aside(cx, &mut self.inputs, (id, input), reason),
             }
@@ -112,10 +111,11 @@ impl Mounts {
         let is_emitted = |(.., instance): &mut (_, _, InstanceId)| {
             cx.registry.instance(*instance).dependencies.is_some()
         };
-        for (id, slot, instance) in Vec::from_iter(self.providers.extract_if(.., is_emitted)) {
-            self.activate(id)
-                .into_iter()
-                .for_each(|mount| mount.set_provider(slot.clone(), instance));
+        let emitted: Vec<_> = self.providers.extract_if(.., is_emitted).collect();
+        for (id, slot, instance) in emitted {
+            if let Some(mount) = self.activate(id) {
+                mount.set_provider(slot.clone(), instance);
+            }
         }
     }
 
@@ -127,14 +127,13 @@ impl Mounts {
         parts: Parts<'_>,
         id: MountId,
     ) -> Vec<Node> {
-        match (Starter {
+        let starter = Starter {
             cx: &mut *cx,
             terraform,
             parts,
             id,
-        })
-        .start(&mut self.depends_on)
-        {
+        };
+        match starter.start(&mut self.depends_on) {
             Ok(started) => {
                 self.started.insert(id, started.mount);
                 self.active.insert(id);
@@ -176,10 +175,9 @@ impl Mounts {
         questions: &mut Questions,
         answered: &mut Vec<CueQuestionId>,
     ) -> bool {
-        cx.registry
-            .take_newly_awaited_mounts()
-            .into_iter()
-            .for_each(|id| _ = self.activate(id));
+        for id in cx.registry.take_newly_awaited_mounts() {
+            self.activate(id);
+        }
         let mut progressed = false;
         while !cx.is_batch_full()
             && let Some(id) = self.active.pop_first()
@@ -188,7 +186,9 @@ impl Mounts {
             progressed |= self.deliver(cx, questions, id, answered);
             progressed |= self.evaluate(cx, id);
             progressed |= self.deliver(cx, questions, id, answered);
-            self.active.extend(cx.is_batch_full().then_some(id));
+            if cx.is_batch_full() {
+                self.active.insert(id);
+            }
         }
         progressed
     }
@@ -197,7 +197,8 @@ impl Mounts {
         let Some(Some(mount)) = self.started.get_mut(&id) else {
             return false;
         };
-        let (events, errors) = (cx.events.len(), cx.errors.len());
+        let events = cx.events.len();
+        let errors = cx.errors.len();
         let progressed = mount.advance(&mut Turn {
             events: &mut cx.events,
             errors: &mut cx.errors,
@@ -236,10 +237,11 @@ impl Mounts {
         };
         let before = answered.len();
         for (question, name) in self.asked.remove(&id).unwrap_or_default() {
-            match mount.as_mut().map_or_else(
-                || Some(Trace::default().into()),
-                |mount| mount.output(&name).cloned(),
-            ) {
+            let output = match mount.as_mut() {
+                Some(mount) => mount.output(&name).cloned(),
+                None => Some(Trace::default().into()),
+            };
+            match output {
                 Some(output) => {
                     answer_with(cx, questions, question, &output);
                     self.outputs.insert((id, name), output.value);
@@ -250,10 +252,10 @@ impl Mounts {
         }
         let registered = cx.registry.mount_mut(id);
         if registered.resources.is_none() && !registered.dependents.is_empty() {
-            registered.resources = mount.as_mut().map_or_else(
-                || Some(Default::default()),
-                |mount| Some(mount.resources()?.resources.clone()),
-            );
+            registered.resources = match mount.as_mut() {
+                Some(mount) => mount.resources().map(|trace| trace.resources.clone()),
+                None => Some(Default::default()),
+            };
             return registered.resources.is_some() || answered.len() > before;
         }
         answered.len() > before

@@ -133,13 +133,9 @@ impl Starter<'_> {
             .map(|required| (default_slot(&required.package), default.clone()))
             .collect();
         let mount = self.registered();
-        let Some(project) = self
-            .terraform
-            .project
-            .as_ref()
-            .filter(|_| mount.called.is_none())
-        else {
-            return Ok(grants);
+        let project = match &self.terraform.project {
+            Some(project) if mount.called.is_none() => project,
+            _ => return Ok(grants),
         };
         let written = match self.value_of("$allow")? {
             Some(written) => written,

@@ -25,7 +25,7 @@ use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::meta::MetaReader;
 use crate::nodes::{self, Readiness};
 use crate::package::CALLED_MARK;
-use crate::terraform::{PROJECT, Terraform};
+use crate::terraform::{Called, PROJECT, Project, Terraform};
 use crate::tree::{Data, Tree, missing_fields};
 
 /// Registers the struct of a module or of the project.
@@ -37,7 +37,8 @@ pub(in crate::conversation) fn register(
 ) {
     let span = cx.evaluator.span(node).unwrap_or(NO_SPAN);
     let called = called(&cx.evaluator, node);
-    if called.len() != usize::from(address.as_str() != PROJECT) {
+    let expected_modules = if address.as_str() == PROJECT { 0 } else { 1 };
+    if called.len() != expected_modules {
         let help = format!(
             "unify it with one #Module; the .tf files of this directory can only be used as \
              {PROJECT}"
@@ -87,6 +88,13 @@ pub(super) struct Started {
     pub(super) providers: Vec<(Slot, InstanceId)>,
 }
 
+/// A variable of the project that is set by `-var`, a `.tfvars` file or the environment.
+struct ExternalVariable {
+    name: Name,
+    value: Traced,
+    span: Option<pravo_diag::Span>,
+}
+
 pub(super) struct Starter<'a> {
     pub(super) cx: &'a mut Context,
     pub(super) terraform: &'a Terraform,
@@ -120,13 +128,17 @@ impl Starter<'_> {
             return Ok(Started::default());
         };
         let variables = self.variables(&tree.module, &inputs)?;
-        let (grants, data_refresh, from) = (self.grants()?, self.data_refresh()?, self.from()?);
+        let grants = self.grants()?;
+        let data_refresh = self.data_refresh()?;
+        let from = self.from()?;
         let workspace = self.workspace()?;
         let is_in_cue = |target: &Address| {
-            called.is_none()
-                && lookup::find(&self.cx.evaluator, &target.segments())
-                    .1
-                    .is_empty()
+            if called.is_some() {
+                return false;
+            }
+            let segments = target.segments();
+            let (_, not_found) = lookup::find(&self.cx.evaluator, &segments);
+            not_found.is_empty()
         };
         let moved_to_cue = foreign_targets(&tree).filter(is_in_cue).collect();
         let after = depends_on.of_mount(self.cx, self.parts.walk, self.id)?;
@@ -147,7 +159,7 @@ impl Starter<'_> {
             inputs: inputs
                 .iter()
                 .map(|(name, _)| name.as_str().into())
-                .chain(variables.iter().map(|(name, ..)| name.clone()))
+                .chain(variables.iter().map(|variable| variable.name.clone()))
                 .collect(),
             providers: providers.iter().map(|(slot, _)| slot.clone()).collect(),
             depends_on: after.union(&edges.dependencies(
@@ -168,24 +180,20 @@ impl Starter<'_> {
             moved_to_cue,
             limits: self.terraform.limits,
         };
-        let mut mount = match self.terraform.console.clone().filter(|_| called.is_none()) {
-            Some(entry) => Mount::for_console(setup, entry),
-            None => Mount::new(setup),
+        let is_project = called.is_none();
+        let mut mount = match &self.terraform.console {
+            Some(entry) if is_project => Mount::for_console(setup, entry.clone()),
+            _ => Mount::new(setup),
         };
         if self.terraform.generates_blocks {
             mount.evaluate_undeclared_imports();
         }
-        if let Some(inventory) = self
-            .terraform
-            .inventory
-            .as_ref()
-            .filter(|_| called.is_none())
-        {
+        if is_project && let Some(inventory) = &self.terraform.inventory {
             mount.keep_inventory(inventory.clone());
         }
-        variables
-            .into_iter()
-            .for_each(|(name, value, span)| mount.set_input(&name, value, span));
+        for ExternalVariable { name, value, span } in variables {
+            mount.set_input(&name, value, span);
+        }
         Ok(Started {
             mount: Some(mount),
             inputs: inputs.into_iter().map(|(_, node)| node).collect(),
@@ -264,7 +272,8 @@ impl Starter<'_> {
 
     /// All fields but the meta fields are outputs.
     fn check_fields(&self, fields: &[(String, Node)]) -> Result<(), NotReady> {
-        let (evaluator, mut errors) = (&self.cx.evaluator, Vec::new());
+        let evaluator = &self.cx.evaluator;
+        let mut errors = Vec::new();
         for (name, node) in fields {
             if nodes::is_final_error(&evaluator.session, *node) {
                 errors.extend(evaluator.errors(*node));
@@ -292,68 +301,83 @@ impl Starter<'_> {
 
     /// Refuses values that were not taken into account when the root was loaded.
     fn check_literals(&self) -> Result<(), NotReady> {
-        let RegisteredMount { node, called, .. } = *self.registered();
-        let indirect = |node, what| self.error("specification.literal", node, what);
-        if let Some(called) = called.and_then(|index| self.terraform.called.get(index)) {
-            for (field, literal) in [
-                ("$source", &called.selection.source),
-                ("$version", &called.selection.version),
-            ] {
-                let value = self.value_of(field)?;
-                if value.as_ref().map(Tree::as_str) != literal.as_deref().map(Some) {
-                    let error = indirect(
-                        value.map_or(node, |value| value.node),
-                        "is set indirectly; it must be a literal next to #Module",
-                    );
-                    return Err(error
-                        .with_help(format!(
-                            "write {field} in the struct that unifies with #Module"
-                        ))
-                        .into());
-                }
-            }
+        let index = self.registered().called;
+        if let Some(called) = index.and_then(|index| self.terraform.called.get(index)) {
+            self.check_module_literals(called)
         } else if let Some(project) = &self.terraform.project {
-            let mut unseen = Vec::new();
-            for (field, literals) in [
-                ("$source", &project.sources),
-                ("$version", &project.versions),
-            ] {
-                let values = self
-                    .value_of(field)?
-                    .into_iter()
-                    .flat_map(Tree::into_fields);
-                unseen.extend(
-                    values
-                        .filter(|(name, _)| {
-                            literals.iter().all(|(other, _)| name != other.as_str())
-                        })
-                        .map(|(_, value)| value.node),
+            self.check_project_literals(project)
+        } else {
+            Ok(())
+        }
+    }
+
+    /// Refuses a `$source` or `$version` that differs from the literal that selected the module.
+    fn check_module_literals(&self, called: &Called) -> Result<(), NotReady> {
+        let node = self.registered().node;
+        for (field, literal) in [
+            ("$source", &called.selection.source),
+            ("$version", &called.selection.version),
+        ] {
+            let value = self.value_of(field)?;
+            if value.as_ref().map(Tree::as_str) != literal.as_deref().map(Some) {
+                let error = self.error(
+                    "specification.literal",
+                    value.map_or(node, |value| value.node),
+                    "is set indirectly; it must be a literal next to #Module",
                 );
+                return Err(error
+                    .with_help(format!(
+                        "write {field} in the struct that unifies with #Module"
+                    ))
+                    .into());
             }
-            if let Some(Tree {
-                data: Data::List(paths),
-                ..
-            }) = self.value_of("$read")?
-            {
-                unseen.extend(
-                    paths
-                        .iter()
-                        .filter(|path| {
-                            project
-                                .readable
-                                .iter()
-                                .all(|read| path.as_str() != Some(read))
-                        })
-                        .map(|path| path.node),
-                );
-            }
-            if let Some(node) = unseen.first() {
-                return Err(indirect(
+        }
+        Ok(())
+    }
+
+    /// Refuses the entries in the project's `$source`, `$version` and `$read` that were not found
+    /// as literals when the root was loaded.
+    fn check_project_literals(&self, project: &Project) -> Result<(), NotReady> {
+        let mut unseen = Vec::new();
+        for (field, literals) in [
+            ("$source", &project.sources),
+            ("$version", &project.versions),
+        ] {
+            let values = self
+                .value_of(field)?
+                .into_iter()
+                .flat_map(Tree::into_fields);
+            unseen.extend(
+                values
+                    .filter(|(name, _)| literals.iter().all(|(other, _)| name != other.as_str()))
+                    .map(|(_, value)| value.node),
+            );
+        }
+        if let Some(Tree {
+            data: Data::List(paths),
+            ..
+        }) = self.value_of("$read")?
+        {
+            unseen.extend(
+                paths
+                    .iter()
+                    .filter(|path| {
+                        project
+                            .readable
+                            .iter()
+                            .all(|read| path.as_str() != Some(read))
+                    })
+                    .map(|path| path.node),
+            );
+        }
+        if let Some(node) = unseen.first() {
+            return Err(self
+                .error(
+                    "specification.literal",
                     *node,
                     "is set indirectly; it must be a literal directly in $terraform",
                 )
                 .into());
-            }
         }
         Ok(())
     }
@@ -363,9 +387,9 @@ impl Starter<'_> {
         &self,
         module: &Module,
         inputs: &[(String, Node)],
-    ) -> Result<Vec<(Name, Traced, Option<pravo_diag::Span>)>, NotReady> {
-        let outside =
-            Some(&self.terraform.variables).filter(|_| self.registered().called.is_none());
+    ) -> Result<Vec<ExternalVariable>, NotReady> {
+        let is_project = self.registered().called.is_none();
+        let outside = is_project.then_some(&self.terraform.variables);
         let mut errors = Vec::new();
         for (name, node) in inputs {
             if !module.variables.contains_key(name.as_str()) {
@@ -414,7 +438,11 @@ impl Starter<'_> {
         let values = outside
             .into_iter()
             .flatten()
-            .map(|(name, (value, span))| (name.clone(), traced(value.clone()), *span));
+            .map(|(name, (value, span))| ExternalVariable {
+                name: name.clone(),
+                value: traced(value.clone()),
+                span: *span,
+            });
         if errors.is_empty() {
             Ok(values.collect())
         } else {

@@ -52,7 +52,8 @@ impl Places<'_> {
     }
 
     fn expand_code(&mut self, expr: ExprId, scope: Scope, place: Place) -> Shape {
-        let (code, scope) = (self.code, self.rebind(expr, scope, place));
+        let code = self.code;
+        let scope = self.rebind(expr, scope, place);
         let all =
             |of: Operands| (0..of.count).map(move |n| Shape::Code(code.operand(of, n), scope));
         let shape = match code.expr(expr) {
@@ -80,12 +81,17 @@ impl Places<'_> {
             return ANYTHING;
         };
         let scope = self.enter(outer, place);
-        let mut parts = Vec::from_iter((!literal.braces).then_some(Shape::Struct(id, scope)));
-        for declared in literal.declarations.iter().take_while(|_| literal.embeds) {
-            match declared {
-                Declared::Embedding(value) => parts.push(Shape::Code(*value, scope)),
-                Declared::Comprehension(id) => parts.push(self.yielded(*id, scope).or_absent()),
-                _ => {}
+        let mut parts = Vec::new();
+        if !literal.braces {
+            parts.push(Shape::Struct(id, scope));
+        }
+        if literal.embeds {
+            for declared in &literal.declarations {
+                match declared {
+                    Declared::Embedding(value) => parts.push(Shape::Code(*value, scope)),
+                    Declared::Comprehension(id) => parts.push(self.yielded(*id, scope).or_absent()),
+                    _ => {}
+                }
             }
         }
         self.expand(&Shape::group(Embedded, parts), place, false)

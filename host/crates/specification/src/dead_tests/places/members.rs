@@ -47,7 +47,9 @@ impl<'p> Places<'p> {
                     let fields = self.fields(*literal);
                     self.spend(fields.len());
                     labels.extend(fields.keys().copied());
-                    labels.extend(self.has_ellipsis(*literal).then_some(None));
+                    if self.has_ellipsis(*literal) {
+                        labels.insert(None);
+                    }
                 }
                 Shape::Group(_) | Shape::Always(Verdict::Absent) => {}
                 _ => labels.extend([None]),
@@ -152,11 +154,12 @@ impl<'p> Places<'p> {
             Key::Field(label) => (fields.get(&Some(label)), label.is_regular()),
             _ => (None, true),
         };
-        let general = fields.get(&None).filter(|_| is_regular);
-        let mut parts = Vec::from_iter(
-            self.has_ellipsis(literal)
-                .then_some(Shape::Always(Verdict::Top)),
-        );
+        let general = if is_regular { fields.get(&None) } else { None };
+
+        let mut parts = Vec::new();
+        if self.has_ellipsis(literal) {
+            parts.push(Shape::Always(Verdict::Top));
+        }
         for declared in named.into_iter().chain(general).flatten() {
             parts.push(match declared {
                 Declared::Field(field) => self.value(field.slot, scope, member),

@@ -17,8 +17,11 @@ use super::shapes::{Combination, Place, Scope, Shape, Verdict, Verdicts};
 /// How deep the code is followed, which bounds the stack.
 const DEPTH: usize = 96;
 
-/// The steps that any program may take, and those for each of its expressions.
-const STEPS: (usize, usize) = (1_000_000, 100);
+/// The steps that any program may take.
+const BASE_STEPS: usize = 1_000_000;
+
+/// The further steps that a program may take for each of its expressions.
+const STEPS_PER_EXPRESSION: usize = 100;
 
 const ANYTHING: Shape = Shape::Always(Verdict::May);
 
@@ -83,7 +86,7 @@ impl<'p> Places<'p> {
             fields: Map::default(),
             copying: Set::default(),
             depth: 0,
-            steps_left: STEPS.0 + STEPS.1 * program.code.expressions.len(),
+            steps_left: BASE_STEPS + STEPS_PER_EXPRESSION * program.code.expressions.len(),
         }
     }
 
@@ -95,12 +98,13 @@ impl<'p> Places<'p> {
 
     /// Takes a recursive step, unless a limit is reached.
     fn nested<T>(&mut self, step: impl FnOnce(&mut Self) -> T) -> Option<T> {
-        (self.spend(1) && self.depth < DEPTH).then(|| {
-            self.depth += 1;
-            let result = step(self);
-            self.depth -= 1;
-            result
-        })
+        if !self.spend(1) || self.depth >= DEPTH {
+            return None;
+        }
+        self.depth += 1;
+        let result = step(self);
+        self.depth -= 1;
+        Some(result)
     }
 
     pub(super) fn place(&mut self, origin: Origin) -> Place {

@@ -88,7 +88,8 @@ impl Embedder<'_> {
             .filter(|attribute| attribute.name() == "embed")
             .cloned()
             .collect();
-        let (mut bundle, errors_before) = (None, self.errors.len());
+        let mut bundle = None;
+        let errors_before = self.errors.len();
         for attribute in &attributes {
             let errors = match self.attribute(field, attribute, &mut bundle) {
                 Ok(()) => continue,
@@ -104,7 +105,10 @@ impl Embedder<'_> {
                 error.with_path(crate::literals::name(&field.label).unwrap_or_default())
             }));
         }
-        let Some((bundle, at)) = bundle.filter(|_| self.errors.len() == errors_before) else {
+        if self.errors.len() != errors_before {
+            return;
+        }
+        let Some((bundle, at)) = bundle else {
             return;
         };
         match bundle.finish(at) {
@@ -129,12 +133,9 @@ impl Embedder<'_> {
         }
         let request = Request::parse(attribute.body())?;
         if request.is_bundle() {
-            return Ok(self.add_to_bundle(
-                &request,
-                &mut bundle
-                    .get_or_insert_with(|| (Bundle::default(), attribute.span))
-                    .0,
-            )?);
+            let (bundle, _) = bundle.get_or_insert_with(|| (Bundle::default(), attribute.span));
+            self.add_to_bundle(&request, bundle)?;
+            return Ok(());
         }
         let kind = request.kind.as_deref();
         let value = if request.files == Files::One {
@@ -272,11 +273,14 @@ impl Embedder<'_> {
         let sources = &mut self.reader.sources;
         let mut unmasked = sources.clone();
         let values = data::expressions(shown, encoding, bytes, &mut unmasked).map_err(|errors| {
-            Vec::from_iter(errors.into_iter().map(|error| Diagnostic {
-                code: "cue.embed".to_owned(),
-                help: String::new(),
-                ..error
-            }))
+            errors
+                .into_iter()
+                .map(|error| Diagnostic {
+                    code: "cue.embed".to_owned(),
+                    help: String::new(),
+                    ..error
+                })
+                .collect::<Vec<_>>()
         });
         let Some((file, source)) = unmasked.iter().nth(sources.iter().count()) else {
             return values;

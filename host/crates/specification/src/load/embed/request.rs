@@ -33,7 +33,8 @@ impl Request {
                 .map(|(_, value)| value.clone())
         };
         let path = |name: &str| get(name).filter(|path| !path.is_empty());
-        let (kind, may_be_empty) = (get("type"), get("allowEmptyGlob").is_some());
+        let kind = get("type");
+        let may_be_empty = get("allowEmptyGlob").is_some();
         let is_bundle = kind.as_deref() == Some(BUNDLE_TYPE);
         let is_known = |key: &str| matches!(key, "file" | "glob" | "dir" | "type" | "hooks" | "");
         if let Some((key, _)) = arguments
@@ -44,11 +45,8 @@ impl Request {
                 "type=kubernetes takes file=, glob=, dir= and hooks=, but not {key}"
             ));
         }
-        let (path, files) = match (
-            path("file"),
-            path("glob"),
-            path("dir").filter(|_| is_bundle),
-        ) {
+        let directory = if is_bundle { path("dir") } else { None };
+        let (path, files) = match (path("file"), path("glob"), directory) {
             (Some(file), None, None) if !may_be_empty => (file, Files::One),
             (None, Some(glob), None) => (glob, Files::Glob),
             (None, None, Some(directory)) => {
@@ -81,9 +79,10 @@ impl Request {
                     .to_owned(),
             );
         }
-        let hooks = get("hooks")
-            .filter(|_| is_bundle)
-            .map_or(Ok(Hooks::default()), |hooks| Hooks::parse(&hooks))?;
+        let hooks = match get("hooks") {
+            Some(hooks) if is_bundle => Hooks::parse(&hooks)?,
+            _ => Hooks::default(),
+        };
         Ok(Self {
             path,
             files,

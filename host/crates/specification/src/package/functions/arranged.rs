@@ -67,7 +67,8 @@ fn by_numbers(
         elements.extend(more);
     }
     let mut result = shared::call(name, &arguments, host).ok()?;
-    let (mut open, mut budget) = (vec![&mut result], host.budget());
+    let mut open = vec![&mut result];
+    let mut budget = host.budget();
     while let Some(part) = open.pop() {
         match part {
             Value::Number(Number::Int(number)) => {
@@ -136,7 +137,8 @@ fn rewrapped(original: &Value, converted: Value, host: &mut dyn Host) -> Option<
                 .collect::<Option<_>>()?,
         ),
         (Value::Struct(originals), Value::Struct(mut fields)) => {
-            let originals = BTreeMap::from_iter(originals.iter().map(|(name, one)| (name, one)));
+            let originals: BTreeMap<_, _> =
+                originals.iter().map(|(name, one)| (name, one)).collect();
             for (name, field) in &mut fields {
                 let converted = std::mem::replace(field, Value::Null);
                 *field = rewrapped(originals.get(&*name)?, converted, host)?;

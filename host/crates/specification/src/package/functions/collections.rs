@@ -32,7 +32,8 @@ pub(super) fn merge(arguments: &[Value], host: &mut dyn Host) -> Outcome {
         Value::Partial { .. } if arguments.len() == 1 => return Ok(unknown(Kinds::STRUCT)),
         _ => arguments.to_vec(),
     };
-    let (mut merged, mut is_known) = (BTreeMap::new(), true);
+    let mut merged = BTreeMap::new();
+    let mut is_known = true;
     for index in 0..structs.len() {
         match argument(&structs, index, Kinds::STRUCT | Kinds::NULL, host)? {
             Value::Struct(fields) => merged.extend(fields),
@@ -111,12 +112,10 @@ fn by_name(
     element: fn((Arc<str>, Value)) -> Value,
 ) -> Outcome {
     Ok(match argument(arguments, 0, Kinds::STRUCT, host)? {
-        Value::Struct(fields) => Value::List(
-            BTreeMap::from_iter(fields)
-                .into_iter()
-                .map(element)
-                .collect(),
-        ),
+        Value::Struct(fields) => {
+            let sorted: BTreeMap<_, _> = fields.into_iter().collect();
+            Value::List(sorted.into_iter().map(element).collect())
+        }
         _ => unknown(Kinds::LIST),
     })
 }
