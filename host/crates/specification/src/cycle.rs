@@ -60,6 +60,7 @@ fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
             before.entry(n).or_default().push(node);
         }
     }
+
     let mut ends: Vec<&N> = open
         .iter()
         .filter(|(_, count)| **count == 0)
@@ -79,7 +80,7 @@ fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
     open.into_keys().collect()
 }
 
-/// The shortest path from a node back to itself.
+/// The shortest path from `start` back to itself that stays within `core`.
 fn around<'g, N: Ord>(
     start: &'g N,
     edges: &'g BTreeMap<N, BTreeSet<N>>,

@@ -103,6 +103,7 @@ impl RootEvaluator {
                 })
             })
             .collect();
+
         let mut packages = Packages(
             imported
                 .into_iter()
@@ -120,6 +121,7 @@ impl RootEvaluator {
         if program.diagnostics.iter().any(Diagnostic::is_error) {
             return Err(program.diagnostics);
         }
+
         let mut session = Session::new(Arc::new(program), *limits);
         // Any struct can be a group, whether or not its definition provides for that.
         session.exempt_field("$from");
@@ -170,6 +172,7 @@ impl RootEvaluator {
         self.session.check().map_err(|error| vec![error])
     }
 
+    /// The error for a value that code at `at` has changed after the value was used.
     pub(crate) fn changed_after_use(&self, node: Node, at: Span) -> Diagnostic {
         let path = self.session.path(node);
         let mut error = Diagnostic::error(
@@ -204,6 +207,7 @@ impl RootEvaluator {
         }
     }
 
+    /// The address of a node. The root has none, and nor has anything in a definition or a `let`.
     pub(crate) fn address(&self, node: Node) -> Option<Address> {
         let path: Vec<Node> = nodes::ancestors(&self.session, node).collect();
         let segments: Option<Vec<Segment>> = path
@@ -231,6 +235,7 @@ impl RootEvaluator {
         })
     }
 
+    /// The field or element of a node that a segment of an address selects.
     pub(crate) fn child(&self, node: Node, segment: &Segment) -> Option<Node> {
         match segment {
             Segment::Field(name) => nodes::field(&self.session, node, name),
@@ -274,7 +279,7 @@ impl RootEvaluator {
             .or_else(|| self.span(node))
     }
 
-    /// The position in the YAML or the patch, if a bundle has passed the value on.
+    /// The position of a value in the YAML or the patch, if a bundle has passed the value on.
     fn bundled(&self, node: Node) -> Option<Span> {
         self.bundle_positions()?
             .of(node)
@@ -298,6 +303,7 @@ impl RootEvaluator {
         .collect()
     }
 
+    /// The position of the first of a node's conjuncts that the user wrote.
     pub(crate) fn written_conjunct(&self, node: Node) -> Option<Span> {
         self.session
             .spans(node)
@@ -314,6 +320,7 @@ impl RootEvaluator {
         &self.generated
     }
 
+    /// Whether a span is outside the packages that pravo generates.
     pub(crate) fn is_written(&self, span: Span) -> bool {
         !self.generated.contains(&span.file)
     }
@@ -332,6 +339,7 @@ impl RootEvaluator {
                     .chain(self.number_out_of_range(node))
                     .collect(),
             });
+
         // A conflict between two of the user's values is clearer without the schema's.
         for error in errors.iter_mut().filter(|error| {
             error

@@ -79,6 +79,7 @@ impl Grant {
         })
     }
 
+    /// The complete `$allow`, with `default` for the gateway if this grant does not mention it.
     pub(crate) fn or(&self, default: Gateway) -> InstanceAllow {
         InstanceAllow {
             capabilities: self.capabilities.clone(),
@@ -150,9 +151,9 @@ fn pick<T>(
     has_several.then_some(first)
 }
 
-/// What one instance may ask for, given each of its `$allow` fields and whether that always
-/// applies. `gateway` in one of them holds for all. An instance that may be left to the default also
-/// yields an empty `$allow`.
+/// Lists what one instance may ask for, given its `$allow` fields. `gateway` in one of the fields
+/// holds for all of them. An instance that may be left to the `default` also yields an empty
+/// `$allow`.
 pub(crate) fn possible_allows(written: &[DeclaredGrant], default: Gateway) -> Vec<InstanceAllow> {
     let grants = || written.iter().map(|declared| &declared.grant);
     let is_decided = written

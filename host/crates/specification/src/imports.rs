@@ -106,6 +106,7 @@ pub(crate) fn policy_imports(
     imports.with_builtins(reader.sources_mut())
 }
 
+/// Parses CUE that pravo has generated as the package `path`, and adds it to `sources`.
 pub(crate) fn parse_generated(
     sources: &mut SourceMap,
     path: &str,

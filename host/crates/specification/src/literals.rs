@@ -168,6 +168,7 @@ pub fn allow_option(
         .capabilities)
 }
 
+/// Converts the literal of an `$allow` to JSON, and fails for anything that is not a literal.
 /// Recursion is bounded by the parser's bound on depth.
 fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
     use serde_json::Value;
@@ -199,6 +200,7 @@ fn json(expression: &Expression) -> Result<serde_json::Value, Diagnostic> {
                 let Some(name) = name(&field.label) else {
                     return Err(not_literal(expression, "$allow"));
                 };
+
                 let value = json(&field.value)?;
                 if fields.insert(name.clone(), value).is_some() {
                     let summary = format!("$allow lists {name} twice");

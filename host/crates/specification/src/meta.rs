@@ -26,8 +26,8 @@ pub(crate) struct Previous {
     pub(crate) is_relative: bool,
 }
 
-/// Resolves an address in the `$from` of `owner`. `./` stands for the struct that has the owner, and
-/// each `../` for one further out. Hidden fields in a relative address belong to `package`.
+/// Resolves an address in the `$from` of `owner`. `./` stands for the struct that has the owner,
+/// and each `../` for one further out. Hidden fields in a relative address belong to `package`.
 #[doc(hidden)]
 pub fn previous_address(
     owner: &Address,
@@ -92,7 +92,8 @@ impl MetaReader<'_> {
         }
     }
 
-    /// Returns the moves separately, because [`Meta::from`] has room for only one.
+    /// Reads the meta fields among the `fields` of a resource. The moves are returned separately,
+    /// because [`Meta::from`] has room for only one.
     pub(crate) fn body(
         &mut self,
         schema: &ResourceSchema,
@@ -171,6 +172,7 @@ impl MetaReader<'_> {
         );
     }
 
+    /// Returns whether a meta field is wholly known, and reports an error if it is not.
     fn check_known(&mut self, path: &Path, tree: &Tree) -> bool {
         let Some((below, node)) = tree.find(Tree::is_unknown) else {
             return true;
@@ -221,6 +223,7 @@ impl MetaReader<'_> {
         }
     }
 
+    /// Reads a `$from`, which is one address or a list of them.
     fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Previous> {
         match &tree.data {
             Data::String(_) => self.moved(path, tree).into_iter().collect(),
@@ -243,6 +246,8 @@ impl MetaReader<'_> {
         }
     }
 
+    /// Reads one address of a `$from`. Reports an error and returns `None` if it is malformed or is
+    /// the current address.
     fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Previous> {
         let text = self.string(path, tree)?;
         let span = self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN);
@@ -255,7 +260,8 @@ impl MetaReader<'_> {
                 }
                 Ok(from) => {
                     let is_relative = text.starts_with('.');
-                    // New uses of a definition have no record to move, like the new members of a group.
+                    // New uses of a definition have no record to move, like the new members of a
+                    // group.
                     return Some(Previous {
                         moved: Move {
                             from,
@@ -280,6 +286,7 @@ impl MetaReader<'_> {
         None
     }
 
+    /// Reads an `$import` that is a struct, and checks it against the identity schema in `block`.
     fn identity(&mut self, path: &Path, tree: &Tree, block: &Block) -> Option<Value> {
         let (path, node, problem) =
             match typing::config(block, tree.clone().into_fields()) {
@@ -298,6 +305,7 @@ impl MetaReader<'_> {
                     )
                 }
             };
+
         let names: Vec<&str> = block.attributes.keys().map(|name| name.as_str()).collect();
         self.error_with_help(
             &path,
@@ -311,6 +319,7 @@ impl MetaReader<'_> {
         None
     }
 
+    /// Reads the fields of a `$lifecycle` into `meta`.
     fn lifecycle(&mut self, path: &Path, fields: &[Field], block: &Block, meta: &mut Meta) {
         for (name, tree) in fields {
             let path = path.then(PathStep::Attribute(name.clone()));
@@ -347,6 +356,7 @@ impl MetaReader<'_> {
             .ok()
     }
 
+    /// Reads `ignore_changes`, and checks that each element is `"*"` or names something in `block`.
     fn ignore_changes(&mut self, path: &Path, tree: &Tree, block: &Block) -> IgnoreChanges {
         let Data::List(elements) = &tree.data else {
             return self.mistyped(path, tree, "a list of attribute names");
@@ -358,6 +368,7 @@ impl MetaReader<'_> {
                 .chain(block.blocks.keys())
                 .map(|name| name.as_str())
         };
+
         let mut names = Vec::new();
         for (index, element) in (0..).zip(elements) {
             let at = path.then(PathStep::Index(index));
@@ -385,6 +396,7 @@ impl MetaReader<'_> {
             }
             names.push(name);
         }
+
         names.sort();
         names.dedup();
         match names.as_slice() {

@@ -133,6 +133,7 @@ pub(crate) fn members(
         .map(|arc| arc.node)
 }
 
+/// The member of a struct or list with this label, looking through a default.
 pub(crate) fn member(session: &Session, node: Node, label: Label) -> Option<Node> {
     if label.kind() == LabelKind::Anonymous {
         return None;
@@ -160,6 +161,8 @@ pub(crate) fn passed_origins(session: &Session, node: Node) -> impl Iterator<Ite
 
 type DirectOrigins = fn(&Session, Node) -> Vec<Origin>;
 
+/// Collects the `direct` origins of a node. An origin that is a `let` or an operand is replaced
+/// with its own origins, which keep the position of the first reference.
 fn origins_by(session: &Session, node: Node, direct: DirectOrigins) -> Vec<Origin> {
     let mut found = Vec::new();
     let mut seen = Set::default();

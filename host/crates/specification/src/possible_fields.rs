@@ -54,6 +54,8 @@ fn may_yield(comprehension: &Comprehension, path: &[&str]) -> bool {
         || fallback.is_some_and(|fallback| may_declare(&fallback.body.declarations, path))
 }
 
+/// Whether a label may evaluate to `name`. Of an interpolation, only the fixed start and end are
+/// compared.
 fn may_name(label: &Label, name: &str) -> bool {
     match label.without_alias() {
         Label::Interpolation(label) => match literal::interpolation(label) {

@@ -43,6 +43,7 @@ enum Node<'a> {
 }
 
 impl Node<'_> {
+    /// The position of this node, if the node itself may set `prevent_destroy`.
     fn protection(self) -> Option<Span> {
         match self {
             Self::Declaration(Declaration::Field(field)) => {

@@ -131,6 +131,8 @@ impl Requirements {
         );
     }
 
+    /// Adds an instance or a constraint on one. Each of its `$allow` fields comes with whether it
+    /// always applies.
     fn add_conditional_instance(
         &mut self,
         package: &str,
@@ -265,7 +267,8 @@ pub(crate) fn uses<'a>(
     by_path
 }
 
-/// The packages below a prefix that a file imports, by their local name.
+/// The packages below a prefix that a file imports. Maps the local name of each to its import path
+/// and the position of that path.
 fn imports_below(file: &File, prefix: &str) -> BTreeMap<String, (String, Span)> {
     let mut imports = BTreeMap::new();
     for spec in file.imports() {
@@ -372,6 +375,7 @@ impl<'a> Scanner<'a, '_> {
         path.pop();
     }
 
+    /// Scans an expression that is part of the value at `path` for uses of the definition.
     /// Recursion is bounded: the parser bounds the depth of a tree, and chains of operators are
     /// walked in a loop.
     fn expression(&mut self, expression: &'a Expression, path: &mut Vec<String>) {
@@ -398,6 +402,8 @@ impl<'a> Scanner<'a, '_> {
                     path.pop();
                 }
             }
+
+            // This may be `PACKAGE.DEFINITION`, which is what the scan looks for.
             Expression::Selector(selector) => {
                 if let (Expression::Identifier(package), SelectorName::Identifier(name)) =
                     (&selector.operand, &selector.name)
@@ -434,6 +440,8 @@ fn label_text(label: &Label) -> String {
 }
 
 impl Declared<'_> {
+    /// Adds the `$version`, `$source` and `$allow` fields under this path to the requirements of
+    /// each package that is used there.
     fn collect(self, role: Role, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
         for Use {
             package,

@@ -88,6 +88,8 @@ impl Tree {
             Shape::Pending(_) | Shape::Waiting => Data::Unknown,
             _ => leaf(session, node).unwrap_or(Data::Invalid(Defect::Error)),
         };
+
+        // A value that is unknown because of incomplete code will not be known after the apply.
         let mut tree = Self { node, data };
         if tree.is_unknown() && !nodes::failures(session, node).is_empty() {
             tree.data = Data::Invalid(Defect::Incomplete(session.kinds(node)));
@@ -95,7 +97,8 @@ impl Tree {
         tree
     }
 
-    /// The exported value of a node. Members without a node of their own get that of their parent.
+    /// Builds a tree from the exported `value` of a node. Members without a node of their own get
+    /// the node of their parent.
     pub(crate) fn exported(session: &Session, node: Node, value: CueValue) -> Self {
         let data = match value {
             CueValue::Null => Data::Null,
@@ -172,7 +175,8 @@ impl Tree {
         matches!(self.data, Data::Unknown | Data::UnknownMembers)
     }
 
-    /// The marks of a struct leave out those of its guards, which the guarded fields carry.
+    /// The marks of this value. Those of a struct leave out the marks of its guards, which the
+    /// guarded fields carry.
     pub(crate) fn marks(&self, session: &Session) -> Marks {
         let trace = session.trace(self.node);
         if matches!(self.data, Data::Struct(_)) {
@@ -274,6 +278,8 @@ fn fields(session: &Session, node: Node, depth: u32) -> Vec<Field> {
     fields.chain(missing_fields(session, node)).collect()
 }
 
+/// The configured value of a member. Returns `None` if only the schema declares the member, or if
+/// it is nested too deeply.
 fn child(session: &Session, node: Node, depth: u32) -> Option<Tree> {
     (depth < MAXIMUM_DEPTH && !session.is_only_declared(node))
         .then(|| configured(session, node, depth + 1))
@@ -329,6 +335,7 @@ fn elements(session: &Session, list: Node) -> impl Iterator<Item = Node> {
     arcs.into_iter().map(|arc| arc.node)
 }
 
+/// The required fields of a struct that are not set.
 pub(crate) fn missing_fields(session: &Session, node: Node) -> impl Iterator<Item = Field> {
     let required = session
         .unordered_arcs(node)

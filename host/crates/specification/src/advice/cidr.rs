@@ -9,14 +9,15 @@ const FUNCTIONS: [&str; 4] = ["Host", "Netmask", "Subnet", "Subnets"];
 const HIDDEN: &str = "a field or variable named cidr hides the package; rename it, or import the \
                       package under another name: import ip \"pravo.dev/cidr\"";
 
-/// A missing import, a field that hides the package, or the variadic arguments of Terraform's
-/// `cidrsubnets`.
+/// Advice for a failed call to `pravo.dev/cidr`. Recognises a missing import, a field that hides
+/// the package, and the variadic arguments of Terraform's `cidrsubnets`.
 pub(super) fn call(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
     if outline.text(at) == "\"pravo.dev/cidr\"" {
         let calls = |function: &&str| outline.file(at).contains(&format!("cidr.{function}("));
         return (error.code != "cue.import" && FUNCTIONS.iter().any(calls))
             .then(|| HIDDEN.to_owned());
     }
+
     let (function, arguments) = outline.rest(at).strip_prefix("cidr.")?.split_once('(')?;
     let is_variadic = || {
         arguments.split(',').nth(1).is_some_and(|second| {
@@ -25,6 +26,7 @@ pub(super) fn call(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Optio
                 .starts_with(|first: char| first.is_ascii_digit())
         })
     };
+
     let help = match function {
         _ if !FUNCTIONS.contains(&function) => return None,
         _ if error.code == "cue.reference" => "add import \"pravo.dev/cidr\"",

@@ -10,6 +10,7 @@ pub(crate) fn is_about_credential(error: &Diagnostic) -> bool {
     if error.code != "cue.eval" {
         return false;
     }
+
     let names: Vec<_> = error
         .path
         .split(['.', '['])
@@ -18,6 +19,7 @@ pub(crate) fn is_about_credential(error: &Diagnostic) -> bool {
     let Some((name, above)) = names.split_last() else {
         return false;
     };
+
     // A grant only says where a credential comes from, and a bare `key` names a state in a bucket.
     let is_setting = above.iter().any(|name| name.starts_with('$')) && !above.contains(&"$allow");
     let is_credential = *name != "key" && may_be_secret(name, "")

@@ -47,6 +47,7 @@ pub(super) fn meta_argument(name: &str) -> Option<&'static str> {
     })
 }
 
+/// Advice for one of HCL's prefixes, such as the `var` in `var.name`.
 fn namespace(name: &str) -> Option<&'static str> {
     Some(match name {
         "var" => {

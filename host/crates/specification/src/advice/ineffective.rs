@@ -17,6 +17,7 @@ use crate::settings::{FIELDS, FORGET, SETTINGS};
 /// The most suspects of one kind that are examined, since each takes a search of the files.
 const MOST_SUSPECTS: usize = 20;
 
+/// All warnings about declarations without effect in the files of a root.
 pub(super) fn warnings(files: &[File]) -> Vec<Diagnostic> {
     let mut found = missing_dollars(files);
     found.extend(misplaced_state(files));
@@ -51,7 +52,8 @@ pub(super) fn own_fields(node: Node<'_>) -> impl Iterator<Item = &Field> {
     bodies.flat_map(Node::fields)
 }
 
-/// `settings: state: …` or `forget: […]`, unless the specification reads them as its own data.
+/// Warns about a top-level `settings: state: …` or `forget: […]` that lacks its `$`, unless the
+/// specification reads the field as its own data.
 fn missing_dollars(files: &[File]) -> Vec<Diagnostic> {
     let suspects = files
         .iter()
@@ -78,7 +80,8 @@ fn missing_dollars(files: &[File]) -> Vec<Diagnostic> {
         .collect()
 }
 
-/// `$state: s3: …`, `terraform: backend: s3: …` and the like, in a field that nothing reads.
+/// Warns about the first `$state: s3: …`, `terraform: backend: s3: …` or similar in a field that
+/// nothing reads.
 fn misplaced_state(files: &[File]) -> Option<Diagnostic> {
     let names_store = |field: &&Field| {
         matches!(
@@ -102,11 +105,13 @@ fn misplaced_state(files: &[File]) -> Option<Diagnostic> {
             });
             Some((name, nested.filter_map(Node::field).find(names_store)?))
         });
+
     let is_unread =
         |name| !nodes(files).any(|node| node.expression().and_then(identifier) == Some(name));
     let (_, field) = suspects
         .take(MOST_SUSPECTS)
         .find(|(name, _)| is_unread(*name))?;
+
     let warning = Diagnostic::warning(CODE, "this field does not select the state");
     Some(
         warning
@@ -130,7 +135,8 @@ fn is_read(files: &[File], name: &str, member: Option<&str>) -> bool {
         .any(|node| node.expression().and_then(identifier) == Some(name))
 }
 
-/// `for name in names {name: …}`, unless the loop computes the labels inside that field.
+/// Warns about `for name in names {name: …}`, where every iteration declares the same field. The
+/// warning is left out if the loop computes the labels inside that field.
 fn fixed_label(comprehension: &Comprehension) -> Option<Diagnostic> {
     comprehension
         .clauses
@@ -160,7 +166,8 @@ fn fixed_label(comprehension: &Comprehension) -> Option<Diagnostic> {
     })
 }
 
-/// `pet?: TYPE` outside of templates, unless a regular field has that name.
+/// Warns about `pet?: TYPE`, which declares no resource. It is accepted in templates, and if a
+/// regular field has the same name.
 fn optional_resources(files: &[File]) -> Vec<Diagnostic> {
     let is_template = |field: &Field| label(field).is_none_or(|name| name.starts_with(['#', '_']));
     let regular = LazyCell::new(|| names(files, |field| field.constraint.is_none()));
@@ -185,7 +192,8 @@ fn optional_resources(files: &[File]) -> Vec<Diagnostic> {
         .collect()
 }
 
-/// `config.enabeld != _|_`, where no field has that name and `config` has a similar one.
+/// Warns about a test such as `config.enabeld != _|_`, where no field has the tested name and
+/// `config` has a similar one.
 pub(crate) fn misspelt_guards(files: &[File]) -> Vec<Diagnostic> {
     let declared = LazyCell::new(|| names(files, |_| true));
     let guards = nodes(files).filter_map(|node| match node.expression()? {
@@ -220,6 +228,7 @@ fn all_members<'a>(value: &'a Expression, files: &'a [File]) -> Option<Vec<&'a s
     Some(members)
 }
 
+/// The names of all fields, at any depth, that `is_wanted` accepts.
 fn names(files: &[File], is_wanted: fn(&Field) -> bool) -> HashSet<String> {
     nodes(files)
         .filter_map(Node::field)

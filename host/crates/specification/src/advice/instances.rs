@@ -21,7 +21,8 @@ const CONSEQUENCE: &str = "The definition gets a separate instance without your 
 /// The most instances, and uses of definitions, whose references are followed.
 const MOST_EXAMINED: usize = 200;
 
-/// `packages` are the root and its imports.
+/// Warns about the uses of definitions in `root` that are not given a provider instance which the
+/// root configures. `packages` are the root and its imports.
 pub(crate) fn instance_warnings(
     root: &[File],
     packages: &[Package],
@@ -46,6 +47,7 @@ pub(crate) fn instance_warnings(
     if parameters.is_empty() {
         return Vec::new();
     }
+
     let code = Code {
         root,
         fields: positions(&files),
@@ -63,6 +65,7 @@ pub(super) fn provider(field: &Field) -> Option<&Expression> {
         .find_map(|(package, name)| (name == PROVIDER).then_some(package))
 }
 
+/// Whether an ordinary field is unified with a definition other than `#Provider`.
 fn uses_definition(field: &Field) -> bool {
     !label(field).is_some_and(is_definition)
         && conjuncts(&field.value)
@@ -71,6 +74,7 @@ fn uses_definition(field: &Field) -> bool {
             .any(|name| is_definition(name) && name != PROVIDER)
 }
 
+/// The fields of a root and its imports, indexed for finding instances that are not passed on.
 struct Code<'a> {
     root: &'a [File],
     /// Each field, with the position of the struct that it is in.
@@ -99,6 +103,7 @@ impl<'a> Code<'a> {
         self.parameters.iter().any(|one| one.span == field.span)
     }
 
+    /// The import path of the provider package that `instance` is an instance of.
     fn package(&self, instance: &Field) -> Option<String> {
         self.outline.resolver().import_path(provider(instance)?)
     }
@@ -129,13 +134,15 @@ impl<'a> Code<'a> {
             .collect()
     }
 
-    /// `site: #Site`, although the root configures the provider that `#Site` takes.
+    /// Warns about each `site: #Site` that passes no instance, although the root configures the
+    /// provider that `#Site` takes.
     fn omissions(&self) -> Vec<Diagnostic> {
         let configured = self.configured();
         let mut found = Vec::new();
         let users = self
             .fields_of_root()
             .filter(|(field, _)| !configured.is_empty() && uses_definition(field));
+
         for (user, outer) in users.take(MOST_EXAMINED) {
             let members = self.outline.resolver().members(&user.value);
             for parameter in &members {
@@ -168,6 +175,8 @@ impl<'a> Code<'a> {
         })
     }
 
+    /// Whether a field called `name` is declared somewhere that may be unified with the struct at
+    /// `user`.
     fn may_be_supplied(&self, name: &str, user: &Position) -> bool {
         self.named(name)
             .any(|(field, at)| !self.is_parameter(field) && at.may_meet(user))

@@ -7,27 +7,33 @@ use pravo_diag::{FileId, Span};
 
 use super::outline::{Outline, words, words_at};
 
-/// Fields of the same name are not told apart.
+/// A graph that leads from each field name to the field names that occur in the values of those
+/// fields. Fields of the same name are not told apart.
 #[derive(Default)]
 pub(super) struct Mentions {
     names: Vec<Name>,
     indexes: HashMap<String, usize>,
-    /// The offset of each word that is a name, and its index among those.
+    /// For each file, the words that are field names: their offsets, and their indexes in `names`.
     files: BTreeMap<FileId, Vec<(usize, usize)>>,
 }
 
+/// What is known about all fields of one name.
 #[derive(Default)]
 struct Name {
+    /// The indexes of the names that occur in the values of these fields.
     mentions: Vec<usize>,
     missing_tags: Vec<String>,
 }
 
 impl Mentions {
+    /// Builds the graph. It stays empty if every tag is set, since it only serves to find unset
+    /// tags.
     pub(super) fn new(outline: &Outline<'_>) -> Self {
         let mut all = Self::default();
         if outline.fields().all(|field| field.missing_tag.is_none()) {
             return all;
         }
+
         all.indexes = outline.names().map(str::to_owned).zip(0..).collect();
         for field in outline.fields() {
             all.files.entry(field.value.file).or_insert_with(|| {
@@ -36,6 +42,7 @@ impl Mentions {
                     .collect()
             });
         }
+
         for name in outline.names() {
             let mut entry = Name::default();
             for field in outline.named(name) {
@@ -54,6 +61,7 @@ impl Mentions {
         if self.names.is_empty() {
             return BTreeSet::new();
         }
+
         let mut unseen: Vec<Option<&Name>> = self.names.iter().map(Some).collect();
         let mut open: Vec<usize> = if self.files.contains_key(&at.file) {
             self.within(at).collect()
@@ -63,6 +71,7 @@ impl Mentions {
                 .filter_map(|word| self.indexes.get(word).copied())
                 .collect()
         };
+
         let mut tags = BTreeSet::new();
         while let Some(index) = open.pop() {
             if let Some(name) = unseen.get_mut(index).and_then(Option::take) {
@@ -73,6 +82,7 @@ impl Mentions {
         tags
     }
 
+    /// The indexes of the field names that occur in `span`.
     fn within(&self, span: Span) -> impl Iterator<Item = usize> {
         let words = self.files.get(&span.file).map_or(&[][..], Vec::as_slice);
         let first_word_from = |at: u32| words.partition_point(|(offset, _)| *offset < at as usize);

@@ -60,6 +60,8 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
         .filter_map(|error| closed_definition(error, &outline))
         .collect();
     let broken = yaml::BrokenFiles::new(sources);
+
+    // Errors that a closed definition has caused are replaced with one error about the definition.
     let mut advised: Vec<Diagnostic> = Vec::new();
     for error in first {
         match closed
@@ -76,6 +78,7 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
         }
     }
     advised.extend_from_slice(rest);
+
     hide_secrets(&mut advised, sources, &outline);
     advised
 }
@@ -90,6 +93,7 @@ fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &Outlin
             hide_if_quoting_secret(error, sources);
         }
     }
+
     // An error that hides a sensitive value has a single label in the code, which must not quote
     // the tag that supplied the value.
     let is_cue = |span: Span| {
@@ -108,12 +112,15 @@ fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &Outlin
     }
 }
 
+/// A copy of `error` whose help is replaced with our advice, if there is any.
 fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
     error
         .clone()
         .with_help(help(error, outline).unwrap_or_else(|| error.help.clone()))
 }
 
+/// Chooses the advice for an error by its code, and by the first place in the user's source that it
+/// points to.
 fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     if let Some(help) = untyped_tag(error, outline) {
         return Some(help);
@@ -126,6 +133,7 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     if let Some(help) = cidr::call(error, at, outline) {
         return Some(help);
     }
+
     match error.code.as_str() {
         "cue.reference" => outline
             .site(at)
@@ -204,6 +212,7 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
         .map(|label| label.span)
         .partition(|span| outline.is_generated(*span));
     let at = *written.first()?;
+
     // The struct in the provider's package may also be the type of a resource that is referred to.
     let as_resource =
         |span: &Span| types::whole_resource(&error.path, &outline.site(*span)?, outline);
@@ -215,6 +224,8 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     {
         return None;
     }
+
+    // Compare the bracket in the generated schema with the brackets that the user wrote.
     let declares = |start: &str| {
         declared.iter().any(|span| {
             outline
@@ -243,6 +254,7 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     } else {
         return None;
     };
+
     Some(
         Diagnostic::error(
             "cue.eval",
@@ -254,7 +266,7 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     )
 }
 
-/// `length: "2"`: a literal that Terraform would convert to the type of the attribute.
+/// Advice for a literal of the wrong type that Terraform would convert, as in `length: "2"`.
 fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
     let declared = error
         .labels
@@ -265,6 +277,7 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
         .trim_start_matches("null | ")
         .split([' ', ']', '}'])
         .next()?;
+
     let text = outline.text(at);
     let bare = text.trim_matches(['"', '\'']);
     let is_number = bare.parse::<serde_json::Number>().is_ok();
@@ -293,7 +306,8 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
     })
 }
 
-/// `n: int @tag(n)` with `-t n=3`: the tag is a string, because its attribute names no type.
+/// Advice for `n: int @tag(n)` with `-t n=3`. The tag is a string, because its attribute names no
+/// type.
 fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     let (tags, fields): (Vec<Span>, Vec<Span>) = error
         .labels
@@ -305,6 +319,7 @@ fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     if !is_rejected_string {
         return None;
     }
+
     let (declared, attribute) = fields
         .iter()
         .find_map(|field| outline.rest(*field).split_once("@tag("))?;
@@ -321,8 +336,8 @@ fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
     ))
 }
 
-/// `$random.random_pet` or `random.#Resource.random_pet`: a selector is missing between the
-/// provider and the type.
+/// Advice for `$random.random_pet` or `random.#Resource.random_pet`, where a selector is missing
+/// between the provider and the type.
 fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
     let (base, rest) = outline
         .rest(at)
@@ -336,6 +351,7 @@ fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
         );
         return outline.imports_provider_as(base).then_some(help);
     }
+
     let is_instance = outline
         .named(base)
         .any(|field| outline.text(field.value).contains(".#Provider"));
@@ -346,7 +362,7 @@ fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
     Some(format!("write {base}.{holder}.{member}"))
 }
 
-/// `length: length(xs)`: CUE has no such function, so the name resolves to the field.
+/// Advice for `length: length(xs)`. CUE has no such function, so the name resolves to the field.
 fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
     let rest = outline.rest(at);
     let callee = rest.split('(').next();
@@ -358,7 +374,7 @@ fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Opt
     }
 }
 
-/// `filename: filename`: the name resolves to the field itself.
+/// Advice for `filename: filename`, where the name resolves to the field itself.
 fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
     let WrittenField { name, .. } = outline
         .field_at(at)
@@ -366,6 +382,7 @@ fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
     Some(hides_outer_field(name, name))
 }
 
+/// The advice for a field whose label hides the outer `name` that its `value` was meant to read.
 fn hides_outer_field(name: &str, value: &str) -> String {
     format!(
         "this {name} refers to the field itself; quote the label to refer to the outer field \
@@ -399,6 +416,8 @@ pub fn missing_tags(diagnostics: &[Diagnostic], sources: &SourceMap) -> BTreeSet
         .collect()
 }
 
+/// Tells the user how to set each unset tag that the code at `at` needs, with one line for each
+/// tag.
 fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
     let lines: Vec<String> = unset_tags(at, outline)
         .iter()
@@ -439,7 +458,8 @@ fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Opt
         .then_some(resource)
 }
 
-/// `type & #Common`: a closed definition rejects the attributes that it does not list.
+/// If `error` comes from `TYPE & #Common`, where the closed definition rejects the attributes that
+/// it does not list, returns an error that blames the definition.
 fn closed_definition(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
     let resource = refused_attribute_of(error, outline)?;
     let by_name = outline
@@ -452,6 +472,7 @@ fn closed_definition(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagno
     };
     let definition =
         by_name.or_else(|| with_types().find_map(|field| outline.closed_operand(field)))?;
+
     let name = outline.text(definition);
     let summary = format!(
         "{resource}: the definition {name} is closed, so it does not allow the resource's other \

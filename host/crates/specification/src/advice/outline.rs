@@ -29,6 +29,7 @@ pub(super) struct WrittenField {
     pub(super) missing_tag: Option<String>,
 }
 
+/// The source files, parsed and indexed on first use.
 pub(super) struct Outline<'s> {
     sources: &'s SourceMap,
     files: OnceCell<Vec<File>>,
@@ -64,6 +65,7 @@ impl<'s> Outline<'s> {
         }
     }
 
+    /// The source text of a span, or an empty string if the span is in no file.
     pub(super) fn text(&self, span: Span) -> &'s str {
         self.sources
             .get(span.file)
@@ -247,6 +249,7 @@ impl<'s> Outline<'s> {
         })
     }
 
+    /// All fields of the user's files at any depth, by their names.
     fn by_name(&self) -> &BTreeMap<String, Vec<WrittenField>> {
         self.by_name.get_or_init(|| {
             let mut by_name = BTreeMap::<_, Vec<_>>::new();
@@ -262,6 +265,7 @@ impl<'s> Outline<'s> {
         })
     }
 
+    /// Extracts what the index keeps of a field.
     fn written(&self, field: &Field) -> WrittenField {
         let value = field.value.span();
         let operands = match &field.value {
@@ -273,6 +277,7 @@ impl<'s> Outline<'s> {
         let references = operands.into_iter().filter(|operand| {
             matches!(operand, Expression::Identifier(_) | Expression::Selector(_))
         });
+
         let tag = field
             .attributes
             .iter()
@@ -288,6 +293,7 @@ impl<'s> Outline<'s> {
                 .split('|')
                 .any(|branch| branch.trim_start().starts_with('*'))
         };
+
         WrittenField {
             name: literals::name(field.label.without_alias()).unwrap_or_default(),
             label: field.label.span(),

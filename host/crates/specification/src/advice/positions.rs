@@ -11,6 +11,7 @@ use crate::literals;
 /// Only this many labels of a position are kept.
 const MOST_LABELS: usize = 16;
 
+/// The path at which a struct may end up in the evaluated value.
 #[derive(Clone, Default, PartialEq)]
 pub(super) struct Position {
     /// Innermost first. A pattern or a computed label is `None`.
@@ -56,6 +57,7 @@ pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
         literals::name(field.label.without_alias())
             .is_some_and(|name| is_definition(&name) || copied.contains(name.as_str()))
     };
+
     let top = Position {
         start: Start::Top,
         ..Position::default()
@@ -65,11 +67,15 @@ pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
         .rev()
         .map(|file| (Node::File(file), top.clone()))
         .collect();
+
     let mut found = Vec::new();
     while let Some((node, position)) = open.pop() {
         if let Some(field) = node.field() {
             found.push((field, position.clone()));
         }
+
+        // References can take a copied field or a selected operand anywhere, so nothing is known
+        // about the path above such a value.
         let inner = match node {
             Node::Field(field) if !is_copied(field) => position.below(field),
             Node::Field(_) | Node::Expression(Expression::Selector(_) | Expression::Index(_)) => {
@@ -77,6 +83,7 @@ pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
             }
             _ => position,
         };
+
         let bound = bound_values(node);
         for child in node.children().into_iter().rev() {
             let stays = !bound.contains(&child.span().start);

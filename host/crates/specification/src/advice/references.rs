@@ -26,7 +26,8 @@ pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<Strin
         .or_else(|| missing_instance(name, site, outline))
 }
 
-/// `$from: old` or `ignore_changes: [length]`, which HCL writes without quotes.
+/// Advice for `$from: old` or `ignore_changes: [length]`. HCL writes these names without quotes,
+/// but CUE needs strings.
 pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let mut expressions = site
         .nodes
@@ -40,6 +41,7 @@ pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String>
     if !is_direct || text.starts_with(['_', '#']) || text.contains(['"', '\'']) {
         return None;
     }
+
     match label(site.fields().next()?)? {
         "ignore_changes" if text == "all" => {
             Some("write [\"*\"] to ignore all attributes".to_owned())
@@ -54,7 +56,7 @@ pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String>
     }
 }
 
-/// `if wanted {db: …}`, and `db.id` outside those braces.
+/// Advice for a reference such as `db.id` outside the braces of `if wanted {db: …}`.
 fn conditional(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let clause = |file: &File| file.package().map(|package| package.name.clone());
     let others = outline
@@ -73,7 +75,7 @@ fn conditional(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
     })
 }
 
-/// `random.#Provider` in a file that does not import `random`.
+/// Advice for `random.#Provider` in a file that does not import `random`.
 fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let member = site.selected().filter(|member| !HOLDERS.contains(member))?;
     let elsewhere = outline
@@ -87,6 +89,7 @@ fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<
         return (member == "#Provider" && !is_misspelt)
             .then(|| format!("add import \"{PROVIDERS}NAMESPACE/{name}\", and run pravo init"));
     };
+
     // The evaluator knows the standard packages, and `local.name` is HCL.
     if native(&path).is_some() || path.starts_with(PROVIDERS) && !member.starts_with('#') {
         return None;
@@ -101,12 +104,13 @@ fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<
     ))
 }
 
-/// `$random.#Resource` without a field `$random`.
+/// Advice for `$random.#Resource` where no field `$random` exists.
 fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     site.selected().filter(|member| HOLDERS.contains(member))?;
     let providers: Vec<_> = imports(site.file)
         .filter_map(|(name, path)| path.starts_with(PROVIDERS).then_some(name))
         .collect();
+
     let nodes = outline
         .files()
         .iter()
@@ -118,6 +122,7 @@ fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Optio
     if nearest(name, instances.filter_map(label)).is_some() {
         return None;
     }
+
     let bare = name.trim_start_matches('$');
     let declare =
         |package: &str| format!("declare the provider instance: `{name}: {package}.#Provider`");
@@ -132,7 +137,7 @@ fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Optio
     }
 }
 
-/// A provider is imported, but the file declares no instance of it.
+/// Advice for an unused import of a provider, if no instance of the provider is declared.
 pub(super) fn unused_provider(at: Span, outline: &Outline<'_>) -> Option<String> {
     let file = outline
         .files()
@@ -147,7 +152,7 @@ pub(super) fn unused_provider(at: Span, outline: &Outline<'_>) -> Option<String>
     })
 }
 
-/// `random_pet.pet.id`
+/// Advice for `random_pet.pet.id`, where a reference starts with the resource's type, as in HCL.
 fn type_prefix(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let resource = site.selected()?;
     outline.named(resource).next()?;
@@ -157,7 +162,7 @@ fn type_prefix(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
     ))
 }
 
-/// `web: #Site & {x: pet.id}`, where only `#Site` declares `pet`.
+/// Advice for `web: #Site & {x: pet.id}`, where only `#Site` declares `pet`.
 fn out_of_scope(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let mut resolver = outline.resolver();
     let owner = site.fields().find(|field| {
@@ -175,7 +180,8 @@ fn out_of_scope(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<St
     ))
 }
 
-/// `prefix: "\(prefix)-x"`: the label of an enclosing field hides the name that was meant.
+/// Advice for `prefix: "\(prefix)-x"`, where the label of an enclosing field hides the name that
+/// was meant.
 pub(super) fn hidden(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let operands = std::iter::successors(site.expression(), |part| match part {
         Expression::Selector(node) => Some(&node.operand),
@@ -187,6 +193,7 @@ pub(super) fn hidden(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let [Binding::Fields(inner), outer, ..] = bindings.as_slice() else {
         return None;
     };
+
     let depth = site.nodes.iter().position(|node| {
         node.field()
             .is_some_and(|field| inner.iter().any(|other| other.span == field.span))

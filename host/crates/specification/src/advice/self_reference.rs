@@ -1,4 +1,5 @@
-//! Warns about `size: size`, which is meant to pass on an outer value, but refers to the field itself.
+//! Warns about `size: size`, which is meant to pass on an outer value, but refers to the field
+//! itself.
 
 use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, File};
 use pravo_diag::Diagnostic;
@@ -34,7 +35,8 @@ fn package_warnings(package: &Package) -> Vec<Diagnostic> {
         .collect::<Vec<_>>()
 }
 
-/// A use of a name that CUE ignores if it leads back to the same value.
+/// Finds a reference to `name` that is the whole `value`, or one of its conjuncts, alternatives or
+/// embeddings. CUE ignores such a reference if it leads back to the same value.
 fn operand_named<'a>(value: &'a Expression, name: &str) -> Option<&'a Expression> {
     let value = value.without_closedness();
     match value {
@@ -66,6 +68,7 @@ fn operand_named<'a>(value: &'a Expression, name: &str) -> Option<&'a Expression
     }
 }
 
+/// Whether the struct of `field` is merged into a struct that also declares `name`. For example,
 /// `{size: 3, #App & {size: size}}` declares one field twice, so nothing is lost.
 fn is_embedded_next_to(site: &Site<'_>, field: &Field, name: &str) -> bool {
     let is_same_struct =
@@ -94,6 +97,8 @@ fn is_embedded_next_to(site: &Site<'_>, field: &Field, name: &str) -> bool {
     false
 }
 
+/// The warning for `field`, if its `reference` resolves to the field itself although an outer scope
+/// declares the same name.
 fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diagnostic> {
     let name = label(field)?;
     let site = Site::new(files, reference.span())?;
@@ -105,6 +110,7 @@ fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diag
         return None;
     }
     inner.iter().find(|other| other.span == field.span)?;
+
     let help = if name.starts_with(['_', '#']) {
         format!("declare `let outer = {name}` outside these braces, and write {name}: outer")
     } else {

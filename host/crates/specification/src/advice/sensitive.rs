@@ -44,6 +44,7 @@ fn declarations(node: Node<'_>) -> &[Declaration] {
     fallback.as_ref().map_or(&[], |one| &one.body.declarations)
 }
 
+/// Warns if a declaration is a `@sensitive()` that stands alone, and so belongs to no field.
 fn detached(declaration: &Declaration) -> Option<Diagnostic> {
     let Declaration::Attribute(attribute) = declaration else {
         return None;
@@ -61,6 +62,7 @@ fn detached(declaration: &Declaration) -> Option<Diagnostic> {
     })
 }
 
+/// Warns if the name of an attribute is almost `sensitive`.
 fn misspelt(attribute: &Attribute) -> Option<Diagnostic> {
     let name = attribute.name();
     // `@insensitive` is another word.

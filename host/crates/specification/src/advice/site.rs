@@ -12,6 +12,7 @@ use crate::package::package_name;
 /// The most references that one question follows. This also ends cycles.
 const MOST_STEPS: usize = 32;
 
+/// A span in the source, with the syntax nodes around it.
 pub(crate) struct Site<'a> {
     files: &'a [File],
     pub(super) file: &'a File,
@@ -87,10 +88,12 @@ impl<'a> Site<'a> {
     }
 }
 
+/// The package name in a file's package clause.
 fn clause(file: &File) -> Option<&str> {
     Some(&file.package()?.name)
 }
 
+/// The top-level fields in all files of `package`.
 fn top_level<'a>(files: &'a [File], package: Option<&str>) -> Vec<&'a Field> {
     files
         .iter()
@@ -119,7 +122,8 @@ pub(super) fn imports(file: &File) -> impl Iterator<Item = (String, String)> {
     })
 }
 
-/// Follows references for one question.
+/// Follows references through the syntax. It gives up after [`MOST_STEPS`], so each question needs
+/// a new resolver.
 pub(crate) struct Resolver<'a> {
     files: &'a [File],
     steps: usize,

@@ -8,6 +8,7 @@ use pravo_diag::Span;
 
 use crate::literals;
 
+/// A part of the syntax tree that can contain other parts.
 #[derive(Clone, Copy)]
 pub(crate) enum Node<'a> {
     File(&'a File),
@@ -101,6 +102,8 @@ fn declared(declarations: &[Declaration]) -> impl Iterator<Item = Node<'_>> {
         })
 }
 
+/// The child nodes of a comprehension: the operands of its clauses, its body, and the declarations
+/// of its fallback.
 fn parts(comprehension: &Comprehension) -> Vec<Node<'_>> {
     let clauses = comprehension.clauses.iter().filter_map(literals::operand);
     let fallback = comprehension
@@ -217,7 +220,7 @@ pub(super) fn binds(comprehension: &Comprehension, name: &str) -> bool {
 /// The definitions in a provider instance that contain its types and functions.
 pub(super) const HOLDERS: [&str; 4] = ["#Resource", "#Data", "#Ephemeral", "#Function"];
 
-/// `$instance.#Holder.name`
+/// The parts of a reference to a provider's type: `$instance.#Holder.name`.
 pub(super) struct TypeName<'a> {
     pub(super) instance: &'a Expression,
     pub(super) holder: &'a str,

@@ -9,7 +9,8 @@ use crate::imports::without_qualifier;
 use crate::literals;
 use crate::requirements::PROVIDERS;
 
-/// `$random.#Resource.pet`, or a type of another kind or another provider.
+/// Advice for selecting a type that the provider lacks, as in `$random.#Resource.pet`. The name may
+/// belong to another kind of type or to another provider.
 pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let TypeName {
         instance,
@@ -21,6 +22,7 @@ pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
     if has(&provider, holder) {
         return None;
     }
+
     if let Some(other) = HOLDERS.iter().find(|other| has(&provider, other)) {
         return Some(format!("{name} is in {other}, not in {holder}"));
     }
@@ -30,6 +32,7 @@ pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
             outline.text(instance.span())
         ));
     }
+
     let list = format!("pravo provider docs {provider} lists what it offers");
     let prefix = format!("{}_", default_name(&provider));
     Some(if name.starts_with(&prefix) || holder == "#Function" {
@@ -39,7 +42,7 @@ pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
     })
 }
 
-/// `pet.name`, which the type does not have.
+/// Advice for `pet.name`, where the type of `pet` has no such attribute.
 pub(super) fn unknown_attribute(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let (resource, attribute) = selector(site.expression()?)?;
     let TypeName {
@@ -53,7 +56,8 @@ pub(super) fn unknown_attribute(site: &Site<'_>, outline: &Outline<'_>) -> Optio
     })
 }
 
-/// `content: pet`, where the error at `path` is about `content` itself.
+/// Advice for `content: pet`, which gives a whole resource to an attribute. It applies only if the
+/// error at `path` is about `content` itself.
 pub(super) fn whole_resource(path: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let reference = site.expression()?;
     let attribute = literals::name(&site.fields().next()?.label)?;
@@ -73,6 +77,7 @@ pub(super) fn whole_resource(path: &str, site: &Site<'_>, outline: &Outline<'_>)
     if !is_used_alone || !is_blamed || is_meta || !is_in_resource {
         return None;
     }
+
     let targets = outline.resolver().targets(reference);
     let found = targets
         .iter()
@@ -87,6 +92,7 @@ pub(super) fn whole_resource(path: &str, site: &Site<'_>, outline: &Outline<'_>)
     })
 }
 
+/// The provider's type that a value is unified with, directly or through references.
 fn type_of<'a>(value: &'a Expression, outline: &'a Outline<'_>) -> Option<TypeName<'a>> {
     outline
         .resolver()

@@ -45,7 +45,7 @@ fn fixed<'a>(site: &Site<'a>) -> Option<(&'a str, &'static str)> {
     Some((label(site.parent()?.field()?)?, kind))
 }
 
-/// `_base & {length: 3}`, where `_base` has another length.
+/// Advice for `_base & {length: 3}`, where `_base` already has another length.
 fn overridden(one: &Site<'_>, other: &Site<'_>) -> Option<String> {
     let (name, kind) = fixed(one).filter(|found| fixed(other) == Some(*found))?;
     Some(format!(
@@ -53,7 +53,8 @@ fn overridden(one: &Site<'_>, other: &Site<'_>) -> Option<String> {
     ))
 }
 
-/// `for n in names {pet: prefix: n}`: a loop's variable below labels that are all fixed.
+/// Advice for `for n in names {pet: prefix: n}`, where a loop's variable is used below labels that
+/// are all fixed.
 fn repeated(site: &Site<'_>) -> Option<String> {
     let names: Vec<_> = Node::Expression(site.expression()?)
         .descendants()
@@ -76,7 +77,7 @@ fn repeated(site: &Site<'_>) -> Option<String> {
     None
 }
 
-/// `pets: ["a", "b"]` next to `pets: [string]: …`
+/// Advice for `pets: ["a", "b"]` next to `pets: [string]: …`.
 fn list_for_pattern(list: &Site<'_>, other: &Site<'_>) -> Option<String> {
     let has_pattern = Node::Expression(other.expression()?)
         .fields()
@@ -89,8 +90,8 @@ fn list_for_pattern(list: &Site<'_>, other: &Site<'_>) -> Option<String> {
     })
 }
 
-/// A reference to a field that has only a type, or alternatives without a default. The site is the
-/// reference, or the label of the field whose value it is.
+/// Advice for a reference to a field that has only a type, or alternatives without a default.
+/// `site` is the reference, or the label of the field whose value is the reference.
 pub(super) fn unset(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     let reference = site
         .expression()
@@ -119,6 +120,7 @@ pub(super) fn unset(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     })
 }
 
+/// Whether a value is a disjunction in which no alternative is marked with `*`.
 fn lacks_default(value: &Expression) -> bool {
     let branches = match value {
         Expression::Binary(binary) if binary.operator == BinaryOperator::Disjunction => {

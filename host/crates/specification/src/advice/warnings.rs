@@ -25,12 +25,14 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
             _ => None,
         });
     let fields: Vec<(String, &Field)> = fields.collect();
+
     let mut found: Vec<Diagnostic> = fields
         .iter()
         .filter_map(|(name, field)| misspelt_settings(name, field))
         .collect();
     found.extend(super::ineffective::warnings(files));
     found.extend(terraform_layout(&fields, &outline));
+
     let own: BTreeSet<_> = files
         .iter()
         .filter(|file| outline.text(file.span).contains("${"))
@@ -45,11 +47,12 @@ pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
                 .filter_map(|field| interpolation(field.value, &names, &outline)),
         );
     }
+
     found.truncate(MOST);
     found
 }
 
-/// `$setting: …`
+/// Warns about a field whose name is almost `$settings`, such as `$setting`.
 fn misspelt_settings(name: &str, field: &Field) -> Option<Diagnostic> {
     if name == SETTINGS {
         return None;
@@ -68,7 +71,8 @@ pub(super) fn ordinary_field(name: &str, field: &Field, meant: &str) -> Diagnost
     .with_help(format!("did you mean \"{meant}\"?"))
 }
 
-/// `resource: random_pet: pet: {…}`, unless something gives those structs a type.
+/// Warns about `resource: random_pet: pet: {…}`, which copies the layout of HCL, unless something
+/// gives those structs a type.
 fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Option<Diagnostic> {
     let mut declared = fields
         .iter()
@@ -79,6 +83,7 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Optio
     }) {
         return None;
     }
+
     let field = declared.next()?;
     let (type_name, resources) = members(&field.value).into_iter().next()?;
     let (provider, _) = type_name.split_once('_')?;
@@ -95,8 +100,8 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Optio
     )))
 }
 
-/// `"${x}"`, where `x` is a top-level field. Multi-line strings are skipped because they are often
-/// scripts.
+/// Warns about `"${x}"`, where `x` is one of the top-level `names`, or starts with `var.` or
+/// `local.`. Multi-line strings are skipped because they are often scripts.
 fn interpolation(value: Span, names: &BTreeSet<&str>, outline: &Outline<'_>) -> Option<Diagnostic> {
     let text = outline.text(value);
     let is_one_line_string = text.starts_with('"') && text.ends_with('"') && !text.contains('\n');

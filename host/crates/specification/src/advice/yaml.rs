@@ -41,6 +41,8 @@ impl<'s> BrokenFiles<'s> {
         Some(explained)
     }
 
+    /// Decodes every source that is not CUE as YAML, and returns the text and the position of each
+    /// error.
     fn decode(&self) -> Vec<(String, Span)> {
         let embedded = self
             .sources

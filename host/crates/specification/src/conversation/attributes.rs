@@ -1,4 +1,5 @@
-//! The attributes of a resource or a provider instance, including those that skipped code might set.
+//! The attributes of a resource or a provider instance, including those that skipped code might
+//! set.
 
 use pravo_cue::Node;
 use pravo_cue::session::{Gap, Place, Session};
@@ -8,13 +9,14 @@ use pravo_model::schema::Block;
 use crate::tree::{Data, Defect, Field, Tree, configured_fields};
 
 pub(super) struct Attributes {
-    /// An attribute that may or may not be set is unknown.
+    /// The fields that are set. An attribute that may or may not be set is unknown.
     pub(super) fields: Vec<Field>,
     /// The gaps that might hold a meta field, each with its name, or any attribute at all.
     pub(super) undecided: Vec<(Option<Name>, Gap)>,
 }
 
 impl Attributes {
+    /// Reads the fields of the resource or provider instance `owner`, whose schema is `block`.
     pub(super) fn read(session: &mut Session, owner: Node, block: &Block) -> Self {
         let tree = Tree::configured(session, owner);
         if !tree.is_unknown() {
@@ -23,6 +25,9 @@ impl Attributes {
                 undecided: Vec::new(),
             };
         }
+
+        // Code that was skipped may add fields. Keep those that are known to exist, and make each
+        // attribute unknown that the skipped code might set.
         let mut fields = configured_fields(session, owner);
         let mut undecided = Vec::new();
         let attributes = block
@@ -33,6 +38,7 @@ impl Attributes {
             .map(|(name, _)| name)
             .chain(block.blocks.keys())
             .collect();
+
         for gap in session.gaps(owner) {
             let name: Option<Name> = match gap.place {
                 Place::Field(label) if !label.is_regular() => continue,

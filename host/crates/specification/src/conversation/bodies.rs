@@ -16,19 +16,21 @@ use super::walk::Walk;
 use super::{body, replace_triggers};
 use crate::nodes::Readiness;
 
+/// The resources that wait to be emitted, sorted by what they wait for.
 #[derive(Default)]
 pub(super) struct Bodies {
     /// How many of the registered resources have been queued.
     seen: usize,
     queued: VecDeque<ResourceId>,
+    /// The resources that wait for the answer to a question.
     parked: Map<QuestionId, Vec<ResourceId>>,
-    /// Keyed by the provider instance that has not been emitted.
+    /// The resources that wait for their provider instance to be emitted.
     unconfigured: Map<InstanceId, Vec<ResourceId>>,
     /// How many of the emitted instances have released their resources.
     seen_instances: usize,
-    /// Waiting for their group or the walk. They are retried in every turn.
+    /// The resources that wait for their group or for the walk. They are retried in every turn.
     blocked: Vec<ResourceId>,
-    /// Keyed by the resource whose ignored attributes must be checked first.
+    /// The resources that wait for the ignored attributes of another resource to be checked.
     held: Map<ResourceId, Vec<ResourceId>>,
     depends_on: DependsOn,
 }
@@ -77,6 +79,7 @@ impl Bodies {
                     cx.errors.extend(errors);
                 }
             }
+
             if cx.is_batch_full() {
                 break;
             }
@@ -103,6 +106,9 @@ impl Bodies {
         self.seen_instances = emitted.len();
     }
 
+    /// Builds the body of a resource, or says why that is not possible yet. On success, it also
+    /// emits the events that precede the body: its replace triggers and its further previous
+    /// addresses.
     fn complete(
         &mut self,
         cx: &mut Context,
@@ -119,6 +125,7 @@ impl Bodies {
             }
             Readiness::Ready => {}
         }
+
         if walk.is_unfinished(resource.node) {
             return Err(NotReady::Blocked);
         }
@@ -136,6 +143,7 @@ impl Bodies {
         {
             return Err(NotReady::Blocked);
         }
+
         let depends_on = self.depends_on.of_resource(cx, walk, id)?;
         let triggers = triggers(cx, walk, id)?;
         let replace_triggers = replace_triggers::read(cx, walk, id)?;
@@ -143,6 +151,7 @@ impl Bodies {
         if let Some(unchecked) = ignored.awaited_by(cx, &body) {
             return Err(NotReady::Held(unchecked));
         }
+
         body.depends_on = depends_on;
         body.meta.triggers = triggers;
         if !replace_triggers.is_empty() {
@@ -155,6 +164,8 @@ impl Bodies {
             cx.events
                 .extend(replace_triggers.into_iter().map(Event::ReplaceTrigger));
         }
+
+        // The body has room for only one previous address, so the others need an event.
         if !previous.is_empty() {
             let relations = Relations {
                 resource: body.address.clone(),
@@ -179,11 +190,13 @@ impl Bodies {
         }
     }
 
+    /// Queues the resources that were waiting for this answer.
     pub(super) fn wake(&mut self, answered: QuestionId) {
         self.queued
             .extend(self.parked.remove(&answered).into_iter().flatten());
     }
 
+    /// Queues all resources that wait for an answer, in the order of their registration.
     pub(super) fn wake_all(&mut self) {
         let mut all: Vec<_> = self.parked.drain().flat_map(|(_, parked)| parked).collect();
         all.sort_unstable();

@@ -27,8 +27,8 @@ use crate::schema::path::SchemaPath;
 use crate::schema::typing;
 use crate::tree::{Data, Field, Tree};
 
-/// Reads a body, except for its reference lists. If it has several previous addresses, all but the
-/// first are returned with it.
+/// Reads the body of a resource, except for `$depends_on` and the triggers. The body holds only the
+/// first previous address, so any others are returned next to it.
 pub(super) fn read(
     cx: &mut Context,
     questions: &Questions,
@@ -51,6 +51,7 @@ pub(super) fn read(
             .at(*span, ""),
         ]);
     };
+
     let mut body = unknown_body(resource);
     let Attributes { fields, undecided } =
         Attributes::read(&mut cx.evaluator.session, resource.node, &schema.block);
@@ -79,6 +80,7 @@ pub(super) fn read(
         let warning = secret_condition(evaluator, resource);
         cx.events.extend(warning.map(Box::new).map(Event::Warning));
     }
+
     let mut errors = scan.errors(evaluator, address);
     let mut reader = MetaReader {
         evaluator,
@@ -121,6 +123,7 @@ pub(super) fn read(
         ..meta
     };
     let further_moves = moves.collect();
+
     body.sensitive = sorted(schema_paths(&schema.block, &scan.sensitive));
     body.ephemeral = sorted(schema_paths(&schema.block, &scan.ephemeral));
     body.reads_failed = questions.any_failed(session, &scan.questions);
@@ -128,8 +131,11 @@ pub(super) fn read(
     Ok((body, further_moves))
 }
 
-/// Refuses to plan a resource that may or may not have a meta field or, without a `name`, any
-/// attribute.
+/// Checks a `gap` that may or may not set the meta field `name` of a resource. Without a name, the
+/// gap may set any attribute.
+///
+/// Fails if the resource is being planned. Otherwise, its object is kept from deletion if the gap
+/// might set `prevent_destroy`.
 fn check_undecided(
     cx: &mut Context,
     resource: &Resource,
@@ -143,6 +149,7 @@ fn check_undecided(
         .incomplete
         .blame(&cx.evaluator.session, &failures, address)
         .pop();
+
     let error = cause.unwrap_or_else(|| match name {
         Some(name) => unknown_presence(&cx.evaluator, *node, gap, &format!("{address}.{name}")),
         None => unknown_attributes(&cx.evaluator, *node),
@@ -156,7 +163,8 @@ fn check_undecided(
     Ok(())
 }
 
-/// For a resource that is not planned. Its object is kept, since it might have `prevent_destroy`.
+/// Removes a `$lifecycle` that depends on incomplete code from a resource that is not planned. The
+/// object is then kept from deletion, since it might have `prevent_destroy`.
 fn drop_incomplete_lifecycle(cx: &mut Context, address: &Address, fields: &mut Vec<Field>) {
     let session = &cx.evaluator.session;
     fields.retain(|(name, field)| {
@@ -172,6 +180,7 @@ fn drop_incomplete_lifecycle(cx: &mut Context, address: &Address, fields: &mut V
     });
 }
 
+/// A body with the identity of a resource, an unknown configuration and no meta fields.
 fn unknown_body(resource: &Resource) -> Body {
     Body {
         address: resource.address.clone(),
@@ -189,8 +198,8 @@ fn unknown_body(resource: &Resource) -> Body {
     }
 }
 
-/// A struct that is the default of a disjunction still has these lists. Their values must not count
-/// as read.
+/// Removes `$depends_on` and the triggers in `$lifecycle`, whose values must not count as read.
+/// They are normally left out already, but not in a struct that is the default of a disjunction.
 fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
     fields.retain(|(name, _)| name != "$depends_on");
     if let Some((
@@ -209,13 +218,14 @@ fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
     fields
 }
 
-/// A resource depends on whatever its attributes (`scan`) and hidden fields refer to, and on its
-/// nested resources.
+/// Returns the resources that a resource depends on: whatever its attributes (`scan`) and its
+/// hidden fields refer to, and its nested resources.
 fn references(cx: &mut Context, id: ResourceId, mut scan: Scan) -> Dependencies {
     let session = &mut cx.evaluator.session;
     let registry = &cx.registry;
     let resource = registry.resource(id);
     scan.add_reads(session, resource.node);
+
     let mut named = registry.nested(id).to_vec();
     let mut stack = session.hidden_fields(resource.node);
     while let Some(node) = stack.pop() {
@@ -259,6 +269,7 @@ pub(super) fn check_address_marks(
     } else {
         return Ok(());
     };
+
     // The address itself may be the secret.
     let summary = format!("the address or existence of a {type_name} depends on {what}");
     let help = "addresses are displayed and stored, so do not use such values in the labels or \
@@ -271,8 +282,8 @@ pub(super) fn check_address_marks(
     ])
 }
 
-/// The warning for a resource under a sensitive condition whose type comes from a pattern outside it.
-/// Earlier releases accepted that.
+/// The warning for a resource under a sensitive condition whose type comes from a pattern outside
+/// it. Earlier releases accepted that.
 fn secret_condition(evaluator: &RootEvaluator, resource: &Resource) -> Option<Diagnostic> {
     let session = &evaluator.session;
     let field =
@@ -304,6 +315,7 @@ fn misplaced_marks(
             .with_path(resource.address.to_string())
             .at_known(evaluator.value_span(*node))
     };
+
     let shown = scan
         .sensitive
         .iter()
@@ -316,6 +328,7 @@ fn misplaced_marks(
             )
             .with_help("meta fields are displayed and stored, so they cannot use sensitive values")
         });
+
     let stored = scan
         .ephemeral
         .iter()
@@ -331,9 +344,11 @@ fn misplaced_marks(
                  resources and write-only attributes",
             )
         });
+
     shown.into_iter().chain(stored).collect()
 }
 
+/// The error for a struct of which it is not known which fields it has.
 pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagnostic {
     if let Some(incomplete) = evaluator.errors(node).pop() {
         return incomplete;
@@ -349,6 +364,7 @@ pub(super) fn unknown_attributes(evaluator: &RootEvaluator, node: Node) -> Diagn
             .flat_map(|comprehension| comprehension.asks)
             .collect::<Vec<_>>(),
     );
+
     let address = evaluator.address(node).map_or_else(
         || evaluator.session.path(node),
         |address| address.to_string(),

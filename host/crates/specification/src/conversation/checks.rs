@@ -29,6 +29,7 @@ struct MisspeltField {
 }
 
 impl Checks {
+    /// Notes the fields of a plain struct that only a resource should have.
     pub(super) fn add_meta_fields_of(&mut self, session: &Session, node: Node) {
         let fields = ["$lifecycle", "$import"]
             .into_iter()
@@ -50,7 +51,9 @@ impl Checks {
         }
     }
 
-    /// A struct such as the provider instance `$prom` is not meant as a meta field.
+    /// Warns about the noted fields whose names are almost `$from` or `$depends_on`. Only strings
+    /// and lists in a group of resources count, since a struct such as the provider instance
+    /// `$prom` is not meant as a meta field.
     pub(super) fn misspelt_meta_fields(
         &mut self,
         evaluator: &RootEvaluator,
@@ -85,6 +88,7 @@ impl Checks {
         warnings
     }
 
+    /// Has a scalar or a function call evaluated, and notes it for [`Self::failed_leaves`].
     pub(super) fn add_leaf(&mut self, session: &mut Session, node: Node) {
         session.want(node, Want::Final);
         self.leaves.push(node);
@@ -94,7 +98,8 @@ impl Checks {
         self.unsatisfied.push(node);
     }
 
-    /// A validator such as `struct.MinFields` may be meant to keep a group from being emptied.
+    /// The errors of the groups of resources that do not satisfy a validator. A validator such as
+    /// `struct.MinFields` may be meant to keep a group from being emptied.
     pub(super) fn unsatisfied_groups(
         &self,
         evaluator: &RootEvaluator,
@@ -107,7 +112,7 @@ impl Checks {
         groups.flat_map(|node| evaluator.errors(*node)).collect()
     }
 
-    /// A resource's meta field would have no effect on a group.
+    /// The errors for meta fields such as `$lifecycle` on a group, where they would have no effect.
     pub(super) fn misplaced_meta_fields(
         &mut self,
         evaluator: &RootEvaluator,
@@ -143,7 +148,8 @@ impl Checks {
         errors
     }
 
-    /// Plain values may be incomplete, but must not be errors.
+    /// The errors of the noted scalars and function calls. Being incomplete is not an error for
+    /// them.
     pub(super) fn failed_leaves(&mut self, evaluator: &RootEvaluator) -> Vec<Diagnostic> {
         let session = &evaluator.session;
         let has_failed = |node: &Node| match HostKind::of(session, *node) {
@@ -161,7 +167,8 @@ impl Checks {
     }
 }
 
-/// CUE lets every struct have a `$depends_on`, because any of them may be a group.
+/// The error for a function call that has a `$depends_on`. CUE itself lets every struct have that
+/// field, because any struct may be a group.
 pub(super) fn depends_on_of_call(evaluator: &RootEvaluator, call: Node) -> Option<Diagnostic> {
     let field = nodes::field(&evaluator.session, call, crate::meta::DEPENDS_ON)?;
     let summary = format!(
@@ -171,7 +178,8 @@ pub(super) fn depends_on_of_call(evaluator: &RootEvaluator, call: Node) -> Optio
     Some(Diagnostic::error("specification.meta", summary).at_known(evaluator.span(field)))
 }
 
-/// A bundle without an `@embed` would be empty, and a plan would delete its objects.
+/// The error for a bundle without an `@embed`. It would be empty, and a plan would delete its
+/// objects.
 pub(super) fn bundle_without_files(evaluator: &RootEvaluator, node: Node) -> Option<Diagnostic> {
     let session = &evaluator.session;
     let attributes = session.attributes(node);

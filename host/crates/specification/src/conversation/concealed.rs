@@ -7,6 +7,8 @@ use pravo_model::schema::ResourceSchema;
 
 use crate::kubernetes::secrets::conceal;
 
+/// Tells `sources` to hide every string and number in `config` that a sensitivity rule of the
+/// schema matches.
 pub(super) fn conceal_secrets(sources: &mut SourceMap, schema: &ResourceSchema, config: &Value) {
     let paths = schema.sensitive_by_rule(config).into_iter();
     let mut open: Vec<&Value> = paths.filter_map(|path| config.get(&path)).collect();

@@ -120,11 +120,13 @@ impl Context {
         self.events.len() >= BATCH
     }
 
-    /// The events or, if there are any, the errors in source order.
+    /// Takes the events of the current batch. If there are errors, takes those instead, in source
+    /// order and with their secrets hidden.
     pub(super) fn take_batch(&mut self) -> Result<Vec<Event>, Vec<Diagnostic>> {
         if self.errors.is_empty() {
             return Ok(std::mem::take(&mut self.events));
         }
+
         let mut errors = std::mem::take(&mut self.errors);
         errors.extend(
             self.incomplete
@@ -139,6 +141,7 @@ impl Context {
             self.decoded.explain(error, &self.evaluator);
             super::mounts::advise(error, self);
         }
+
         errors.sort_by_key(|error| {
             let at = error
                 .labels

@@ -1,8 +1,8 @@
 //! Resources that appear a second time, in a struct that refers to them or to their group.
 //!
-//! If that reference is passed whole, as in `app: #App & {key: main}`, the resource is an alias. The
-//! definition may constrain it, but must not change it. Any other copy would silently create a second
-//! object, and is refused.
+//! If that reference is passed whole, as in `app: #App & {key: main}`, the resource is an alias.
+//! The definition may constrain it, but must not change it. Any other copy would silently create a
+//! second object, and is refused.
 
 use std::sync::Arc;
 
@@ -26,7 +26,8 @@ struct CopiedStruct {
 }
 
 impl CopiedStruct {
-    /// The resource or module that the original has in the place of a node at or below the copy.
+    /// Given a `node` at or below the copy, finds the resource or module at the same path in the
+    /// original struct.
     fn original(self, evaluator: &mut RootEvaluator, node: Node) -> Option<Node> {
         let mut path = nodes::relative_path(&evaluator.session, self.node, node).into_iter();
         let mut original = self.origin.target;
@@ -56,6 +57,7 @@ impl EnclosingCopies {
         self.0.len()
     }
 
+    /// These copies, plus `node` itself for each struct that it copies.
     pub(super) fn with(&self, session: &Session, node: Node) -> Self {
         let own = nodes::passed_origins(session, node).map(|origin| CopiedStruct { node, origin });
         Self(
@@ -70,8 +72,9 @@ struct Passed {
     node: Node,
     original: Node,
     through: CopiedStruct,
-    /// What other copies around it have in its place.
+    /// The resources that the other copies around `node` have at the same path.
     others: Vec<(Node, CopiedStruct)>,
+    /// Whether the copy may have constraints of its own, and so must be compared with the original.
     is_constrained: bool,
 }
 
@@ -107,6 +110,8 @@ impl Copies {
             );
             return true;
         };
+
+        // Only a bare reference makes an alias. Any other copy would create a second object.
         let session = &mut cx.evaluator.session;
         let Some(index) = others.iter().position(|(_, copy)| copy.origin.bare) else {
             if self.reported.insert(first.node) {
@@ -114,6 +119,7 @@ impl Copies {
             }
             return false;
         };
+
         let (original, through) = others.remove(index);
         let is_top = |span: &pravo_diag::Span| {
             cx.sources
@@ -135,6 +141,7 @@ impl Copies {
             session.want(node, Want::Body);
             session.want(original, Want::Body);
         }
+
         cx.registry.add_alias(node, original);
         cx.groups.note_passed(through.node);
         self.passed.push(Passed {
@@ -165,6 +172,7 @@ impl Copies {
                 ));
             }
         }
+
         for passed in std::mem::take(&mut self.passed) {
             if !self.reported.contains(&passed.through.node) {
                 let found = passed.errors(cx);
@@ -179,6 +187,8 @@ impl Copies {
 }
 
 impl Passed {
+    /// The errors if the passed resource is not simply an alias, because it has several originals
+    /// or differs from its original.
     fn errors(&self, cx: &Context) -> Vec<Diagnostic> {
         let evaluator = &cx.evaluator;
         let session = &cx.evaluator.session;
@@ -193,12 +203,14 @@ impl Passed {
         {
             return vec![copy_error(session, *copy)];
         }
+
         if !self.is_constrained {
             return Vec::new();
         }
         if let Readiness::Failed { .. } = Readiness::of(session, self.node) {
             return evaluator.errors(self.node);
         }
+
         let original = Tree::configured(session, self.original).into_value();
         let mut difference = None;
         Tree::configured(session, self.node).visit(&mut Path::root(), &mut |path, part| {
@@ -208,6 +220,8 @@ impl Passed {
                 difference = Some((verb, path.clone(), part.node));
             }
         });
+
+        // The trees leave out reference lists, so `$depends_on` is compared separately.
         let depends_on = session.member(self.node, DEPENDS_ON);
         let inherited = session.member(self.original, DEPENDS_ON);
         if difference.is_none()
@@ -239,7 +253,8 @@ fn at<'v>(value: &'v Value, path: &Path) -> &'v Value {
         })
 }
 
-/// What a part of an alias does that the original does not.
+/// Compares a `part` of an alias with the same part of the original. If they differ, returns the
+/// verb for the error message.
 fn change(session: &Session, part: &Tree, original: &Value) -> Option<&'static str> {
     match part.data {
         Data::Invalid(Defect::Missing) => Some("requires"),
@@ -252,6 +267,7 @@ fn change(session: &Session, part: &Tree, original: &Value) -> Option<&'static s
     }
 }
 
+/// The error for a definition that changes a resource that was passed to it.
 fn changed(session: &Session, copy: CopiedStruct, what: &str) -> Diagnostic {
     let name = session.path(copy.node);
     let target = session.path(copy.origin.target);

@@ -16,6 +16,8 @@ use crate::nodes::{self, Readiness};
 
 const MAXIMUM_LINES: usize = 20;
 
+/// The error for a conversation that cannot go on. It shows a cycle if one can be found, and
+/// otherwise lists what waits for what.
 pub(super) fn explain(cx: &Context, walk: &Walk, mounts: &Mounts) -> Diagnostic {
     let Context {
         evaluator,
@@ -39,12 +41,14 @@ pub(super) fn explain(cx: &Context, walk: &Walk, mounts: &Mounts) -> Diagnostic 
             spans.get(*address).copied()
         }))
     };
+
     let mut graph = wait_graph(&evaluator.session, registry);
     if let Some(error) = cycle(&graph).or_else(|| mounts.cycle()) {
         return error;
     }
-    // A mount is one vertex, so a cycle through it may be harmless. That is why the others come
-    // first.
+
+    // A mount is one vertex, so a cycle through it may be harmless. That is why the cycles
+    // without mounts are reported first.
     mounts.add_waits(cx, &mut graph);
     if let Some(error) = cycle(&graph) {
         return error.with_detail(
@@ -56,6 +60,8 @@ pub(super) fn explain(cx: &Context, walk: &Walk, mounts: &Mounts) -> Diagnostic 
                 .join("\n"),
         );
     }
+
+    // No cycle was found, so list everything that is waiting.
     let bodies = graph.iter().map(|(from, to)| {
         format!(
             "{from} waits for {}",
@@ -139,6 +145,7 @@ pub(super) fn awaited_owners(
         .collect()
 }
 
+/// The unanswered questions that a node is waiting for.
 pub(super) fn awaited_questions(session: &Session, node: Node) -> Vec<QuestionId> {
     let Readiness::Waiting(questions) = Readiness::of(session, node) else {
         return Vec::new();

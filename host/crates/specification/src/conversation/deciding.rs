@@ -6,7 +6,10 @@ use pravo_model::Address;
 use super::context::Context;
 use crate::nodes;
 
-/// A struct or list has the trace of its loops and conditions, even of those that yielded nothing.
+/// The resources that decide which fields exist, or that a `$lifecycle` reads.
+///
+/// It is enough to look at structs and lists, because each has the trace of its loops and
+/// conditions, even of those that yielded nothing.
 pub(super) fn inputs(cx: &Context) -> Vec<Address> {
     let session = &cx.evaluator.session;
     let mut open = vec![session.root()];
@@ -26,6 +29,7 @@ pub(super) fn inputs(cx: &Context) -> Vec<Address> {
             read.extend(fields.map(|field| session.trace(field).owners));
         }
     }
+
     let owners: Set<_> = read
         .into_iter()
         .flat_map(|owners| session.nodes(owners))

@@ -100,7 +100,8 @@ fn is_generated(evaluator: &RootEvaluator, node: Node) -> bool {
     !spans.is_empty() && spans.iter().all(|span| !evaluator.is_written(*span))
 }
 
-/// Like `cue`, this ignores the constraints of optional and required fields that are not set.
+/// The fields of a struct that are set. Like `cue`, this ignores the constraints of optional and
+/// required fields that are not set.
 fn set_fields(session: &Session, node: Node) -> impl Iterator<Item = FieldArc> {
     let fields = session.unordered_arcs(node);
     fields.filter(|arc| arc.presence == Presence::Member)

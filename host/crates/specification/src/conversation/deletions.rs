@@ -26,6 +26,7 @@ use crate::load::Package;
 /// The highest index that a label has room for.
 const LAST_INDEX: u64 = u32::MAX as u64 >> 3;
 
+/// Finds the reason why each deleted resource of the `query` is no longer in the specification.
 /// `packages` starts with the root.
 pub(super) fn explain(
     cx: &mut Context,
@@ -78,6 +79,7 @@ pub(super) fn explain(
     reasons
 }
 
+/// Converts an address to CUE's labels. `root_path` is the import path of the root package.
 fn labels_of(evaluator: &mut RootEvaluator, root_path: &str, address: &Address) -> Vec<Label> {
     let session = &mut evaluator.session;
     let label = |segment: Segment| match segment {
@@ -90,6 +92,7 @@ fn labels_of(evaluator: &mut RootEvaluator, root_path: &str, address: &Address) 
     address.segments().into_iter().map(label).collect()
 }
 
+/// The distinct field names in some addresses, sorted.
 fn names_in(addresses: &[Address]) -> Vec<String> {
     let names: BTreeSet<String> = addresses
         .iter()
@@ -102,6 +105,7 @@ fn names_in(addresses: &[Address]) -> Vec<String> {
     names.into_iter().collect()
 }
 
+/// Converts the findings of the search in CUE to the model's chain of reasons.
 fn chain_of(findings: Vec<Finding>, sources: &SourceMap) -> ReasonChain {
     let mut chain = ReasonChain::default();
     for finding in findings {

@@ -32,6 +32,7 @@ pub(super) struct EdgeCache {
     of_outputs: Map<QuestionSet, Dependencies>,
 }
 
+/// What a set of nodes stands for: resources, provider instances and a number of mounts.
 #[derive(Clone, Default)]
 struct Owners {
     resources: Dependencies,
@@ -66,6 +67,7 @@ impl EdgeCache {
             mounts,
             ..
         } = self.convert(session, registry, set);
+
         if mounts > 0 {
             for questions in &scan.questions {
                 let of_outputs = || {
@@ -81,12 +83,15 @@ impl EdgeCache {
                     resources.union(self.of_outputs.entry(*questions).or_insert_with(of_outputs));
             }
         }
+
         instances
             .iter()
             .filter_map(|id| registry.instance(*id).dependencies.as_ref())
             .fold(resources, |all, more| all.union(more))
     }
 
+    /// Looks up what a set of nodes stands for. A large set comes from the cache or, if possible,
+    /// from its difference to a recently converted set.
     fn convert(&mut self, session: &Session, registry: &Registry, set: NodeSet) -> Owners {
         let whole = |limit| {
             Some(Owners::default().with(
@@ -98,6 +103,7 @@ impl EdgeCache {
         if let Some(owners) = whole(SMALL).or_else(|| self.cache.get(&set).cloned()) {
             return owners;
         }
+
         let derived = self.recent.iter().find_map(|base| {
             let added = session.difference(set, *base, SMALL)?;
             let removed = session.difference(*base, set, SMALL)?;
@@ -110,6 +116,7 @@ impl EdgeCache {
                     .with(session, registry, &added),
             )
         });
+
         let is_derived = derived.is_some();
         let owners = derived.or_else(|| whole(usize::MAX)).unwrap_or_default();
         if !owners.is_partial {
@@ -124,6 +131,7 @@ impl EdgeCache {
 }
 
 impl Owners {
+    /// Adds what these nodes stand for.
     fn with(mut self, session: &Session, registry: &Registry, nodes: &[Node]) -> Self {
         let mut resources = Vec::new();
         for &node in nodes {
@@ -149,6 +157,7 @@ impl Owners {
         }
     }
 
+    /// Removes what these nodes stand for. This is only correct if `has_aliases` is false.
     fn without(mut self, session: &Session, registry: &Registry, nodes: &[Node]) -> Self {
         for &node in nodes {
             match registry.resolve(session, node) {

@@ -1,7 +1,8 @@
 //! Goes on when bodies wait for a loop or a condition that waits for them.
 //!
-//! `for zone in zones.names {(zone): …}` could declare any field, even `zones`. The evaluator assumes
-//! that it will not, and reports it if it does. It has to be told which values each answer needs.
+//! `for zone in zones.names {(zone): …}` could declare any field, even `zones`. The evaluator
+//! assumes that it will not, and reports it if it does. It has to be told which values each answer
+//! needs.
 
 use std::collections::HashMap;
 
@@ -15,7 +16,8 @@ use super::registry::{BodyState, Registry, Resource};
 use crate::meta::DEPENDS_ON;
 use crate::nodes;
 
-/// Returns whether the evaluation can go on.
+/// Tells the evaluator to break the cycles that only run through loops and conditions. `needs` says
+/// how much each answer is assumed to depend on. Returns whether the evaluation can go on.
 pub(super) fn resolve(cx: &mut Context, needs: Needs) -> bool {
     let session = &mut cx.evaluator.session;
     let registry = &cx.registry;
@@ -29,7 +31,8 @@ pub(super) fn resolve(cx: &mut Context, needs: Needs) -> bool {
     session.break_cycles(|session, question| dependencies(session, registry, &by_address, question))
 }
 
-/// The owner of a question, with the resources and provider instances that come before it.
+/// The nodes that must be evaluated before a question can be answered: its owner and, transitively,
+/// the resources and provider instances that the owner depends on.
 fn dependencies(
     session: &Session,
     registry: &Registry,
@@ -46,6 +49,7 @@ fn dependencies(
             continue;
         }
         needed.push(node);
+
         for list in nodes::ancestors(session, node).filter_map(|at| session.member(at, DEPENDS_ON))
         {
             needed.push(list);
@@ -53,6 +57,7 @@ fn dependencies(
                 .flat_map(|element| nodes::walked_origins(session, element));
             open.extend(origins.map(|origin| origin.target));
         }
+
         let mut around = nodes::ancestors(session, node);
         let Some(id) = around.find_map(|at| registry.resolve(session, at)) else {
             continue;

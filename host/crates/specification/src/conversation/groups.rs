@@ -18,6 +18,7 @@ const MOST_COMBINED: usize = 1_000;
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct GroupId(u32);
 
+/// The `$from` field of a group, or of a resource that has nested resources.
 pub(super) struct FromField {
     pub(super) owner: Address,
     pub(super) node: Node,
@@ -38,6 +39,7 @@ pub(super) struct Groups {
 }
 
 impl Groups {
+    /// Registers a `$from`, or updates it if its node has been registered before.
     pub(super) fn add(&mut self, field: FromField) -> GroupId {
         let next = GroupId(self.fields.len() as u32);
         let id = *self.ids.entry(field.node).or_insert(next);
@@ -48,11 +50,13 @@ impl Groups {
         id
     }
 
+    /// Notes a struct that only stands for a group elsewhere. Any `$from` in it is ignored.
     pub(super) fn note_passed(&mut self, node: Node) {
         self.passed.insert(node);
     }
 
-    /// Resolves the fields in order, stopping at the first one that is waiting for an answer.
+    /// Reads the registered `$from` fields in order, and stops at the first one that is waiting for
+    /// an answer. Returns an event for each absolute previous address of a group.
     pub(super) fn resolve(
         &mut self,
         evaluator: &RootEvaluator,
@@ -89,6 +93,7 @@ impl Groups {
                     }
                 }
             };
+
             if !field.is_resource {
                 events.extend(moves.iter().filter(|from| !from.is_relative).map(|from| {
                     Event::Group(Group {
@@ -107,8 +112,8 @@ impl Groups {
     }
 
     /// The moves of a resource, from its `own` `$from` and from the groups around it. The innermost
-    /// `$from` decides, unless it is relative: a module and its caller may each have renamed something.
-    /// The provider instance moves along with a group that it is in.
+    /// `$from` decides, unless it is relative: a module and its caller may each have renamed
+    /// something. The provider instance moves along with a group that it is in.
     pub(super) fn moves_of(
         &self,
         own: &[Previous],
@@ -127,6 +132,9 @@ impl Groups {
             .then_some((resource, own))
             .into_iter()
             .chain(groups);
+
+        // `open` has the addresses that the next level may move further, each with the address that
+        // the provider instance has moved to so far.
         let mut found = Vec::new();
         let mut open = vec![(resource.clone(), None)];
         for (owner, entries) in levels {

@@ -36,16 +36,17 @@ pub(super) struct IgnoredAttributes {
     early: Vec<WatchedRead>,
     /// Reads that have not been checked yet, keyed by the resource that is read.
     unchecked: Map<ResourceId, Vec<Read>>,
-    /// Those of the resources that have got a read or been emitted since the last check.
+    /// The resources in `unchecked` that have been read or emitted since the last check.
     due: BTreeSet<ResourceId>,
-    /// Those whose checks wait for answers.
+    /// The resources in `unchecked` whose checks wait for answers.
     waiting: Parked<ResourceId>,
-    /// The addresses of all of them.
+    /// The resources in `unchecked`, by address.
     awaited: Map<Address, ResourceId>,
     /// Whether an output will be read.
     pub(super) has_output: bool,
 }
 
+/// A resource with `ignore_changes` whose attributes are read.
 struct Ignoring {
     ignored: Ignored,
     /// The attributes as the body sets them.
@@ -54,6 +55,7 @@ struct Ignoring {
     object: Map<Name, (Node, Value)>,
 }
 
+/// A reference to an attribute of a resource that may have `ignore_changes`.
 struct Read {
     path: Path,
     /// `None` for an output.
@@ -104,6 +106,7 @@ impl IgnoredAttributes {
         self.awaited_among(body.references.iter().chain(through_instance))
     }
 
+    /// Returns the first resource among `addresses` whose check is still pending.
     pub(super) fn awaited_among<'a>(
         &self,
         mut addresses: impl Iterator<Item = &'a Address>,
@@ -118,6 +121,7 @@ impl IgnoredAttributes {
     /// that have no pending reads left.
     pub(super) fn check(&mut self, cx: &mut Context) -> Result<Vec<ResourceId>, Vec<Diagnostic>> {
         self.collect(cx);
+
         let mut checked = Vec::new();
         self.due.extend(self.waiting.wake(&cx.evaluator.session));
         self.due
@@ -145,6 +149,7 @@ impl IgnoredAttributes {
                 }
                 None => reads.clear(),
             }
+
             if reads.is_empty() {
                 self.awaited.remove(&cx.registry.resource(id).address);
                 checked.push(id);
@@ -158,6 +163,8 @@ impl IgnoredAttributes {
         Ok(checked)
     }
 
+    /// Takes the reads that the evaluator has reported, and queues those of resources that may have
+    /// `ignore_changes`.
     fn collect(&mut self, cx: &mut Context) {
         let new = cx.evaluator.session.take_watched_reads();
         if !self.has_output && !cx.uses_values() {
@@ -203,7 +210,8 @@ impl IgnoredAttributes {
         self.overlay_at(cx, tree, around.map(|(_, id)| id), &mut path);
     }
 
-    /// `path` leads to `tree` from the resource `within`.
+    /// Does the work of [`Self::overlay`] for a subtree. `path` leads to `tree` from the resource
+    /// `within`.
     fn overlay_at(
         &self,
         cx: &Context,
@@ -311,6 +319,7 @@ impl Ignoring {
             return Ok(None);
         };
         evaluator.evaluate([attribute], Want::Value)?;
+
         // The run reports an exceeded limit.
         let _ = evaluator.session.want_answer(attribute);
         evaluator.run()?;
@@ -350,6 +359,8 @@ impl Ignoring {
         })
     }
 
+    /// The error for reading an ignored attribute whose actual value differs from the configured
+    /// one.
     fn refusal(&self, cx: &Context, id: ResourceId, path: &Path, reader: Node) -> Diagnostic {
         let session = &cx.evaluator.session;
         let Resource { address, node, .. } = cx.registry.resource(id);
@@ -357,6 +368,7 @@ impl Ignoring {
         // useful location.
         let mut references = nodes::ancestors(session, reader).flat_map(|at| session.origins(at));
         let reference = references.find(|origin| nodes::is_within(session, origin.target, *node));
+
         let read = qualified(address, path);
         let actual = qualified(format!("{address}.{VIEW}"), path);
         let has = if self.configured.get(path).is_some_and(Value::is_unknown) {

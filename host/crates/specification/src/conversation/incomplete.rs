@@ -1,8 +1,8 @@
 //! Code that cannot be evaluated, and the commands that it stops.
 //!
-//! The evaluator says what such code might have changed. If that is a resource, a provider instance or
-//! a meta field, it is an error for every command that needs that part. Otherwise it gets a warning,
-//! unless it is in a hidden field, which often serves as a template.
+//! The evaluator says what such code might have changed. If that is a resource, a provider instance
+//! or a meta field, it is an error for every command that needs that part. Otherwise it gets a
+//! warning, unless it is in a hidden field, which often serves as a template.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Display;
@@ -16,17 +16,18 @@ use crate::nodes;
 #[derive(Default)]
 pub(super) struct Incomplete {
     seen: BTreeSet<FailureId>,
-    /// Those that may change something that is planned.
+    /// The errors of the failures that may change something that is planned.
     harmful: BTreeMap<FailureId, Diagnostic>,
 }
 
 impl Incomplete {
+    /// Records failures, so that [`Self::finish`] reports them even if nothing is blamed on them.
     pub(super) fn note(&mut self, failures: Vec<FailureId>) {
         self.seen.extend(failures);
     }
 
-    /// Notes that a part of the plan depends on incomplete code, and returns the errors. The error for
-    /// one piece of code is the same in every call, so that it is shown once.
+    /// Notes that a part of the plan depends on incomplete code, and returns the errors. The error
+    /// for one piece of code is the same in every call, so that it is shown once.
     pub(super) fn blame(
         &mut self,
         session: &Session,
@@ -54,8 +55,8 @@ impl Incomplete {
         self.harmful.values().cloned().collect()
     }
 
-    /// Warnings about incomplete code that may be the cause of these errors, although it is not among
-    /// them. An error in a sensitive attribute does not name its cause.
+    /// Warnings about incomplete code that may be the cause of these errors, although it is not
+    /// among them. An error in a sensitive attribute does not name its cause.
     pub(super) fn possible_causes(
         &self,
         session: &Session,
@@ -73,9 +74,9 @@ impl Incomplete {
             .collect()
     }
 
-    /// Reports the code that nothing was blamed on, once everything is evaluated. It is an error only
-    /// if it has decided a test for existence or a disjunction, since anything may follow from that.
-    /// The `missing` inputs that nothing was blamed on get warnings too.
+    /// Reports the code that nothing was blamed on, once everything is evaluated. It is an error
+    /// only if it has decided a test for existence or a disjunction, since anything may follow from
+    /// that. The `missing` inputs that nothing was blamed on get warnings too.
     pub(super) fn finish(
         &mut self,
         session: &Session,

@@ -28,10 +28,10 @@ use crate::tree::{Data, Field, Tree};
 /// The provider instances that have not been emitted yet.
 #[derive(Default)]
 pub(super) struct InstanceQueue {
-    /// How many of the registered ones have been queued.
+    /// How many of the registered instances have been queued.
     seen: u32,
     waiting: Parked<InstanceId>,
-    /// Those that have been read, or are being read.
+    /// The instances that have been read, or are being read.
     started: Set<InstanceId>,
     emitted: Map<InstanceId, Instance>,
 }
@@ -59,7 +59,8 @@ impl InstanceQueue {
         progressed
     }
 
-    /// Emits an instance after those that were passed to it.
+    /// Emits an evaluated instance. The instances that were passed to its field are emitted first,
+    /// because it may turn out to be an unchanged copy of one of them.
     fn emit_ready(
         &mut self,
         cx: &mut Context,
@@ -83,6 +84,7 @@ impl InstanceQueue {
                 }
             }
         }
+
         let Some(instance) = read(cx, id, requirements) else {
             return;
         };
@@ -120,6 +122,7 @@ pub(super) fn register(cx: &mut Context, node: Node) -> Option<InstanceId> {
     })
 }
 
+/// Finds the package, the schema and the address of the provider instance at a node.
 fn describe(cx: &Context, node: Node) -> Result<RegisteredInstance, Diagnostic> {
     let session = &cx.evaluator.session;
     let span = cx.evaluator.span(node);
@@ -176,6 +179,8 @@ pub(super) fn package(session: &Session, instance: Node) -> Option<String> {
         .find(|package| package.starts_with(PROVIDERS))
 }
 
+/// Reads the configuration and the grants of an evaluated instance. Errors are added to `cx`, and
+/// `None` is returned if they leave no usable instance.
 fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option<Instance> {
     let Context {
         evaluator,
@@ -192,6 +197,8 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
     let Attributes { fields, undecided } =
         Attributes::read(&mut evaluator.session, instance.node, block);
     let session = &evaluator.session;
+
+    // Find the code that could not be evaluated, and that may change this instance.
     let mut failures = Scan::of_fields(session, &fields).failures;
     failures.extend(
         undecided
@@ -205,13 +212,15 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
             Some(unknown_presence(evaluator, instance.node, gap, &name))
         }));
     }
-    // Unknown settings keep a provider from being configured, but it would still start with its grants.
+    // Unknown settings keep a provider from being configured, but it would still start with its
+    // grants.
     let may_change_grants =
         !failures.is_empty() && undecided.iter().any(|(name, _)| name.is_some());
     if !refusals.is_empty() && (purpose.demand != Demand::Nothing || may_change_grants) {
         errors.extend(refusals);
         return None;
     }
+
     let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields
         .into_iter()
         .partition(|(name, _)| name.starts_with('$'));
@@ -223,10 +232,13 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
         errors,
     }
     .refuse_in_instance(&meta);
+
     stringify_switches(&instance.schema, &mut fields);
     let config = typing::config(block, fields)
         .map_err(|all| errors.extend(all.iter().map(|one| one.diagnostic(evaluator, address))))
         .ok()?;
+
+    // `pravo init` reads these fields from the syntax, so the evaluation must agree with it.
     let allow = allow(&evaluator.session, instance)
         .map_err(|error| errors.push(error))
         .ok()?
@@ -245,6 +257,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
     {
         errors.push(indirect_gateway(instance));
     }
+
     Some(Instance {
         id,
         address: address.clone(),
@@ -260,7 +273,8 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
     })
 }
 
-/// Terraform providers declare optional booleans as strings.
+/// Converts booleans to strings where the schema wants a string, because Terraform providers
+/// declare optional booleans as strings.
 fn stringify_switches(schema: &ProviderSchema, fields: &mut [Field]) {
     if !Conventions::of(schema).has_lenient_configuration {
         return;
@@ -305,8 +319,8 @@ fn check_literal(
         })
 }
 
-/// `pravo init` has to know about the gateway before it starts the provider for its schema, and so
-/// before anything is evaluated.
+/// The error for an `$allow.gateway` that is not a literal. `pravo init` has to know about the
+/// gateway before it starts the provider for its schema, and so before anything is evaluated.
 fn indirect_gateway(instance: &RegisteredInstance) -> Diagnostic {
     let summary = format!(
         "{}.$allow.gateway is set indirectly; it must be a literal next to #Provider",
@@ -332,6 +346,8 @@ pub(super) fn allow(session: &Session, instance: &RegisteredInstance) -> Result<
     })
 }
 
+/// Converts an `$allow` to JSON. Numbers that are not a `u32` and values that are not concrete
+/// become null.
 pub(super) fn json(tree: &Tree) -> serde_json::Value {
     use serde_json::Value;
     match &tree.data {

@@ -1,7 +1,7 @@
 //! Objects that must not be deleted, because code that was skipped might declare or protect them.
 //!
-//! Some such code cannot be refused in itself: an incomplete hidden field may be a template. A record
-//! at its address shows that it is not.
+//! Some such code cannot be refused in itself: an incomplete hidden field may be a template. A
+//! record at its address shows that it is not.
 
 use std::collections::HashMap;
 
@@ -18,10 +18,13 @@ pub(super) struct Kept {
 }
 
 impl Kept {
+    /// Keeps all objects at or below `prefix` from being deleted. The first reason for a prefix is
+    /// the one that is shown.
     pub(super) fn add(&mut self, prefix: Option<Address>, reason: Diagnostic) {
         self.reasons.entry(prefix).or_insert(reason);
     }
 
+    /// The reason why the object at an address must not be deleted, if there is one.
     pub(super) fn reason(&self, address: &Address) -> Option<Diagnostic> {
         if self.reasons.is_empty() {
             return None;

@@ -14,6 +14,7 @@ pub(super) fn find<'p>(evaluator: &RootEvaluator, path: &'p [Segment]) -> (Node,
     find_below(evaluator, evaluator.session.root(), path)
 }
 
+/// Like [`find`], but starts at `node` instead of the root.
 pub(super) fn find_below<'p>(
     evaluator: &RootEvaluator,
     mut node: Node,

@@ -1,5 +1,5 @@
-//! Finds the missing inputs and invalid variants to warn about. Those that decide something also reach
-//! [`Incomplete`](super::incomplete::Incomplete), which turns them into errors.
+//! Finds the missing inputs and invalid variants to warn about. Those that decide something also
+//! reach [`Incomplete`](super::incomplete::Incomplete), which turns them into errors.
 
 use pravo_cue::program::Presence;
 use pravo_cue::session::{FailureId, Session, Shape};
@@ -16,6 +16,7 @@ pub(super) struct Missing {
 }
 
 impl Missing {
+    /// Notes the required fields of a struct that are not set.
     pub(super) fn add_fields_of(&mut self, session: &Session, node: Node) {
         let absent = session.unordered_arcs(node).filter(|arc| {
             arc.presence == Presence::Required
@@ -27,7 +28,8 @@ impl Missing {
         self.fields.extend(absent.map(|arc| arc.node));
     }
 
-    /// In source order. Later calls return nothing.
+    /// Returns the diagnostics about missing inputs and invalid variants, in source order. Later
+    /// calls return nothing.
     pub(super) fn finish(&mut self, session: &mut Session) -> Vec<Diagnostic> {
         if std::mem::replace(&mut self.is_finished, true) {
             return Vec::new();

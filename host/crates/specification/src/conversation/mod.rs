@@ -99,6 +99,7 @@ pub(crate) struct RootInfo {
     pub(crate) terraform: Option<Arc<Terraform>>,
 }
 
+/// One evaluation of a root, as the engine sees it.
 pub(crate) struct CueConversation {
     root: RootInfo,
     cx: Context,
@@ -160,10 +161,13 @@ impl CueConversation {
         Ok(())
     }
 
-    /// Runs turns until the batch is full (`true`) or nothing can be done without an answer.
+    /// Runs turns until the batch is full or nothing can be done without an answer. Returns true if
+    /// the batch is full.
     fn fill_batch(&mut self) -> Result<bool, Vec<Diagnostic>> {
         loop {
             let cx = &mut self.cx;
+
+            // Requesting the outputs evaluates more, so the walk runs again afterwards.
             self.walk.run(cx)?;
             self.outputs.request(&mut cx.evaluator);
             self.walk.run(cx)?;
@@ -173,6 +177,7 @@ impl CueConversation {
             if !cx.errors.is_empty() {
                 return Ok(false);
             }
+
             cx.events.extend(
                 cx.groups
                     .resolve(&cx.evaluator, &cx.purpose.demand, &mut cx.errors),
@@ -190,12 +195,14 @@ impl CueConversation {
             progressed |= self
                 .bodies
                 .emit(cx, &self.walk, &self.questions, &mut self.ignored);
+
             let mut answered = self.questions.emit(cx, &self.walk, &mut self.mounts);
             progressed |= self.mounts.advance(cx, &mut self.questions, &mut answered);
             for answered in answered {
                 self.bodies.wake(answered);
                 progressed = true;
             }
+
             if self.cx.is_batch_full() {
                 return Ok(true);
             }
@@ -204,7 +211,8 @@ impl CueConversation {
                 continue;
             }
 
-            // Bodies that seem to wait for each other may only be waiting for a loop or a condition.
+            // Bodies that seem to wait for each other may only be waiting for a loop or a
+            // condition.
             let can_go_on = self.is_stuck()
                 && (self.resolve_false_cycles(Needs::Dependencies)
                     || self.resolve_false_cycles(Needs::Everything));
@@ -231,7 +239,9 @@ impl CueConversation {
         self.cx
             .errors
             .extend(late.map(|node| evaluator.changed_after_use(node, NO_SPAN)));
-        // A plan reports these when it reads the values.
+
+        // Blame the incomplete code that `$publish` depends on. A plan reports the errors when it
+        // reads the values.
         let mut published: Vec<_> = field(PUBLISH).into_iter().collect();
         while let Some(node) = published.pop() {
             let failures = match session.error_code(node) {
@@ -244,12 +254,14 @@ impl CueConversation {
                 .filter(|(segment, _)| !matches!(segment, Segment::Hidden(..)));
             published.extend(children.map(|(_, child)| child));
         }
+
         self.walk.finish(&mut self.cx);
         self.warn_of_dead_tests();
         self.check_definitions();
     }
 
-    /// An apply can skip this, because it has the code that its plan has checked.
+    /// Reports the errors in the definitions, which the walk does not enter. An apply skips this,
+    /// because it has the code that its plan has checked.
     fn check_definitions(&mut self) {
         let cx = &mut self.cx;
         if cx.purpose.is_apply || !cx.errors.is_empty() {
@@ -261,6 +273,7 @@ impl CueConversation {
         self.questions.skip_answered(&cx.evaluator.session);
     }
 
+    /// Emits the warnings about tests for fields that cannot exist, once, and not during an apply.
     fn warn_of_dead_tests(&mut self) {
         let cx = &mut self.cx;
         let root = &self.root;
@@ -305,6 +318,7 @@ impl Conversation for CueConversation {
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let more = self.fill_batch()?;
         let done = !more && self.is_done();
+
         // An apply acts on each batch, and anything else only on the whole.
         let session = &mut self.cx.evaluator.session;
         let raised = session.raised();
@@ -316,9 +330,11 @@ impl Conversation for CueConversation {
         } else if self.cx.purpose.is_apply {
             self.cx.errors.extend(session.check_news().err());
         }
+
         // The check may need answers of its own.
         let more = more || session.raised() != raised;
         let done = done && !more;
+
         self.mounts.check_addresses(&mut self.cx);
         if done {
             self.finish();

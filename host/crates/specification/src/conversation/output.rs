@@ -35,7 +35,8 @@ pub(super) struct WantedOutputs {
 }
 
 impl WantedOutputs {
-    /// `None` is the whole specification, or the expression if there is one.
+    /// Sets the paths of the outputs. `None` is the whole specification, or the expression if there
+    /// is one.
     pub(super) fn set(&mut self, paths: &[Option<String>]) -> Result<(), Vec<Diagnostic>> {
         self.paths = paths
             .iter()
@@ -56,6 +57,7 @@ impl WantedOutputs {
         }
         nodes.retain(|node| self.found.insert(*node));
         nodes.extend(self.unsettled.wake(&evaluator.session));
+
         while !nodes.is_empty() {
             let unsettled = self.visit(evaluator, nodes);
             // The next run reports an exceeded limit.
@@ -110,8 +112,9 @@ impl WantedOutputs {
     }
 }
 
-/// The resources in a template have no objects. An expression counts as a template, so that it
-/// declares no resources, but it may refer to those of the root.
+/// Whether the resources at or below a node may have objects. The resources in a template have no
+/// objects. An expression counts as a template, so that it declares no resources, but it may refer
+/// to those of the root.
 fn may_show_objects(session: &mut Session, node: Node) -> bool {
     !session.is_template(node)
         || session
@@ -122,6 +125,7 @@ fn may_show_objects(session: &mut Session, node: Node) -> bool {
                 .is_none_or(|owner| !session.is_template(owner))
 }
 
+/// Asks the evaluator for as much of a node as an output needs.
 fn want(session: &mut Session, node: Node) {
     let is_hosted =
         nodes::ancestors(session, node).any(|above| HostKind::of(session, above).is_some());
@@ -157,6 +161,7 @@ pub(super) fn without_publish(session: &mut Session) -> Option<Output> {
     })
 }
 
+/// Reads the output at `path`, or the whole specification or expression if there is no path.
 pub(super) fn read(
     cx: &mut Context,
     ignored: &IgnoredAttributes,
@@ -168,6 +173,7 @@ pub(super) fn read(
     if let Some(node) = expression(&mut evaluator.session, &segments) {
         return read_node(cx, ignored, node, "expression");
     }
+
     let missing = |help: String| {
         vec![
             Diagnostic::error("specification.output", format!("there is no field {path}"))
@@ -246,6 +252,7 @@ pub(super) fn origins(
             Some(session.label_name(session.label(node)).into()),
         ))
     };
+
     let mut origins = BTreeSet::new();
     let mut read = Set::default();
     export(&cx.evaluator, node, |_| false).visit(&mut Path::root(), &mut |_, tree| {
@@ -259,8 +266,10 @@ pub(super) fn origins(
     Some(origins)
 }
 
-/// The node that a path is read from, and the rest of the path: the parts of a computed attribute
-/// exist only in its answer.
+/// Finds the node that a path is read from, and returns it with the rest of the path. A rest
+/// remains for the parts of a computed attribute, which exist only in its answer.
+///
+/// If there is no such field, the error has the last node that exists and the missing segment.
 fn find<'p>(
     evaluator: &mut RootEvaluator,
     path: &'p [Segment],
@@ -275,6 +284,8 @@ fn find<'p>(
     {
         (node, rest) = found;
     }
+
+    // An attribute that the body does not set has no node until it is asked for.
     if let [Segment::Field(name), below @ ..] = rest
         && let Some(unset) = evaluator
             .session
@@ -284,6 +295,7 @@ fn find<'p>(
         let _ = evaluator.evaluate([unset], Want::Value);
         (node, rest) = lookup::find_below(evaluator, unset, below);
     }
+
     let session = &evaluator.session;
     let is_attribute = nodes::ancestors(session, node)
         .skip(1)
@@ -294,6 +306,7 @@ fn find<'p>(
     }
 }
 
+/// The node of `$terraform`, if it mounts the project.
 fn project(evaluator: &RootEvaluator) -> Option<Node> {
     let session = &evaluator.session;
     nodes::field(session, session.root(), PROJECT)
@@ -332,6 +345,8 @@ fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Outp
     })
 }
 
+/// Converts the value at a node to an output, and checks that it may be shown. `name` is its path
+/// for messages.
 fn read_node(
     cx: &Context,
     ignored: &IgnoredAttributes,
@@ -352,6 +367,7 @@ fn read_node(
         export(evaluator, node, is_incomplete)
     };
     ignored.overlay(cx, &mut tree);
+
     let mut scan = Scan::of(&evaluator.session, &tree);
     // Only a value that is asked for by name has to be concrete.
     scan.defects
@@ -366,6 +382,7 @@ fn read_node(
             Diagnostic::error("specification.ephemeral", summary).at_known(evaluator.span(node)),
         );
     }
+
     if is_published
         && errors.is_empty()
         && !matches!(tree.data, Data::Struct(_))
@@ -378,6 +395,7 @@ fn read_node(
             Diagnostic::error("specification.publish", summary).at_known(evaluator.span(node)),
         );
     }
+
     let mut sensitive: Vec<Path> = scan.sensitive.into_iter().map(|(path, _)| path).collect();
     sensitive.sort();
     if errors.is_empty() {
@@ -399,6 +417,7 @@ pub(super) fn not_concrete(evaluator: &RootEvaluator) -> Vec<Diagnostic> {
     .errors(evaluator, "")
 }
 
+/// Parses the path of an output. `None` is the empty path.
 fn segments(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
     match path.map(str::parse::<Address>) {
         None => Ok(Vec::new()),
@@ -410,7 +429,7 @@ fn segments(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
     }
 }
 
-/// If the session has an expression, the empty path names it.
+/// The node of the session's expression, if it has one and `path` is empty.
 fn expression(session: &mut Session, path: &[Segment]) -> Option<Node> {
     let holder = session.asked()?;
     if !path.is_empty() {
@@ -440,6 +459,8 @@ fn export(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) -> Tre
                 .collect(),
         );
     }
+
+    // The outputs of the project count as top-level fields.
     if node == session.root()
         && let Data::Struct(fields) = &mut tree.data
         && let Some(project) = project(evaluator)
@@ -461,6 +482,9 @@ fn export_whole(evaluator: &RootEvaluator, node: Node, omit: fn(&Tree) -> bool) 
     tree
 }
 
+/// Removes the fields that an output does not show: meta fields, provider instances, ephemerals,
+/// types, and what `omit` selects. With `is_strict`, fields are omitted by `omit` or for an
+/// ephemeral mark only inside hosted structs. Numbers get their written decimal places back.
 fn prune(session: &Session, tree: &mut Tree, omit: fn(&Tree) -> bool, is_strict: bool) {
     let is_strict = is_strict && HostKind::of(session, tree.node).is_none();
     match &mut tree.data {
@@ -513,7 +537,8 @@ fn is_data(session: &Session, node: Node) -> bool {
             || session.trace(node).asks != QuestionSet::default())
 }
 
-/// CUE's JSON keeps the trailing zeros of `1.50`.
+/// The number of decimal places that a number is written with, if any. CUE's JSON keeps the
+/// trailing zeros of `1.50`.
 fn decimal_places(session: &Session, node: Node) -> Option<u16> {
     let Ok(CueValue::Number(number)) = session.tree(node) else {
         return None;

@@ -16,8 +16,8 @@ pub(super) fn scattered(number: u32) -> u32 {
     number.wrapping_add(1).wrapping_mul(0x9E37_79B9)
 }
 
-/// The question at whose answer a reader of all of them should look again. The last of a few is
-/// usually answered last.
+/// Chooses which of several open questions to wait for, on behalf of something that needs them all.
+/// Among a few, that is the last, because it is usually answered last.
 pub(super) fn awaited(questions: &[QuestionId]) -> Option<QuestionId> {
     if questions.len() <= FEW {
         questions.last()
@@ -29,6 +29,7 @@ pub(super) fn awaited(questions: &[QuestionId]) -> Option<QuestionId> {
     .copied()
 }
 
+/// Items that wait for the answers to questions.
 pub(super) struct Parked<T> {
     items: Set<T>,
     /// May still list an item that another question has woken.
@@ -83,7 +84,7 @@ impl<T: Copy + Eq + Hash> Parked<T> {
         woken
     }
 
-    /// Has the next turn take all items.
+    /// Makes the next call of [`Self::wake`] return all items.
     pub(super) fn wake_all(&mut self) {
         let mut lists: Vec<_> = self.by_question.drain().collect();
         lists.sort_unstable_by_key(|(question, _)| *question);
@@ -91,7 +92,7 @@ impl<T: Copy + Eq + Hash> Parked<T> {
             .extend(lists.into_iter().flat_map(|(_, items)| items));
     }
 
-    /// In no particular order.
+    /// All parked items, in no particular order.
     pub(super) fn items(&self) -> impl Iterator<Item = T> {
         self.items.iter().copied()
     }

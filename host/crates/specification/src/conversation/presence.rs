@@ -44,6 +44,8 @@ impl PresenceCheck {
         }
     }
 
+    /// Decides whether skipped code may hide resources or the meta fields of a group. If so, keeps
+    /// their objects from being deleted and, depending on the purpose, refuses the plan.
     fn check_gap(&mut self, cx: &mut Context, node: Node, gap: &Gap) {
         let evaluator = &cx.evaluator;
         let session = &cx.evaluator.session;
@@ -78,6 +80,8 @@ impl PresenceCheck {
             (Place::Members | Place::Choice, Some(group)) => format!("a resource in {group}"),
             (Place::Field(_) | Place::Whole, Some(address)) => address.to_string(),
         };
+
+        // Hidden fields often serve as templates, which may be incomplete on purpose.
         let is_hidden =
             matches!(segment, Some(Segment::Hidden(..))) || nodes::is_hidden(session, node);
         let may_be_template =
@@ -173,6 +177,7 @@ pub(super) fn may_protect(cx: &mut Context, gap: &Gap) -> bool {
     cx.evaluator.session.may_hold_field(gap, label) == Holds::Yes
 }
 
+/// The error for a resource or field `name` whose existence depends on an unknown value.
 pub(super) fn unknown_presence(
     evaluator: &RootEvaluator,
     node: Node,

@@ -36,7 +36,7 @@ pub(super) struct Questions {
     postponed: Vec<QuestionId>,
     /// Emitted and not answered, with the resource that each is about.
     open: Map<QuestionId, Option<ResourceId>>,
-    /// How many of those are function calls.
+    /// How many of the open questions are function calls.
     open_calls: usize,
     failed: Set<QuestionId>,
 }
@@ -76,6 +76,7 @@ impl Questions {
                 }) => call(cx, template, arguments).map(|kind| Route::Engine(None, kind)),
                 None => continue,
             };
+
             match route {
                 Ok(Route::Engine(owner, kind)) => {
                     self.open.insert(id, owner);
@@ -105,6 +106,7 @@ impl Questions {
         self.seen = session.raised();
     }
 
+    /// Passes the engine's answer to an open question on to the evaluator.
     pub(super) fn answer(&mut self, cx: &mut Context, id: QuestionId, answer: model::Answer) {
         let Some(owner) = self.open.remove(&id) else {
             return;
@@ -113,6 +115,7 @@ impl Questions {
             Some(owner) => cx.registry.close_question(owner),
             None => self.open_calls -= 1,
         }
+
         let (value, marks) = match answer {
             model::Answer::Known {
                 value,
@@ -140,6 +143,7 @@ impl Questions {
                 (Value::Unknown, Marks::default())
             }
         };
+
         let answer = match translate(cx, id, owner, value) {
             Ok(Value::Unknown) => Answer::Unknown,
             Ok(value) => Answer::Known(to_cue(value)),
@@ -176,6 +180,7 @@ impl Questions {
     }
 }
 
+/// Decides who answers a question about the attribute at `path` of the hosted struct `owner`.
 fn route_attribute(
     cx: &Context,
     walk: &Walk,
@@ -193,6 +198,7 @@ fn route_attribute(
         // A meta field that is not set.
         return Ok(Route::Local(Answer::Known(CueValue::Null)));
     }
+
     if let (Some(mount), [PathStep::Attribute(output), ..]) = (
         cx.registry
             .follow_aliases(session, owner)
@@ -201,6 +207,7 @@ fn route_attribute(
     ) {
         return Ok(Route::Mount(mount, output.clone()));
     }
+
     if let Some(owner) = cx.registry.resolve(session, owner) {
         let resource = cx.registry.resource(owner);
         let path = cx
@@ -216,6 +223,8 @@ fn route_attribute(
             },
         ));
     }
+
+    // The owner is not a registered resource, but the walk may still reach it.
     match (HostKind::of(session, owner), session.is_template(owner)) {
         (Some(HostKind::Provider), false) => Ok(Route::Local(Answer::Known(CueValue::Null))),
         (_, false) if !walk.is_done() && cx.evaluator.address(owner).is_some() => {
@@ -233,12 +242,14 @@ fn has_no_object(
     path: &Path,
 ) -> Diagnostic {
     let session = &evaluator.session;
+
     let template = session.path(owner);
     let reader = session.waiters(id).first().copied();
     let mut references = reader
         .into_iter()
         .flat_map(|reader| nodes::origins(session, reader));
     let reference = references.find(|origin| nodes::is_within(session, origin.target, owner));
+
     let (what, help) = if session.is_template(owner) {
         let attribute = reference.map_or_else(
             || qualified(&template, path),
@@ -254,6 +265,7 @@ fn has_no_object(
             "assign the resource to a field, and refer to that field",
         )
     };
+
     Diagnostic::error(
         "specification.template",
         format!("{what}, so no object is created for it"),
@@ -267,7 +279,8 @@ fn has_no_object(
     )
 }
 
-/// A function call with typed arguments, in the order of the parameters. Emits the secret ones.
+/// Builds the question for a call of a provider function, with typed arguments in the order of the
+/// parameters. Also emits an event for each secret in the arguments.
 fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKind, Diagnostic> {
     if let Some(error) = cx.evaluator.number_out_of_range(node) {
         return Err(error);
@@ -280,6 +293,7 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
             .at_known(span)
             .with_path(&path)
     };
+
     let Some((template, _)) = templates(session, node).into_iter().next() else {
         return Err(error(format!(
             "{path} does not select its function from a provider instance"
@@ -296,6 +310,7 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
             template.name
         )));
     };
+
     let arguments = Tree::exported(session, node, arguments);
     arguments.visit(&mut Path::root(), &mut |_, part| {
         let marks = part.marks(session);
@@ -304,6 +319,7 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
                 .push(Event::SecretArgument(part.clone().into_value()));
         }
     });
+
     let mut fields: Map<_, _> = arguments.into_fields().into_iter().collect();
     let arguments = function.parameters.iter().map(|parameter| {
         let Some(argument) = fields.remove(argument_field(function, &parameter.name).as_str())
@@ -314,6 +330,7 @@ fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKin
             .map_err(|mismatch| error(describe_wrong_argument(&path, &parameter.name, &mismatch)))
     });
     let arguments = arguments.collect::<Result<_, _>>()?;
+
     let allow = cx
         .registry
         .instance_at(template.instance)
@@ -365,11 +382,14 @@ fn translate(
     else {
         return Ok(value);
     };
+
     let path = without_view(path_from_cue(session, &path));
     let resolved = SchemaPath::resolve(&schema.block, &path);
     if Conventions::of(&cx.registry.instance(resource.instance).schema).unwraps_singletons {
         value = unwrap_singletons(resolved.level, value);
     }
+
+    // The schema path ends at the first set, so any further steps lead into an element.
     let (to_set, within) = path.steps().split_at(resolved.steps);
     if within.is_empty() {
         return Ok(value);

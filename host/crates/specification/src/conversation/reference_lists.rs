@@ -78,6 +78,8 @@ pub(super) struct DependsOn {
 }
 
 impl DependsOn {
+    /// The resources that a resource depends on through its own `$depends_on` and those of its
+    /// groups.
     pub(super) fn of_resource(
         &mut self,
         cx: &mut Context,
@@ -94,6 +96,7 @@ impl DependsOn {
         self.with_groups(cx, walk, node, &address, own)
     }
 
+    /// The resources that a mount depends on through its own `$depends_on` and those of its groups.
     pub(super) fn of_mount(
         &mut self,
         cx: &mut Context,
@@ -145,6 +148,8 @@ impl DependsOn {
         Ok(all)
     }
 
+    /// Resolves the `$depends_on` of the struct `owner` to resources. `is_self_reference` is called
+    /// with the list and the target of an element, and says whether that element is a cycle.
     fn read(
         &mut self,
         cx: &mut Context,
@@ -181,6 +186,9 @@ impl DependsOn {
         if !questions.is_empty() {
             return Err(NotReady::waiting_for(&questions.concat()));
         }
+
+        // Every mount must be asked for its resources before the first one that is not ready blocks
+        // this list.
         let Targets { resources, mounts } = Targets::union(found);
         let own = cx.registry.mount_at(owner);
         let in_mounts: Vec<_> = mounts
@@ -230,6 +238,8 @@ impl DependsOn {
                 return self.resolve_origins(cx, walk, reference.unwrap_or(node), depth);
             }
         }
+
+        // The node is not in a resource or a mount, so it may be a group.
         if session.is_template(node) {
             return Err(Unresolved::NoResource);
         }
@@ -239,6 +249,7 @@ impl DependsOn {
         if let Some(questions) = walk.awaited_below(session, node) {
             return Err(Unresolved::Waiting(questions));
         }
+
         let Members { resources, mounts } = registry.members(&cx.evaluator, node);
         let found = Targets {
             resources: registry.addresses(&resources),
@@ -278,7 +289,8 @@ impl DependsOn {
     }
 }
 
-/// No schema declares the `$depends_on` of a group, so it is evaluated like any other value.
+/// Checks that the `$depends_on` of a group is a list, and evaluates its elements. No schema
+/// declares this field, so it is evaluated like any other value.
 fn check_list_of_group(cx: &mut Context, group: &Address, list: Node) -> Result<(), NotReady> {
     let session = &cx.evaluator.session;
     if !session.kinds(list).intersects(Kinds::LIST) && session.shape(list) != Shape::Bottom {
@@ -291,6 +303,7 @@ fn check_list_of_group(cx: &mut Context, group: &Address, list: Node) -> Result<
         )
         .into());
     }
+
     // The walk does not go into a list that is declared elsewhere.
     let is_new = |element: &Node| {
         session.shape(*element) == Shape::Waiting && session.waits_for(*element).is_empty()
@@ -320,10 +333,12 @@ pub(super) fn triggers(
     let Some(lifecycle) = session.member(resource.node, "$lifecycle") else {
         return Ok(found);
     };
+
     for trigger in Trigger::ALL {
         let Some(list) = session.member(lifecycle, trigger.name()) else {
             continue;
         };
+
         let field = format!("$lifecycle.{}", trigger.name());
         for (span, target) in elements(cx, &resource.address, &field, list)? {
             match target
@@ -412,7 +427,9 @@ pub(super) fn evaluate_bindings(
     }
 }
 
-/// The position of each element of a list, and its target if it is a reference.
+/// The position of each element of a reference list, and its target if the element is a reference.
+/// Fails if the list is not evaluated yet, has an error, or is unknown. `owner` and `field` name
+/// the list in errors.
 pub(super) fn elements(
     cx: &Context,
     owner: &Address,
@@ -428,6 +445,7 @@ pub(super) fn elements(
         }
         _ => {}
     }
+
     // An element has no target before it is evaluated.
     for element in
         nodes::members(session, list).filter(|element| session.origins(*element).is_empty())
@@ -436,6 +454,7 @@ pub(super) fn elements(
             return Err(NotReady::waiting_for(questions));
         }
     }
+
     if session.is_unknown(list)
         && session.open_comprehensions(list).is_empty()
         && cx.purpose.demand != Demand::Nothing
@@ -460,6 +479,7 @@ pub(super) fn elements(
             owner, field, open.at, &what,
         )]));
     }
+
     Ok(session
         .arcs(list)
         .into_iter()
@@ -468,6 +488,8 @@ pub(super) fn elements(
         .collect())
 }
 
+/// The position of an element, and the node that it refers to. A target that is not a template is
+/// preferred.
 fn element(session: &Session, node: Node) -> (Span, Option<Node>) {
     // The source of a comprehension may not be evaluated yet; then only the direct origin is known.
     match nodes::origins(session, node)

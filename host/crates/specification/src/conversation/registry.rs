@@ -43,7 +43,7 @@ pub(super) struct Resource {
     pub(super) state: BodyState,
     /// How many questions about it the engine has received and not answered.
     pub(super) open_questions: u32,
-    /// Those of its body, once that is emitted.
+    /// The resources that its body refers to, once the body is emitted.
     pub(super) references: Dependencies,
 }
 
@@ -86,14 +86,14 @@ pub(super) struct MountId(usize);
 /// A Terraform module, or the project.
 pub(super) struct RegisteredMount {
     pub(super) node: Node,
-    /// That of its struct. The project's resources are not below it.
+    /// The address of its struct. The project's resources are not below that address.
     pub(super) address: Address,
     /// The index of the module among those that the root calls; `None` for the project.
     pub(super) called: Option<usize>,
     /// The innermost group with a `$from`, which may be the mount itself.
     pub(super) group: Option<GroupId>,
     pub(super) span: Span,
-    /// What has it in a `$depends_on`.
+    /// The resources, mounts and groups that name this mount in a `$depends_on`.
     pub(super) dependents: BTreeSet<Address>,
     /// All resources in it; `None` until it has a dependent and has emitted them.
     pub(super) resources: Option<Dependencies>,
@@ -141,7 +141,7 @@ impl Registry {
         }
     }
 
-    /// Updates what is around a resource.
+    /// Updates the resource and the group that enclose a resource.
     pub(super) fn place(
         &mut self,
         id: ResourceId,
@@ -255,11 +255,13 @@ impl Registry {
         self.emitted_instances.push(id);
     }
 
-    /// In the order in which they were emitted.
+    /// The instances that have been emitted, in that order.
     pub(super) fn emitted_instances(&self) -> &[InstanceId] {
         &self.emitted_instances
     }
 
+    /// Notes that the body of a resource has been emitted, so the engine can now answer the
+    /// questions about it.
     pub(super) fn emit_resource(&mut self, id: ResourceId, references: Dependencies) {
         self.resource_mut(id).references = references;
         self.resource_mut(id).state = BodyState::Emitted;
@@ -325,8 +327,9 @@ impl Registry {
         })
     }
 
-    /// The original of a node at or below an alias. An attribute that is not set resolves to its
-    /// owner.
+    /// Given a node at or below an alias, returns the node at the same path in the original. Other
+    /// nodes stand for themselves, and an attribute that is not set resolves to its owner. Returns
+    /// `None` if the chain of aliases is too long.
     pub(super) fn follow_aliases(&self, session: &Session, mut node: Node) -> Option<Node> {
         for _ in 0..MAXIMUM_ALIASES {
             let Some((alias, target)) = nodes::ancestors(session, node)
@@ -354,6 +357,8 @@ impl Registry {
         )
     }
 
+    /// The resources and mounts at or below a node. Aliases are followed, but the references in a
+    /// `$depends_on` are not.
     pub(super) fn members(&self, evaluator: &RootEvaluator, node: Node) -> Members {
         let mut found = Members::default();
         let mut seen = Set::default();

@@ -87,6 +87,7 @@ pub(super) fn read(
     if !errors.is_empty() {
         return Err(NotReady::Invalid(errors));
     }
+
     sources.sort();
     sources.dedup();
     Ok(sources
@@ -95,7 +96,8 @@ pub(super) fn read(
         .collect())
 }
 
-/// An element may have an error, such as a misspelt attribute, or wait for an index.
+/// Fails if an element of the list has an error, such as a misspelt attribute, or still waits for
+/// an answer.
 fn check_evaluated(cx: &Context, list: Node) -> Result<(), NotReady> {
     let session = &cx.evaluator.session;
     for element in nodes::members(session, list) {
@@ -109,6 +111,8 @@ fn check_evaluated(cx: &Context, list: Node) -> Result<(), NotReady> {
     Ok(())
 }
 
+/// Finds out what an element of `replace_triggered_by` refers to. `depth` counts the plain fields
+/// that have been followed.
 fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     let session = &cx.evaluator.session;
     let registry = &cx.registry;
@@ -127,6 +131,7 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
             None => return Target::Nothing,
         }
     }
+
     let Some(node) = registry
         .follow_aliases(session, node)
         .filter(|node| !session.is_template(*node))
@@ -139,6 +144,7 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     if let Some(questions) = walk.awaited_below(session, node) {
         return awaited(&questions).map_or(Target::Undecided, Target::Growing);
     }
+
     let members = if session.is_binding(node) {
         Members::default()
     } else {
@@ -152,6 +158,7 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     if !members.resources.is_empty() {
         return Target::Group(members.resources);
     }
+
     // Follow a plain field such as `version: config.version` to its target.
     match nodes::walked_origins(session, node).next() {
         Some(origin) if depth < MAXIMUM_ALIASES => target(cx, walk, origin.target, depth + 1),
@@ -181,7 +188,8 @@ fn place_in_body(session: &Session, node: Node) -> Option<(Node, Path)> {
     None
 }
 
-/// The path of an attribute in the provider's value, if its changes can replace `id`.
+/// Checks that changes to the attribute at `path` of the resource `source` can replace the resource
+/// `id`. Returns the path of the attribute in the provider's value.
 fn attribute(
     cx: &Context,
     id: ResourceId,
@@ -198,6 +206,7 @@ fn attribute(
             help,
         ));
     }
+
     if let Some(kind) = unmanaged(resource) {
         let help = "only managed resources can trigger a replacement: put a non-ephemeral value \
                     in the keepers of a random_id and refer to that resource";
@@ -206,6 +215,7 @@ fn attribute(
             help,
         ));
     }
+
     let Some(schema) = cx
         .registry
         .schema(resource)
@@ -219,6 +229,7 @@ fn attribute(
             FORMS,
         ));
     };
+
     let resolved = SchemaPath::resolve(&schema.block, path);
     if resolved.write_only {
         let help = "refer to the resource, or to the attribute that holds the version of the value";
@@ -250,6 +261,7 @@ fn group(
     }
 }
 
+/// If a resource is not a managed one, says what it is instead, for a message.
 fn unmanaged(resource: &Resource) -> Option<&'static str> {
     match resource.kind {
         Kind::Resource => None,

@@ -16,6 +16,7 @@ use crate::nodes::{self, HostKind};
 use crate::schema::path::SchemaPath;
 use crate::tree::{Data, Defect, Field, Tree};
 
+/// What a pass over a value has found.
 #[derive(Default)]
 pub(super) struct Scan {
     /// The hosted structs that were read.
@@ -57,6 +58,7 @@ impl Scan {
         scan
     }
 
+    /// Adds the hosted structs and the answers that a node has read.
     pub(super) fn add_reads(&mut self, session: &Session, node: Node) {
         let trace = session.trace(node);
         push_new(&mut self.owners, trace.owners);
@@ -103,13 +105,15 @@ pub(super) fn schema_paths(block: &Block, marked: &[(Path, Node)]) -> Vec<Path> 
         .collect()
 }
 
-/// Skips empty sets and repetitions: neighbours mostly have the same trace.
+/// Appends a set unless it is empty or repeats the last one. Neighbouring values mostly have the
+/// same trace.
 fn push_new<T: PartialEq + Default>(sets: &mut Vec<T>, set: T) {
     if set != T::default() && sets.last() != Some(&set) {
         sets.push(set);
     }
 }
 
+/// The errors for one defect in the value at `path`.
 fn explain(evaluator: &RootEvaluator, path: &str, node: Node, defect: Defect) -> Vec<Diagnostic> {
     let (what, help) = match defect {
         Defect::Error => return evaluator.errors(node),

@@ -46,6 +46,7 @@ impl Templates {
         if let Some(cached) = origin.and_then(|origin| self.by_origin.get(&origin)) {
             return Ok(cached.clone());
         }
+
         let mut template = only_template(evaluator, node)?;
         match self.names.get(&template.name) {
             Some(shared) => template.name = Arc::clone(shared),
@@ -97,7 +98,8 @@ fn as_templates(session: &Session, node: Node) -> Vec<Template> {
     }
 }
 
-/// The type in `definition` that has the name of `node`.
+/// If `definition` is a struct such as `#Resource` in a provider instance, returns the type in it
+/// that has the name of `node`.
 fn as_template(session: &Session, definition: Node, node: Node) -> Option<Template> {
     let name = |node, kind| {
         Some(session.label(node))
@@ -112,6 +114,7 @@ fn as_template(session: &Session, definition: Node, node: Node) -> Option<Templa
         "#Function" => (HostKind::Function, false),
         _ => return None,
     };
+
     let holder = session.parent(definition)?;
     // A `let` or an operand is a copy of the instance.
     let instance = if session.is_binding(holder) {
@@ -128,6 +131,8 @@ fn as_template(session: &Session, definition: Node, node: Node) -> Option<Templa
     })
 }
 
+/// The template that a resource selects. Fails if it selects none or several, or if its provider
+/// instance is itself only a template.
 fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diagnostic> {
     let session = &evaluator.session;
     let error = |what: &str| {
@@ -137,6 +142,7 @@ fn only_template(evaluator: &RootEvaluator, node: Node) -> Result<Template, Diag
         )
         .with_path(session.path(node))
     };
+
     match templates(session, node).as_slice() {
         [] => {
             let help = "select the type from an instance: $random: rnd.#Provider, then \

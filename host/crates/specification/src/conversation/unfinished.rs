@@ -9,9 +9,10 @@ use super::parked::scattered;
 use crate::nodes;
 
 pub(super) struct Unfinished<T> {
-    /// Each with the node itself and its ancestors.
+    /// The visit of each node, with the node itself and its ancestors.
     visits: Map<Node, (T, Vec<Node>)>,
-    /// Each of those ancestors with the nodes at or below it, in the order of [`scattered`].
+    /// A triple for each unfinished node and each of its ancestors: the ancestor, the rank from
+    /// [`scattered`], and the node. This order lets a range find all nodes below an ancestor.
     below: BTreeSet<(Node, u32, Node)>,
 }
 
@@ -44,7 +45,8 @@ impl<T> Unfinished<T> {
         Some(visit)
     }
 
-    /// Those that the evaluator has worked on, outermost first.
+    /// Takes the unfinished nodes that the evaluator has worked on since the last call, outermost
+    /// first.
     pub(super) fn progressed(&self, session: &mut Session) -> Vec<Node> {
         let mut all = session.take_progressed();
         all.sort_by_cached_key(|node| self.visits.get(node).map(|(_, ancestors)| ancestors.len()));

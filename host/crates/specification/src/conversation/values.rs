@@ -67,8 +67,8 @@ struct Copier<'e> {
 }
 
 impl Values {
-    /// Has no values if there are too many, because the rest might have revealed that one is a
-    /// secret.
+    /// Copies the values of a finished evaluation. The result is empty if there are too many
+    /// values, because the rest might have revealed that one of the copied values is a secret.
     pub(super) fn of(evaluator: &RootEvaluator, registry: &Registry, sources: &SourceMap) -> Self {
         let mut copier = Copier {
             evaluator,
@@ -109,7 +109,7 @@ impl Values {
         Some(lines.join("\n"))
     }
 
-    /// Whatever is below a hidden or unknown value is the same as that value.
+    /// The value at a path. Whatever is below a hidden or unknown value is the same as that value.
     fn find(&self, path: &[Segment]) -> Option<&Entry> {
         path.iter()
             .try_fold(self.root.as_ref()?, |entry, segment| match &entry.content {
@@ -122,6 +122,7 @@ impl Values {
             })
     }
 
+    /// Appends the lines that display `entry`. `label` is put in front of the first line.
     fn write(&self, entry: &Entry, indent: &str, label: &str, lines: &mut Vec<String>) {
         let text = match &entry.content {
             Content::Hidden => SENSITIVE.to_owned(),
@@ -145,7 +146,8 @@ impl Values {
         lines.push(format!("{indent}{label}{text}"));
     }
 
-    /// Unknown fields come last, because a resource can have dozens of them.
+    /// Appends the lines for the members of a struct or list. Unknown fields come last, because a
+    /// resource can have dozens of them.
     fn write_members(&self, members: &[(Segment, Entry)], indent: &str, lines: &mut Vec<String>) {
         let mut members: Vec<_> = members.iter().collect();
         members.sort_by_key(|(segment, entry)| {
@@ -171,6 +173,7 @@ impl Values {
         }
     }
 
+    /// Formats a scalar, or hides it if it equals a secret, contains one or is part of one.
     fn scalar(&self, value: &Value) -> String {
         let contains =
             |whole: &str, part: &str| part.len() >= SHORTEST_FRAGMENT && whole.contains(part);
@@ -201,6 +204,7 @@ fn searchable(value: &Value) -> Option<String> {
 }
 
 impl<'e> Copier<'e> {
+    /// Copies the value of the field `name` at the node `written`, and notes the secrets in it.
     /// Returns `None` if a limit is exceeded.
     fn copy(&mut self, written: Node, name: &str, above: Surroundings<'e>) -> Option<Entry> {
         self.count += 1;
@@ -223,6 +227,7 @@ impl<'e> Copier<'e> {
             Shape::Pending(_) => Content::Unknown,
             _ => session.scalar(node).map_or(Content::Open, Content::Scalar),
         };
+
         if let Content::Scalar(value) = &content
             && let Some(text) = searchable(value)
         {
@@ -241,6 +246,8 @@ impl<'e> Copier<'e> {
         })
     }
 
+    /// Combines what a node inherits from `above` with its own marks and schema. `written` is the
+    /// field, and `node` is its value after defaults and answers are resolved.
     fn surroundings(&self, written: Node, node: Node, above: Surroundings<'e>) -> Surroundings<'e> {
         let session = &self.evaluator.session;
         let registry = self.registry;
@@ -258,6 +265,7 @@ impl<'e> Copier<'e> {
         }
     }
 
+    /// Copies the fields or elements of a node. Returns `None` if a limit is exceeded.
     fn members(&mut self, node: Node, here: Surroundings<'e>) -> Option<Vec<(Segment, Entry)>> {
         let evaluator = self.evaluator;
         let mut members = Vec::new();
@@ -282,6 +290,7 @@ impl<'e> Copier<'e> {
                 FieldClass::Hidden => (Segment::Hidden(name.clone(), None), None),
                 _ => continue,
             };
+
             let is_hidden = here
                 .schema
                 .and_then(|level| level.attribute(&name))
@@ -295,6 +304,7 @@ impl<'e> Copier<'e> {
             let is_guarded = guard.sensitive || guard.ephemeral;
             let is_secret = here.is_secret || is_hidden || is_guarded;
             let is_setting = here.is_setting || name == "$settings";
+
             let entry = self.copy(
                 arc.node,
                 &name,

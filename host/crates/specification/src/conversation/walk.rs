@@ -1,8 +1,8 @@
 //! Walks the regular and hidden fields of a specification, and registers what it finds. Templates
 //! are not entered.
 //!
-//! A node that is not final is entered as far as it goes, since the answer that it waits for may need a
-//! data source inside it. It is visited again whenever the evaluator has worked on it.
+//! A node that is not final is entered as far as it goes, since the answer that it waits for may
+//! need a data source inside it. It is visited again whenever the evaluator has worked on it.
 
 use pravo_cue::program::Presence;
 use pravo_cue::session::{Session, Shape, Want};
@@ -101,6 +101,7 @@ impl Visit {
     }
 }
 
+/// The progress of the walk, and the checks that it has postponed.
 #[derive(Default)]
 pub(super) struct Walk {
     frontier: Vec<(Node, Enclosing)>,
@@ -157,6 +158,7 @@ impl Walk {
         for node in std::mem::take(&mut self.assumed) {
             self.presence.check(cx, node);
         }
+
         let missing = if cx.purpose.is_apply {
             Vec::new()
         } else {
@@ -173,6 +175,7 @@ impl Walk {
             cx.events
                 .extend(warnings.into_iter().map(Box::new).map(Event::Warning));
         }
+
         cx.errors.extend(
             self.presence
                 .undecided_targets(&cx.purpose.demand, &cx.registry),
@@ -212,7 +215,8 @@ impl Walk {
         self.unfinished.at_or_below(session.root())
     }
 
-    /// If resources may still appear at or below a node: some of the questions that this waits for.
+    /// If resources may still appear at or below a node, returns some of the questions that have to
+    /// be answered first.
     pub(super) fn awaited_below(&self, session: &Session, node: Node) -> Option<Vec<QuestionId>> {
         Some(session.waits_for(self.unfinished.at_or_below(node).next()?))
     }
@@ -221,6 +225,8 @@ impl Walk {
         &self.presence
     }
 
+    /// Visits an unfinished node again. If the node has been replaced or has become a disjunction,
+    /// its earlier visits are undone first.
     fn revisit(&mut self, cx: &mut Context, mut visit: Visit) {
         let session = &cx.evaluator.session;
         let node = visit.node;
@@ -230,8 +236,8 @@ impl Walk {
         self.visit(cx, visit);
     }
 
-    /// Undoes the earlier visits of a node. Nothing in it has been emitted, because the code that has
-    /// now changed its nature kept all of it from being final.
+    /// Undoes the earlier visits of a node. Nothing in it has been emitted, because the code that
+    /// has now changed its nature kept all of it from being final.
     fn withdraw(&mut self, cx: &mut Context, visit: &mut Visit) {
         visit.entered = None;
         let withdrawn: Vec<_> = self
@@ -245,6 +251,8 @@ impl Walk {
         }
     }
 
+    /// Visits an evaluated node. A node that is not final is entered as far as possible, and is
+    /// then set aside for another visit.
     fn visit(&mut self, cx: &mut Context, mut visit: Visit) {
         let session = &cx.evaluator.session;
         let node = nodes::resolve_default(session, session.current(visit.node));
@@ -252,6 +260,7 @@ impl Walk {
         if nodes::is_final_error(session, node) {
             return cx.errors.extend(cx.evaluator.errors(node));
         }
+
         let shape = session.shape(node);
         let has_members = session.unordered_arcs(node).next().is_some();
         if !session.is_final(node) && !matches!(shape, Shape::Scalar(_)) {
@@ -262,11 +271,13 @@ impl Walk {
                 .unfinished
                 .insert(&mut cx.evaluator.session, node, visit);
         }
+
         if session.is_assumed_final(node) {
             self.assumed.push(node);
         } else if !session.is_template(node) {
             self.presence.check(cx, node);
         }
+
         let session = &mut cx.evaluator.session;
         match shape {
             Shape::Struct { .. } | Shape::List { .. } => self.visit_composite(cx, &mut visit),
@@ -292,6 +303,8 @@ impl Walk {
         }
     }
 
+    /// Visits a struct or list according to what it is: an alias, a provider instance, a resource,
+    /// a module, a function call or plain data.
     fn visit_composite(&mut self, cx: &mut Context, visit: &mut Visit) {
         let session = &mut cx.evaluator.session;
         let node = visit.node;
@@ -299,6 +312,7 @@ impl Walk {
         if session.is_template(node) {
             return self.definitions.add_skipped(node);
         }
+
         let mut enclosing = visit.enclosing.clone();
         match Relation::of(session, node) {
             Relation::Original => {}
@@ -311,6 +325,7 @@ impl Walk {
                 enclosing.copies = enclosing.copies.with(session, node);
             }
         }
+
         if enclosing.depth >= MAXIMUM_DEPTH {
             let summary = format!(
                 "{} is nested deeper than {MAXIMUM_DEPTH} levels",
@@ -320,6 +335,7 @@ impl Walk {
                 Diagnostic::error("specification.depth", summary).at_known(cx.evaluator.span(node)),
             );
         }
+
         let kind = HostKind::of(session, node);
         if matches!(kind, Some(HostKind::Body(_) | HostKind::Module))
             && !self.copies.is_original(cx, node, &enclosing.copies)
@@ -329,6 +345,7 @@ impl Walk {
         if kind.is_some() && cx.evaluator.session.is_final(node) {
             self.definitions.add_hosted(node);
         }
+
         match kind {
             Some(HostKind::Provider) => _ = instances::register(cx, node),
             Some(HostKind::Body(_)) => self.visit_resource(cx, visit, &enclosing),
@@ -341,6 +358,8 @@ impl Walk {
         }
     }
 
+    /// Queues the members of a struct or list that is not hosted. Once it is final, it is also
+    /// noted for the checks at the end of the walk.
     fn visit_plain(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
         let inner = enclosing.enter(cx, visit.node, None);
         let node = visit.node;
@@ -351,6 +370,7 @@ impl Walk {
             "$from"
         };
         let is_walked = |(segment, _): &(Segment, Node)| !matches!(segment, Segment::Field(name) if name == reserved);
+
         let children = if session.is_final(node) {
             self.checks.add_meta_fields_of(session, node);
             self.missing.add_fields_of(session, node);
@@ -383,7 +403,8 @@ impl Walk {
         self.queue(cx, visit, children, inner);
     }
 
-    /// Queues the children that are new. The others are visited again if what they inherit has changed.
+    /// Queues the children that are new. The others are visited again if what they inherit has
+    /// changed.
     fn queue(
         &mut self,
         cx: &mut Context,
@@ -402,6 +423,7 @@ impl Walk {
             .filter(|child| is_only_visit || queued.insert(session.label(*child)));
         self.frontier
             .extend(new.map(|child| (child, inner.clone())));
+
         if inner.differs_from(&before) {
             let below = self.unfinished.at_or_below(visit.node);
             let unfinished_children: Vec<_> = below
@@ -448,6 +470,8 @@ impl Walk {
         self.queue(cx, visit, hidden, inner);
     }
 
+    /// Registers the resource at a node, or updates what encloses it if it is already registered.
+    /// Returns `None` after an error.
     fn register(
         &mut self,
         cx: &mut Context,
@@ -466,6 +490,7 @@ impl Walk {
             cx.registry.place(id, enclosing.resource, enclosing.group);
             return Some(id);
         }
+
         let resource = Resource {
             node,
             address: enclosing.address_of(&cx.evaluator, node)?,

@@ -26,7 +26,8 @@ use crate::load::Package;
 /// Any more warnings would drown out the plan.
 const MOST: usize = 10;
 
-/// `packages` starts with the root. Of the others, only those in its `module` are examined.
+/// Warns about the tests against `_|_` whose field can never exist. `packages` starts with the
+/// root. Of the other packages, only those in the root's `module` are examined.
 pub(crate) fn warnings(
     program: &Program,
     packages: &[Package],
@@ -46,6 +47,8 @@ pub(crate) fn warnings(
     if found.is_empty() {
         return Vec::new();
     }
+
+    // Leave out the names that other tags may declare, and the tests that already have a warning.
     let left_out = words_under_other_tags(sources, &written);
     let guards = misspelt_guards(&root.files);
     let reported: Vec<_> = guards.iter().flat_map(|guard| &guard.labels).collect();
@@ -62,7 +65,7 @@ fn files<'a>(packages: impl IntoIterator<Item = &'a Package>) -> Set<FileId> {
     files.map(|file| file.span.file).collect()
 }
 
-/// A file that `@if` leaves out may declare any name that it mentions.
+/// The words in the files that `@if` leaves out. Such a file may declare any name that it mentions.
 fn words_under_other_tags<'s>(sources: &'s SourceMap, included: &Set<FileId>) -> Set<&'s str> {
     let is_separator = |c: char| !c.is_alphanumeric() && !matches!(c, '_' | '-');
     sources

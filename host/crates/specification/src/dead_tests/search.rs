@@ -30,7 +30,8 @@ pub(super) struct DeadTest<'p> {
     pub fields: Vec<&'p str>,
 }
 
-/// Examines the tests in the files `own`, which include those of the `root`.
+/// Finds the dead tests in the files `own`, which include those of the `root`. `written` has all
+/// files that pravo has not generated.
 pub(super) fn dead_tests<'p>(
     program: &'p Program,
     root: &Set<FileId>,
@@ -55,6 +56,7 @@ pub(super) fn dead_tests<'p>(
         suspects: BTreeMap::new(),
         cleared: Set::default(),
     };
+
     search.run(program, &with_tests);
     // Other roots may pass other structs to a package.
     search
@@ -64,6 +66,7 @@ pub(super) fn dead_tests<'p>(
         search.follows_references = true;
         search.run(program, own);
     }
+
     let name = |label| code.interner.name(label).0;
     let mut found = Vec::new();
     let mut reported = Set::default();
@@ -129,6 +132,7 @@ struct Search<'p> {
 }
 
 impl Search<'_> {
+    /// Makes one pass over the code in `files`, and updates the suspects.
     fn run(&mut self, program: &Program, files: &Set<FileId>) {
         self.seen.clear();
         for (index, package) in (0..).zip(&program.packages) {
@@ -145,6 +149,7 @@ impl Search<'_> {
                 }
             }
         }
+
         while let Some((expr, site)) = self.open.pop()
             && self.places.spend(1)
             && !(self.follows_references && self.suspects.is_empty())
@@ -156,6 +161,7 @@ impl Search<'_> {
         }
     }
 
+    /// Judges an expression if it is a test, and queues the code inside it.
     fn visit(&mut self, expr: ExprId, site: Site) {
         let code = self.code;
         let all = |of: Operands| (0..of.count).map(move |n| code.operand(of, n));
@@ -225,6 +231,7 @@ impl Search<'_> {
         }
     }
 
+    /// Queues the value of a field or an element, unless it is a scalar.
     fn add_member(&mut self, key: Key, slot: Slot, site: Site) {
         if self.places.spend(1) && !is_scalar(self.code.expr(slot.value)) {
             let place = self.places.member(site.place, key);
@@ -298,6 +305,8 @@ impl Search<'_> {
         self.open.push((comprehension.value, site));
     }
 
+    /// If a function may return any kind of value, queues the members of its first argument as if
+    /// the call referred to them.
     fn follow_arguments(&mut self, call: ExprId, operands: Operands, site: Site) {
         let code = self.code;
         let kinds = match code.expr(code.operand(operands, 0)) {
@@ -330,6 +339,7 @@ impl Search<'_> {
         {
             return;
         }
+
         let trail = Some(self.trails.len());
         self.trails.push((reference, site.trail));
         let mut targets = vec![target];
@@ -366,7 +376,8 @@ impl Search<'_> {
         })
     }
 
-    /// Judges each selection in the operand of a test.
+    /// If `test` compares something with `_|_`, judges each selection in its operand. A selection
+    /// is cleared for good once any variant may have the field, and is a suspect until then.
     fn judge(&mut self, test: ExprId, scope: Scope) {
         let mut next = tested(self.code, self.code.expr(test)).map(|operand| (operand, scope));
         for _ in 0..LONGEST_PATH {

@@ -55,6 +55,8 @@ impl Verdicts {
         self.0 & Self::of(wanted).0 != 0
     }
 
+    /// The verdicts of two values that are combined. For alternatives, these are all verdicts of
+    /// either. Otherwise, they are the stronger verdict of each pair.
     pub(super) fn combine(self, how: Combination, other: Self) -> Self {
         let order = match how {
             Combination::Either => return Self(self.0 | other.0),
@@ -66,6 +68,7 @@ impl Verdicts {
         Self((self.0 | other.0) & from_first(self) & from_first(other))
     }
 
+    /// The verdicts after the value has been closed.
     pub(super) fn closed(self, how: Closing) -> Self {
         let all = UNIFIED.into_iter().filter(|one| self.has_any([*one]));
         Self::of(all.map(|one| match (one, how) {
@@ -95,6 +98,7 @@ pub(super) enum Closing {
     Copied,
 }
 
+/// How a value is put together from literals, without evaluating it.
 #[derive(Clone)]
 pub(super) enum Shape {
     /// The same verdict for every name, and at every depth.
@@ -122,14 +126,18 @@ pub(super) struct Group {
 }
 
 impl Shape {
+    /// Combines parts into one shape. Absent parts are dropped, but a choice keeps one of them as
+    /// an alternative. A single part stands for itself.
     pub(super) fn group(how: Combination, parts: impl IntoIterator<Item = Self>) -> Self {
         let is_choice = how == Combination::Either;
+
         let mut parts: Vec<_> = parts.into_iter().collect();
         let count = parts.len();
         parts.retain(|part| !matches!(part, Self::Always(Absent)));
         if is_choice && parts.len() < count || !is_choice && parts.is_empty() {
             parts.push(Self::Always(Absent));
         }
+
         if parts.len() < 2 {
             return parts.pop().unwrap_or(Self::NoMembers);
         }

@@ -68,6 +68,8 @@ impl Bundle {
         has_content
     }
 
+    /// Adds an object, unless it is a Helm hook that is skipped or refused. A second object of the
+    /// same identity is an error unless it is equal to the first.
     fn add_object(&mut self, object: &Object<'_>, hooks: Hooks, file: FileId) {
         let name = || format!("{} {}", object.kind_key(), object.key);
         let hook = object
@@ -84,6 +86,7 @@ impl Bundle {
                 Verdict::Apply => {}
             }
         }
+
         match self
             .kinds
             .entry(object.kind_key())
@@ -126,6 +129,7 @@ impl Bundle {
         if !self.errors.is_empty() {
             return Err(self.errors);
         }
+
         let named = |members: BTreeMap<String, Member>| {
             synthetic::structure(
                 members
@@ -156,6 +160,7 @@ fn manifest(object: &Object<'_>, hook: Option<Located<'_>>, file: FileId) -> Exp
             }),
         );
     }
+
     if hook.is_some()
         && let Some(annotations) = declarations_at(&mut manifest, &["metadata", "annotations"])
     {
@@ -163,6 +168,7 @@ fn manifest(object: &Object<'_>, hook: Option<Located<'_>>, file: FileId) -> Exp
             !as_field(annotation).is_some_and(|(name, _)| name.starts_with(hooks::ANNOTATION))
         });
     }
+
     if object.api_version == "v1" && object.kind == "Secret" {
         for holder in &secrets::FIELDS {
             for (_, entry) in declarations_at(&mut manifest, &[holder])

@@ -123,9 +123,12 @@ impl DecodedManifests {
                 .try_fold(node, |parent, name| nodes::field(session, parent, name))
         };
         let text = |path: &[&str]| Some(session.scalar(field(path)?)?.as_str()?.to_owned());
+
+        // Decoded values have no positions, so at least one of these must lack them.
         [field(&["kind"])?, field(&["metadata", "name"])?]
             .into_iter()
             .find(|node| session.spans(*node).is_empty())?;
+
         let manifests = self
             .by_kind_and_name
             .get_or_init(|| self.decode())
@@ -138,6 +141,8 @@ impl DecodedManifests {
         )
     }
 
+    /// Decodes the embedded texts, and indexes their manifests by kind and name. The items of a
+    /// list count as manifests too.
     fn decode(&self) -> HashMap<(String, String), Vec<Manifest>> {
         let mut found: HashMap<_, Vec<_>> = HashMap::new();
         for EmbeddedText { file, text, .. } in self
@@ -172,7 +177,8 @@ impl DecodedManifests {
 }
 
 impl Manifest {
-    /// A specification may add a namespace, and two documents may conflict in theirs.
+    /// Whether this document may have become a manifest in `namespace`. That is ruled out only if
+    /// both name a namespace and these differ, since a specification may add one.
     fn may_be_in(&self, namespace: Option<&str>) -> bool {
         self.document
             .root()
@@ -181,7 +187,8 @@ impl Manifest {
             .is_none_or(|(own, other)| own == other)
     }
 
-    /// The manifest as a whole is where its kind is.
+    /// The position of the value at a path in the document. The manifest as a whole is located at
+    /// its `kind`.
     fn position(&self, path: &[Segment]) -> Option<Span> {
         let root = self.document.root();
         let value = path.iter().try_fold(root, |parent, segment| match segment {

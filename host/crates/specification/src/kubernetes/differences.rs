@@ -51,6 +51,7 @@ pub(crate) fn differences<'f>(
     if decodes_text {
         warnings.extend(files.flat_map(|file| in_strings(file.span.file, sources)));
     }
+
     let omitted = warnings.len().saturating_sub(MOST);
     warnings.truncate(MOST);
     if omitted > 0
@@ -61,8 +62,8 @@ pub(crate) fn differences<'f>(
     warnings
 }
 
-/// kubectl refuses a file without objects, but for CUE it is an empty stream. A failed
-/// `helm template > file` leaves such a file.
+/// Warns about an empty YAML file that is embedded as text. kubectl refuses a file without objects,
+/// but for CUE it is an empty stream. A failed `helm template > file` leaves such a file.
 fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> {
     let path = sources.get(embedded.file)?.path();
     (!embedded.is_yaml
@@ -75,6 +76,7 @@ fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> 
     })
 }
 
+/// Decodes a text both as CUE and as kubectl does, and warns where its manifests differ.
 fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
     if !text.contains("apiVersion") {
         return Vec::new();
@@ -89,6 +91,7 @@ fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
     if !ours.iter().any(is_manifest) {
         return Vec::new();
     }
+
     let mut comparison = Comparison {
         file,
         warnings: Vec::new(),
@@ -164,7 +167,8 @@ struct Comparison {
 }
 
 impl Comparison {
-    /// Recursion is bounded by the decoder's bound on depth.
+    /// Warns about each difference between the two readings of a value. Recursion is bounded by the
+    /// decoder's bound on depth.
     fn values(&mut self, ours: Located<'_>, theirs: Located<'_>) {
         let (summary, help) = match (ours.value(), theirs.value()) {
             (Value::Struct(_), Value::Struct(_)) => return self.fields(ours, theirs),
@@ -202,7 +206,8 @@ impl Comparison {
         self.warn(summary, ours.range(), help);
     }
 
-    /// Pairs fields by the position of their keys. kubectl keeps only the last of a repeated key.
+    /// Compares the fields of two mappings, which are paired by the position of their keys. kubectl
+    /// keeps only the last of a repeated key.
     fn fields(&mut self, ours: Located<'_>, theirs: Located<'_>) {
         let kept: HashMap<usize, (&str, Located<'_>)> = theirs
             .fields()

@@ -33,6 +33,7 @@ pub(crate) fn explain_if_in_bundle(error: &mut Diagnostic, evaluator: &RootEvalu
     let (Some(segments), Some(nodes)) = (segments.get(depth..), nodes.get(depth..)) else {
         return;
     };
+
     let explainer = Explainer {
         evaluator,
         positions,
@@ -56,6 +57,8 @@ struct Explainer<'e> {
 }
 
 impl Explainer<'_> {
+    /// If the error is about a kind or an object that the bundle does not have, says so and
+    /// suggests a similar name.
     fn missing_object(&self, error: &mut Diagnostic) {
         let (what, key, parent, node) = match (self.segments, self.nodes) {
             ([_, Segment::Field(kind)], [_, parent, node]) => ("kind", kind, *parent, *node),
@@ -67,6 +70,7 @@ impl Explainer<'_> {
         if self.positions.declares(node) {
             return;
         }
+
         let keys: Vec<String> = self
             .evaluator
             .fields(parent)
@@ -87,6 +91,8 @@ impl Explainer<'_> {
             .retain(|label| self.evaluator.is_written(label.span));
     }
 
+    /// If the error is in a manifest, replaces its positions in generated code with those in the
+    /// YAML or the patch.
     fn wrong_manifest(&self, error: &mut Diagnostic) {
         let ([_, kind, name, Segment::Field(field), below @ ..], [bundle, .., node]) =
             (self.segments, self.nodes)
@@ -96,6 +102,7 @@ impl Explainer<'_> {
         if field != "manifest" {
             return;
         }
+
         let is_generated = |label: &Label| label.span.file == self.positions.package;
         if error.labels.iter().all(is_generated) {
             let path: Vec<&Segment> = [kind, name].into_iter().chain(below).collect();
@@ -115,6 +122,7 @@ impl Explainer<'_> {
                 .collect();
             return;
         }
+
         let value = if error.labels.iter().any(is_generated) {
             self.evaluator
                 .value_span(*node)
@@ -136,6 +144,7 @@ impl Explainer<'_> {
             span,
             message: String::new(),
         }));
+
         if error.help.is_empty() && error.code == "cue.eval" && error.labels.len() > 1 {
             "to override a value of the YAML, set it in the bundle's patch"
                 .clone_into(&mut error.help);

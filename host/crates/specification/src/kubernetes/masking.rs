@@ -35,8 +35,8 @@ pub(crate) fn without_secrets(text: &str, sources: &mut SourceMap) -> Option<Str
     })
 }
 
-/// For a file that cannot be parsed, in which any line may belong to a Secret. Only the indentation
-/// remains.
+/// Masks a file that cannot be parsed, if it may have a Secret. Any line may belong to the Secret,
+/// so only the white space remains.
 pub(super) fn mask_all(text: &str) -> String {
     if may_have_secret(text) {
         masked(text, &vec![true; text.len()])
@@ -45,6 +45,7 @@ pub(super) fn mask_all(text: &str) -> String {
     }
 }
 
+/// Whether a text has `stringData`, or the word `Secret` shortly after `kind`.
 fn may_have_secret(text: &str) -> bool {
     let before = |at: usize| {
         text.get(text.floor_char_boundary(at.saturating_sub(NEAR))..at)
@@ -65,6 +66,7 @@ pub(super) fn mask_secrets(text: &str, documents: &[Document], sources: &mut Sou
     if found.is_empty() {
         return text.to_owned();
     }
+
     let mut mask = Mask {
         text,
         hidden: vec![false; text.len()],
@@ -72,6 +74,7 @@ pub(super) fn mask_secrets(text: &str, documents: &[Document], sources: &mut Sou
     found
         .iter()
         .for_each(|secret| mask.hide_all_but_names(*secret));
+
     // The value of an alias is somewhere else, and may even be a name.
     for holder in found.iter().flat_map(|secret| {
         secrets::FIELDS
@@ -90,8 +93,8 @@ pub(super) fn mask_secrets(text: &str, documents: &[Document], sources: &mut Sou
     masked(text, &mask.hidden)
 }
 
-/// A manifest with data but no kind counts as a Secret. Recursion is bounded by the decoder's bound
-/// on depth.
+/// Adds the Secrets in a document or in its items to `found`. A manifest with data but no kind
+/// counts as a Secret. Recursion is bounded by the decoder's bound on depth.
 fn find_secrets<'d>(part: Located<'d>, found: &mut Vec<Located<'d>>) {
     let is_secret = match part.text(&["kind"]) {
         Some(kind) => kind.eq_ignore_ascii_case("Secret") || part.get(&["stringData"]).is_some(),
@@ -122,7 +125,8 @@ impl Mask<'_> {
             .fill(is_hidden);
     }
 
-    /// Hiding everything else also covers comments, and values that a repeated key has replaced.
+    /// Hides a whole Secret, and then reveals its keys and its [`PUBLIC`] values. Starting from the
+    /// whole also covers comments, and values that a repeated key has replaced.
     fn hide_all_but_names(&mut self, secret: Located<'_>) {
         let Range { start, end } = secret.range();
         let rest = self
@@ -133,6 +137,7 @@ impl Mask<'_> {
             .and_then(|rest| rest.lines().next())
             .unwrap_or_default();
         self.set(start..end + comment.len(), true);
+
         let holders = ["metadata", "data", "stringData"]
             .into_iter()
             .filter_map(|name| secret.get(&[name]));
@@ -147,6 +152,7 @@ impl Mask<'_> {
             let end = if has_colon { end + 1 } else { end };
             self.set(start..end, false);
         }
+
         let is_scalar =
             |field: &Located<'_>| !matches!(field.value(), Value::Struct(_) | Value::List(_));
         PUBLIC
@@ -157,6 +163,7 @@ impl Mask<'_> {
     }
 }
 
+/// Blanks the characters of `text` whose offsets are `hidden`, except for white space.
 fn masked(text: &str, hidden: &[bool]) -> String {
     blank(text, |at, c| {
         hidden.get(at) == Some(&true) && !c.is_ascii_whitespace()

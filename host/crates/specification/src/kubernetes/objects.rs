@@ -42,7 +42,8 @@ pub(super) fn objects(document: Located<'_>, file: FileId) -> Vec<Result<Object<
 /// The API version and kind that the items of a typed list have unless they give their own.
 type ItemType<'d> = Option<(&'d str, &'d str)>;
 
-/// Recursion is bounded by the decoder's bound on depth.
+/// Adds a manifest to `found` or, if it is a list, its items. Recursion is bounded by the decoder's
+/// bound on depth.
 fn collect<'d>(
     manifest: Located<'d>,
     inherited: ItemType<'d>,
@@ -66,6 +67,8 @@ fn collect<'d>(
         .for_each(|item| collect(item, item_type, file, found));
 }
 
+/// Reads the type, the name and the namespace of a manifest. Fails if it is not a mapping, or if it
+/// lacks its type or name.
 fn identify<'d>(
     manifest: Located<'d>,
     inherited: ItemType<'d>,
@@ -87,6 +90,7 @@ fn identify<'d>(
                 .with_help(help),
         );
     }
+
     let optional = |path: &[&str]| match manifest.get(path).map(|field| (field.value(), field)) {
         None | Some((Value::Null, _)) => Ok(None),
         Some((Value::String(text), _)) => Ok(Some(&**text).filter(|text| !text.is_empty())),
@@ -100,11 +104,13 @@ fn identify<'d>(
     let required = |path: &[&str]| {
         optional(path)?.ok_or_else(|| missing(manifest, &path.join(".")).at(start, ""))
     };
+
     let has_own_type = manifest.get(&["apiVersion"]).is_some() || manifest.get(&["kind"]).is_some();
     let (api_version, kind) = match inherited {
         Some(inherited) if !has_own_type => inherited,
         _ => (required(&["apiVersion"])?, required(&["kind"])?),
     };
+
     let name = required(&["metadata", "name"])?;
     let key = optional(&["metadata", "namespace"])?.map_or_else(
         || name.to_owned(),
@@ -122,6 +128,7 @@ fn identify<'d>(
     })
 }
 
+/// The error for a manifest that lacks a required field.
 fn missing(manifest: Located<'_>, field: &str) -> Diagnostic {
     let help = match manifest.text(&["kind"]) {
         Some("Kustomization") => "save the output of `kubectl kustomize` to a file, and embed that",

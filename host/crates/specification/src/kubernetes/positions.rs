@@ -15,8 +15,8 @@ pub(crate) struct Positions<'e> {
 }
 
 impl Positions<'_> {
-    /// Where the values are written that the package has passed to a node. A resource or a patched
-    /// manifest is where its kind is.
+    /// The positions in the YAML or the patch of the values that the bundle package has passed to a
+    /// node. A resource or a patched manifest is located at its `kind`.
     pub(crate) fn of(&self, node: Node) -> Vec<Span> {
         if !self.declares(node) {
             return Vec::new();
@@ -41,6 +41,9 @@ impl Positions<'_> {
             .any(|span| span.file == self.package)
     }
 
+    /// Follows the references in the bundle package from `node` backwards, and collects the
+    /// positions outside that package. The positions of `node` itself count only with
+    /// `includes_own`.
     fn sources(&self, node: Node, includes_own: bool) -> Vec<Span> {
         let mut found = Vec::new();
         let mut seen = Set::default();

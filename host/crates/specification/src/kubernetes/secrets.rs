@@ -67,6 +67,7 @@ fn operands(expression: &Expression) -> Vec<&Expression> {
     }
 }
 
+/// Conceals all literals that may be part of the value of an expression.
 fn conceal_below(expression: &Expression, sources: &mut SourceMap) {
     let mut open = vec![expression];
     while let Some(expression) = open.pop() {
@@ -123,7 +124,8 @@ pub(crate) fn conceal_labels(error: &Diagnostic, sources: &mut SourceMap) {
     }
 }
 
-/// A kind that cannot be evaluated may be `Secret`.
+/// Whether a path leads into a `stringData`, or into the `data` of a Secret. A manifest whose kind
+/// cannot be evaluated counts as a Secret.
 fn is_in_secret(path: &str, evaluator: &RootEvaluator) -> bool {
     let session = &evaluator.session;
     let may_be_secret = |kind| {
@@ -165,6 +167,7 @@ pub(crate) fn hide_if_quoting_secret(error: &mut Diagnostic, sources: &SourceMap
     }
 }
 
+/// Whether a message contains a secret, as it is or with CUE's escapes.
 fn quotes(message: &str, secret: &str) -> bool {
     let quoted = quote(secret);
     let escaped = quoted.get(1..quoted.len() - 1).unwrap_or_default();

@@ -33,6 +33,7 @@ impl Tags {
             )
         });
         let literals = literals_by_name(declarations.clone(), &tokens);
+
         let mut found = BTreeSet::new();
         for declaration in declarations {
             for attribute in declaration
@@ -60,6 +61,7 @@ impl Tags {
                 }
             }
         }
+
         found
             .into_iter()
             .filter(|values| *values != self.values)
@@ -110,6 +112,7 @@ fn literals_by_name<'t>(
                 .extend(value.iter().filter_map(literal));
         }
     }
+
     for window in all.windows(3) {
         if let [
             left,

@@ -9,6 +9,7 @@ pub(super) enum Condition {
 }
 
 impl Condition {
+    /// Evaluates the condition. `is_set` is called for every name in it.
     pub(super) fn holds(&self, is_set: &mut dyn FnMut(&str) -> bool) -> bool {
         match self {
             Condition::Name(name) => is_set(name),
@@ -28,6 +29,7 @@ pub(super) fn parse_condition(text: &str) -> Option<Condition> {
     rest.trim().is_empty().then_some(condition)
 }
 
+/// Parses operands that are joined by `||`, and returns the rest of the text.
 fn any(text: &str, depth: usize) -> Option<(Condition, &str)> {
     let (first, mut rest) = all(text, depth)?;
     let mut parts = vec![first];
@@ -39,6 +41,7 @@ fn any(text: &str, depth: usize) -> Option<(Condition, &str)> {
     Some((Condition::Any(parts), rest))
 }
 
+/// Parses operands that are joined by `&&`, and returns the rest of the text.
 fn all(text: &str, depth: usize) -> Option<(Condition, &str)> {
     let (first, mut rest) = operand(text, depth)?;
     let mut parts = vec![first];
@@ -50,6 +53,7 @@ fn all(text: &str, depth: usize) -> Option<(Condition, &str)> {
     Some((Condition::All(parts), rest))
 }
 
+/// Parses a name, a negation or a condition in parentheses, and returns the rest of the text.
 fn operand(text: &str, depth: usize) -> Option<(Condition, &str)> {
     if depth > MAXIMUM_DEPTH {
         return None;

@@ -61,10 +61,14 @@ pub(super) fn expressions(
             .into_bytes()
     };
     let text = String::from_utf8_lossy(bytes);
+
+    // Add the file to a copy of the sources, because an error or an empty YAML file adds a source
+    // of its own instead.
     let mut trial = sources.clone();
     let file = trial.add(shown, &*text);
     let values = data::expressions(format, bytes, file)
         .map_err(|error| vec![broken(&error, shown, &text, sources)])?;
+
     if matches!(format, Format::Json | Format::JsonLines)
         && let Some(written) = written(&trial, file, values.len())
     {

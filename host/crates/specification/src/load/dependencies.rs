@@ -122,6 +122,7 @@ impl Reader {
             entry.is_default |= own.is_default;
             entry.replacement = own.replacement.clone().or(entry.replacement.take());
         }
+
         let targets: Vec<Release> = dependencies
             .values()
             .filter_map(|entry| Release::parse(entry.replacement.as_deref()?))
@@ -178,6 +179,8 @@ impl Reader {
 }
 
 impl Reader {
+    /// Opens the archive of a release, adds it to the file tree and reads its module file. The
+    /// result is cached.
     fn mount(&mut self, release: &Release) -> Read<Arc<Mounted>> {
         if let Some(mounted) = self.graph.mounted.get(release) {
             return Ok(Arc::clone(mounted));
@@ -193,6 +196,7 @@ impl Reader {
             directory.clone(),
             store.open(release).map_err(|error| vec![error])?,
         );
+
         let syntax = self.file(&directory.join(MODULE_FILE))?;
         let file = ModuleFile::of(&syntax).map_err(|error| vec![error])?;
         if file.id() != Ok(release.id()) {
@@ -201,6 +205,7 @@ impl Reader {
                 file.name
             )));
         }
+
         let module = Module {
             directory,
             path: release.path.clone(),
@@ -273,11 +278,13 @@ impl Reader {
         };
         let main = with_itself(listed, main_file);
         let own = with_itself(module_file.dependencies.clone(), module_file);
+
         let is_fetched = |path: &str| {
             main.keys()
                 .any(|id| id.path == path && matches!(release_of(&main, id), Ok(Some(_))))
                 && self.vendored(path).is_empty()
         };
+
         let imports = files
             .iter_mut()
             .flat_map(|file| &mut file.declarations)

@@ -29,8 +29,8 @@ impl Reader {
             .collect())
     }
 
-    /// Fails if a package would leave out files that were found by [`without_clause`]. `cue`
-    /// ignores them, but a plan would destroy their resources.
+    /// Fails if there are `files`, as found by [`without_clause`], that `package` would leave out.
+    /// `cue` ignores such files, but a plan would destroy their resources.
     pub(super) fn refuse_left_out(&self, files: &[FileId], package: &str) -> Read<()> {
         if self.is_for_cue_command || package.is_empty() || files.is_empty() {
             return Ok(());
@@ -51,8 +51,9 @@ impl Reader {
         Err(files.iter().map(error).collect())
     }
 
-    /// Parses a file in a parent directory if it belongs to a package. Files of other packages may be
-    /// broken. One that might belong to it is never skipped, since a plan would destroy its resources.
+    /// Parses a file in a parent directory if it belongs to the package `name`. Files of other
+    /// packages may be broken. A file that might belong to the package is never skipped, since a
+    /// plan would destroy its resources.
     pub(super) fn file_of_package(
         &mut self,
         path: &Path,
@@ -113,8 +114,9 @@ pub fn package_name(path: &Path) -> Option<String> {
     syntax::package_name(&read_text(path, MAXIMUM_BYTES).ok()?)
 }
 
-/// A policy may be in the same directory as the specification that it checks. Packages that import
-/// `pravo.dev/policy` are therefore excluded from a root that has another package.
+/// Removes the files of policies, unless there are no other files. A policy may be in the same
+/// directory as the specification that it checks, and is recognised by its import of
+/// `pravo.dev/policy`.
 pub(super) fn set_policies_aside(files: &mut Vec<File>) {
     let policies = policy_packages(files);
     if files
@@ -142,6 +144,7 @@ pub(super) fn are_only_policies(files: &[File]) -> bool {
             .all(|(path, _)| !path.starts_with(PROVIDERS) && !path.starts_with(MODULES))
 }
 
+/// The names of the packages in which some file is a policy.
 fn policy_packages(files: &[File]) -> BTreeSet<Option<String>> {
     files
         .iter()

@@ -66,6 +66,7 @@ pub(super) fn matches(
                 "{pattern:?} has ** inside a name: write * for a part of a name, or **/ for any number of directories"
             ));
         }
+
         let mut next = Vec::new();
         for parent in found {
             let names = tree.names(&directory.join(&parent)).unwrap_or_default();
@@ -78,6 +79,7 @@ pub(super) fn matches(
         }
         found = next;
     }
+
     let mut names: Vec<String> = found
         .iter()
         .filter(|path| tree.is_file(&directory.join(path)))
@@ -145,6 +147,7 @@ impl Token {
     }
 }
 
+/// Parses a pattern for one name. Returns `None` if it is malformed.
 fn tokens(pattern: &str) -> Option<Vec<Token>> {
     let mut signs = pattern.chars();
     let mut out = Vec::new();
@@ -193,7 +196,8 @@ pub fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
     let pattern =
         tokens(pattern).ok_or_else(|| format!("{pattern:?} is not a valid glob pattern"))?;
     let name: Vec<char> = name.chars().collect();
-    // `star` is where to resume after the last `*`, in the pattern and in the name.
+    // `at` is the position in the pattern, and `from` that in the name. `star` has both positions
+    // after the last `*`, so that the star can take one more character after a mismatch.
     let mut at = 0;
     let mut from = 0;
     let mut star = None;

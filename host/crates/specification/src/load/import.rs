@@ -50,6 +50,7 @@ impl Reader {
         let not_found = |why: &str| not_found(import_path, why, at, is_in_module);
         let import = ImportPath::new(import_path);
         let last = import.path.rsplit('/').next().unwrap_or(import.path);
+
         if import.path.starts_with("tool/") {
             let text = tool::source(import.path)
                 .ok_or_else(|| not_found("there is no such standard package"))?;
@@ -58,6 +59,7 @@ impl Reader {
                 vec![self.parse(format!("{}.cue", import.path).into(), text.to_owned())?],
             ));
         }
+
         let (origin, locations) = match self.locate(import, at)? {
             Located::Found(origin, locations) => (origin, locations),
             Located::Missing(why) => return Err(not_found(&why)),
@@ -72,6 +74,7 @@ impl Reader {
                 Some(&mounted.file)
             }
         };
+
         let (name, mut files) = self.files_at(&locations, import.qualifier, last)?;
         if let Some(module_file) = module_file {
             self.qualify_imports(&mut files, module_file);
@@ -83,6 +86,8 @@ impl Reader {
         }
     }
 
+    /// Finds the module and the directories of an imported package. Packages on disk take
+    /// precedence over the listed dependencies, and those over the dependencies of dependencies.
     pub(super) fn locate(&mut self, import: ImportPath<'_>, at: Span) -> Read<Located> {
         let Some(main) = self.module.clone() else {
             return Ok(Located::Missing(
@@ -101,6 +106,7 @@ impl Reader {
                 true,
             ));
         }
+
         let listed = self.dependencies();
         if let Some(found) = self.on_disk(
             &main,
@@ -109,6 +115,7 @@ impl Reader {
         ) {
             return Ok(found);
         }
+
         let imported_here = |errors: Vec<Diagnostic>| {
             errors
                 .into_iter()
@@ -121,6 +128,7 @@ impl Reader {
             let all = self.all_dependencies().map_err(imported_here)?;
             suppliers = self.suppliers(&all, import).map_err(imported_here)?;
         }
+
         match (suppliers.pop(), suppliers.pop()) {
             (Some(one), Some(other)) => {
                 let summary = format!(
@@ -156,6 +164,7 @@ impl Reader {
                 .iter()
                 .any(|id| id.path == module.path && Some(id.major) != major)
         };
+
         let replacements = self.replacements.iter().filter(|replacement| {
             replacement.major.is_none() || is_meant(&replacement.module, replacement.major)
         });
@@ -167,6 +176,8 @@ impl Reader {
         });
         let may_be_in_main = import.version.is_none() || is_meant(main, None);
         let own = may_be_in_main.then_some((main, Origin::Main));
+
+        // If several modules have the package, the one with the longest path wins.
         let has_package = |module: &Module, directory: &Path| {
             // A directory that belongs to a nested module, or that only leads to other packages,
             // does not hide a dependency.
@@ -189,6 +200,7 @@ impl Reader {
                 }],
             ));
         }
+
         let vendored = self.vendored(import.path);
         vendored
             .iter()
@@ -246,6 +258,7 @@ impl Reader {
             self.retain_included(&mut found, &location.top);
             files.extend(found);
         }
+
         let wanted =
             qualifier.or_else(|| files.iter().any(|file| is_of(file, last)).then_some(last));
         let name = one_package(&files, wanted)?.unwrap_or_default();
@@ -271,6 +284,8 @@ fn is_in_nested_module(module: &Module, directory: &Path) -> bool {
         .any(|above| above.join(MODULE_FILE).is_file())
 }
 
+/// The error for an import that cannot be found, with advice that depends on whether the root is in
+/// a module.
 fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<Diagnostic> {
     let first = if is_in_module { "" } else { "pravo mod init, " };
     let registry = format!(
@@ -297,6 +312,7 @@ fn not_found(import_path: &str, why: &str, at: Span, is_in_module: bool) -> Vec<
     ]
 }
 
+/// Explains why neither the main module nor one of the `listed` dependencies has a package.
 fn why_missing(main: &Module, listed: &Dependencies, import: ImportPath<'_>) -> String {
     let named = import
         .module_paths()

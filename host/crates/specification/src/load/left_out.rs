@@ -13,8 +13,9 @@ use super::{Encoding, Reader};
 const MOST: usize = 50;
 
 impl Reader {
-    /// The files whose names start with `_`, and the first file of each subdirectory that is not
-    /// imported. The paths are relative to the root.
+    /// Finds files with the clause of `package` that are not read. The candidates are the files
+    /// whose names start with `_`, and the first file of each subdirectory that is not imported.
+    /// The paths are relative to the root.
     pub(crate) fn files_left_out(&self, package: &str) -> Vec<PathBuf> {
         let read: BTreeSet<&Path> = self
             .sources
@@ -41,6 +42,7 @@ impl Reader {
             .collect()
     }
 
+    /// Whether a file has the clause of `package`, and would be included if no tag were set.
     fn claims_package(&self, path: &Path, package: &str) -> bool {
         self.tree.is_file(path)
             && self.tree.text(path).is_ok_and(|text| {

@@ -179,6 +179,7 @@ impl Reader {
             downloads: None,
             tree_options: Arc::default(),
         };
+
         if let Some(home) = module::find(&reader.directory) {
             reader.enter_module(home).map_err(|diagnostics| Rejected {
                 diagnostics,
@@ -330,6 +331,7 @@ impl Reader {
             self.inject(&mut [])?;
             return crate::terraform::implied_package(&mut self.sources);
         }
+
         files.retain(|file| self.injector.takes_part(file));
         let left_out = without_clause(&files);
         set_policies_aside(&mut files);
@@ -341,6 +343,7 @@ impl Reader {
         if !files.is_empty() {
             files = self.with_parents(&directory, &name, files)?;
         }
+
         self.inject(&mut files)?;
         if files.is_empty() {
             let help = "a specification is a CUE package: create a .cue file that starts with a \
@@ -357,7 +360,8 @@ impl Reader {
         })
     }
 
-    /// Injects tag values into files.
+    /// Injects tag values into files. Fails for invalid values and conditions and, unless the tags
+    /// are shared, for tags that nothing uses.
     fn inject(&mut self, files: &mut [File]) -> Read<()> {
         for file in files {
             self.injector.inject(file, &mut self.sources);
@@ -411,6 +415,7 @@ impl Reader {
                 .with_help(help),
             ]
         })?;
+
         let mut files = self.files(&absolute)?;
         files.retain(|file| self.injector.takes_part(file));
         let name = one_package(&files, wanted)?.unwrap_or_default();
@@ -426,6 +431,7 @@ impl Reader {
                 Diagnostic::error("specification.empty", summary).with_help(help),
             ]);
         }
+
         let mut files = self.with_parents(&absolute, &name, files)?;
         self.inject(&mut files)?;
         let import_path = self
@@ -479,6 +485,7 @@ impl Reader {
         for path in paths {
             files.push(self.alone(path)?);
         }
+
         let left_out = files
             .extract_if(.., |file| !self.injector.takes_part(file))
             .last();
@@ -499,6 +506,7 @@ impl Reader {
                 error.at(attribute.map_or(file.span, |attribute| attribute.span), ""),
             ]);
         }
+
         let names: Vec<_> = files.iter().filter_map(File::package).collect();
         if let Some(first) = names.first()
             && let Some(other) = names.iter().find(|other| other.name != first.name)
@@ -513,6 +521,7 @@ impl Reader {
                     .at(first.span, "the other"),
             ]);
         }
+
         let name = names
             .first()
             .map(|name| name.name.clone())
@@ -644,10 +653,13 @@ impl Reader {
             .text(path)
             .map_err(|error| unreadable(&shown, &error))?;
         self.note(&shown, text.as_bytes());
+
+        // These searches of the text spare most files the passes over their syntax.
         let may_have_secrets = text.contains("sensitive");
         let may_have_kubernetes_secrets =
             text.contains("stringData") || text.contains("\"Secret\"");
         let embeds = embed::WrittenEmbed::find_all(&text);
+
         let mut file = self.parse_at(path, text)?;
         if may_have_kubernetes_secrets {
             kubernetes::secrets::conceal_literals(&mut file, &mut self.sources);

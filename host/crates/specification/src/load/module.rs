@@ -73,6 +73,7 @@ impl Reader {
                 self.replace_module(&module.directory, &name, target)?;
             }
         }
+
         let local = local
             .as_ref()
             .map_or_else(|| Ok(ModuleFile::default()), ModuleFile::of);
@@ -87,6 +88,8 @@ impl Reader {
         Ok(())
     }
 
+    /// Records that the module `name` is replaced by `target`, if that is a directory relative to
+    /// `home`. Replacements by other modules are left to the dependency graph.
     fn replace_module(&mut self, home: &Path, name: &str, target: &Expression) -> Read<()> {
         let Some(path) = literals::text(target)
             .ok()
@@ -117,6 +120,7 @@ impl Reader {
         Ok(())
     }
 
+    /// Reads the module file in a directory, and checks and records its language version.
     fn read_module(&mut self, directory: PathBuf) -> Read<(Module, File)> {
         let file = self.file(&directory.join(MODULE_FILE))?;
         let path = text_at(&file, &["module"]).unwrap_or_default();

@@ -43,7 +43,7 @@ pub struct ModuleFile {
 }
 
 impl ModuleFile {
-    /// Fails if `deps` is malformed.
+    /// Reads a parsed module file. Fails if `deps` is malformed.
     pub fn of(file: &File) -> Result<Self, Diagnostic> {
         let mut entries = BTreeMap::<String, (Span, Dependency)>::new();
         for deps in lookup(&file.declarations, &["deps"]) {
@@ -83,6 +83,8 @@ impl ModuleFile {
 }
 
 impl Dependency {
+    /// Sets the field of this dependency that an entry of `deps` names. Fails for unknown fields
+    /// and wrong values.
     fn set(&mut self, field: &str, value: &Expression) -> Result<(), Diagnostic> {
         let wrong = |problem: String| invalid(problem, value.span());
         let text = || literals::text(value).map_err(|_| wrong(format!("{field} must be a string")));
@@ -120,6 +122,8 @@ impl Dependency {
     }
 }
 
+/// Adds the entry `name` of `deps`. Fails if its version does not fit its name, or if it conflicts
+/// with an earlier entry.
 fn add(dependencies: &mut Dependencies, name: &str, dependency: Dependency) -> Result<(), String> {
     let mut id: ModuleId = name.parse()?;
     match &dependency.version {
@@ -159,6 +163,7 @@ pub fn default_major(dependencies: &Dependencies, path: &str) -> Option<u64> {
         .map(|(id, _)| id.major)
 }
 
+/// The first string literal that is written at a path.
 pub(super) fn text_at(file: &File, path: &[&str]) -> Option<String> {
     lookup(&file.declarations, path)
         .into_iter()
@@ -177,6 +182,7 @@ fn data_members(expression: &Expression) -> Result<Vec<(String, &Expression)>, D
     }
 }
 
+/// The name and the position of each field, including those in embedded structs.
 fn positions(declarations: &[Declaration]) -> Vec<(String, Span)> {
     let found = declarations
         .iter()

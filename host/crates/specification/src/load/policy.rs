@@ -43,7 +43,8 @@ impl Reader {
         })
     }
 
-    /// A file that is named counts even if `@ignore` keeps it out of the package next to it.
+    /// Loads a single file as a policy. Since the file is named explicitly, it counts even if
+    /// `@ignore` keeps it out of the package next to it.
     fn policy_file(&mut self, path: &Path) -> Read<Package> {
         let mut package = self.single(path)?;
         let files = Arc::make_mut(&mut package.files);

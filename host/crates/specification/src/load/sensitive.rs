@@ -31,6 +31,7 @@ pub(super) fn mark(file: &mut File) -> BTreeSet<String> {
             );
         }
     });
+
     let source = file.span.file;
     let mut labels = BTreeSet::new();
     file.visit_fields(&mut |field, _| {

@@ -52,8 +52,9 @@ impl Reader {
     }
 }
 
-/// After a syntax error, nobody knows how the fields were meant to be nested. The setting is ruled
-/// out only if one of its labels is in no file, and cannot come from elsewhere.
+/// Whether files with syntax errors may set `$settings.state`, judging by their tokens. After a
+/// syntax error, nobody knows how the fields were meant to be nested. The setting is ruled out only
+/// if one of its labels is in no file, and cannot come from elsewhere.
 fn tokens_may_name_state(texts: &[String]) -> bool {
     let mut names = BTreeSet::new();
     for text in texts {
@@ -93,7 +94,8 @@ fn is_self_contained(tokens: &[Token<'_>]) -> bool {
     true
 }
 
-/// `None` if a string or an attribute is malformed, because it may have swallowed other tokens.
+/// Splits a file into tokens. Returns `None` if a string or an attribute is malformed, because it
+/// may have swallowed other tokens.
 pub(super) fn tokens(text: &str) -> Option<Vec<Token<'_>>> {
     let mut lexer = Lexer::new(text);
     let mut tokens = Vec::new();

@@ -26,8 +26,8 @@ struct Part<'a> {
     attributes: Vec<&'a Attribute>,
 }
 
-/// One set of names for each choice: a `@tag` with its shorthands, or all names in the relevant
-/// `@if` conditions.
+/// Finds the tags that `$settings.state` may depend on. Returns one set of names for each choice: a
+/// `@tag` with its shorthands, or all names in the relevant `@if` conditions.
 pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<BTreeSet<String>> {
     let mut collector = Collector::default();
     for file in files {
@@ -37,6 +37,8 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
             .collect();
         collector.declarations(&file.declarations);
     }
+
+    // Starting at `$settings.state`, follow everything that the overlapping parts read.
     let mut choices = BTreeSet::new();
     let mut conditions = BTreeSet::new();
     let mut open = vec![vec![Some("$settings".to_owned()), Some("state".to_owned())]];
@@ -68,6 +70,7 @@ pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<
             }
         }
     }
+
     if !conditions.is_empty() {
         choices.insert(conditions);
     }
@@ -85,6 +88,7 @@ fn overlap(one: &Path, other: &Path) -> bool {
         })
 }
 
+/// Collects, for each path in the files, what the value there reads and which tags affect it.
 #[derive(Default)]
 struct Collector<'a> {
     parts: Vec<Part<'a>>,
@@ -98,6 +102,8 @@ struct Collector<'a> {
 }
 
 impl<'a> Collector<'a> {
+    /// Records that the value at the current path has these `reads` and this `tag`, together with
+    /// the enclosing guards and the conditions of the file.
     fn add(&mut self, reads: Vec<Path>, tag: Option<&'a Attribute>) {
         let reads = [reads, self.guards.clone()].concat();
         let attributes = self
@@ -115,6 +121,8 @@ impl<'a> Collector<'a> {
         }
     }
 
+    /// Runs `collect` with `label` appended to the current path. Inside an operand, the path stays
+    /// the same.
     fn below(&mut self, label: Option<String>, collect: impl FnOnce(&mut Self)) {
         let depth = self.path.len();
         if !self.is_in_operand {
@@ -154,6 +162,7 @@ impl<'a> Collector<'a> {
         }
     }
 
+    /// Collects a field: its aliases, what its label reads, its tags and its value.
     fn field(&mut self, field: &'a Field) {
         let label = field.label.without_alias();
         let name = literals::name(label);
@@ -171,6 +180,7 @@ impl<'a> Collector<'a> {
                 this.add(vec![aliased], None)
             });
         }
+
         let computed = match label {
             Label::Interpolation(text) => text.expressions.iter().collect(),
             Label::Parenthesised(label) => vec![&label.inner],

@@ -52,6 +52,8 @@ impl Reader {
         Ok(survey)
     }
 
+    /// The imports of all CUE files in the main module. Nested modules, links to directories, names
+    /// that start with `.` or `_`, and files with `@ignore` are skipped.
     fn imports_of_module(&mut self) -> Read<Vec<(String, Span)>> {
         let mut imports = Vec::new();
         let mut directories: Vec<_> = self
@@ -64,6 +66,7 @@ impl Reader {
                 .tree
                 .names(&directory)
                 .map_err(|error| unreadable(&directory, &error))?;
+
             for name in names
                 .iter()
                 .filter(|name| !name.to_string_lossy().starts_with(['.', '_']))

@@ -197,6 +197,8 @@ impl Injector {
         excluding.is_none()
     }
 
+    /// Evaluates an `@if`, and records the names that it uses. An invalid condition adds an error
+    /// and is false.
     fn condition(&mut self, attribute: &Attribute) -> bool {
         match parse_condition(attribute.body()) {
             Some(condition) => condition.holds(&mut |name| {
@@ -228,6 +230,8 @@ impl Injector {
         if tagged.is_empty() {
             return;
         }
+
+        // Inner fields are visited first, so each enclosing label is put in front of the path.
         let mut paths = vec![Vec::new(); tagged.len()];
         file.visit_fields(&mut |field, _| {
             for ((span, _), path) in tagged.iter().zip(&mut paths) {
@@ -243,6 +247,7 @@ impl Injector {
         }
     }
 
+    /// Unifies a field with the values of its `@tag` attributes, and records how the tags are used.
     fn field(&mut self, field: &mut Field, around: Around, sources: &mut SourceMap) {
         let tags: Vec<Attribute> = field
             .attributes
@@ -259,6 +264,7 @@ impl Injector {
                     .push(error.at(attribute.span, "").with_help(help));
                 continue;
             }
+
             let request = Request::parse(attribute.body());
             if self.sensitive.contains(&request.name) {
                 super::sensitive::mark_field(field, attribute.span);
@@ -274,6 +280,7 @@ impl Injector {
                     ..attribute.clone()
                 });
             }
+
             let values = self.values(&request);
             if values.is_empty() {
                 let label = field.label.span();
@@ -316,6 +323,7 @@ impl Injector {
             }
             found.push(text.to_owned());
         }
+
         if found.is_empty()
             && let Some(default) = self.defaults.get(request)
         {
@@ -367,7 +375,7 @@ fn refused(around: Around) -> Option<&'static str> {
     }
 }
 
-/// `@tag(name,short=a|b,type=int,var=os)`
+/// The arguments of an attribute such as `@tag(name,short=a|b,type=int,var=os)`.
 pub(crate) struct Request {
     pub(crate) name: String,
     short: Vec<String>,
@@ -453,6 +461,7 @@ fn literal(
         }
         _ => return None,
     };
+
     let value = syntax::read_expression(&mut sources.clone(), request.source_name(), &written).ok();
     // Diagnostics quote the source, so a secret is not kept there.
     sources.add(

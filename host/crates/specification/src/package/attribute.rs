@@ -104,6 +104,7 @@ pub(super) fn lenient_configuration(writer: &mut Writer, configuration: &Block) 
     }
 }
 
+/// Writes attributes as fields, with their documentation and marks.
 fn attributes<'s>(
     writer: &mut Writer,
     attributes: impl IntoIterator<Item = (&'s Name, &'s Attribute)>,
@@ -137,6 +138,7 @@ fn attributes<'s>(
     }
 }
 
+/// The `@mark` and `@deprecated` attributes of a field, each with a leading space.
 fn marks(attribute: &Attribute) -> String {
     let mut out = String::new();
     if attribute.sensitive || attribute.write_only {
@@ -153,6 +155,8 @@ pub(super) fn deprecated(reason: &str) -> String {
     format!(" @deprecated({})", quote(reason))
 }
 
+/// Writes a nested block as a field, which is required, optional or regular according to its
+/// schema.
 fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, depth: usize) {
     writer.doc(&nested_block.block.description);
     match (nested_block.min_items, nested_block.max_items) {
@@ -180,6 +184,8 @@ fn nested_block(writer: &mut Writer, name: &str, nested_block: &NestedBlock, dep
     });
 }
 
+/// Writes a field whose value is a struct, or a list or map of structs. `head` and `tail` go before
+/// and after the value, and `body` writes the fields of the struct.
 fn nested(
     writer: &mut Writer,
     head: &str,
@@ -235,6 +241,7 @@ pub(super) fn type_text(kind: &Type, depth: usize) -> String {
     }
 }
 
+/// Like [`type_text`], for a member of a collection or an object, which may also be null.
 fn element_text(kind: &Type, depth: usize) -> String {
     match kind {
         Type::Dynamic => "_".to_owned(),

@@ -45,6 +45,7 @@ pub fn import_file(
             entries.retain(|_, value| !value.is_null());
         }
         writer.line(&format!("$import: {}", literal(&identity)));
+
         let mut value = unwrap_singletons(level, object.value.clone());
         if let Value::Map(entries) = &mut value {
             // Old SDKs declare `id` as optional, but ignore or reject it.
@@ -58,8 +59,9 @@ pub fn import_file(
     writer.finish()
 }
 
-/// Generates a declaration that adds attributes to the resource at an address. The `missing` ones are
-/// named in comments, and changes to the `ignored` ones are not planned. Returns `None` if the address has a hidden field of another package.
+/// Generates a declaration that adds attributes to the resource at an address. The `missing` ones
+/// are named in comments, and changes to the `ignored` ones are not planned. Returns `None` if the
+/// address has a hidden field of another package.
 #[doc(hidden)]
 pub fn configuration(
     address: &Address,
@@ -86,6 +88,7 @@ pub fn configuration(
             }
         }
     }
+
     let mut writer = Writer::default();
     let mut config = config.clone();
     if Conventions::of(schema).unwraps_singletons {
@@ -94,10 +97,12 @@ pub fn configuration(
             config,
         );
     }
+
     writer.open(&format!("{open}{{"));
     for (name, value) in config.as_map().into_iter().flatten() {
         spread(&mut writer, &format!("{}: ", label(name)), value, "");
     }
+
     for path in missing {
         writer.doc(&format!(
             "{path} is secret or cannot be read: give it a value."
@@ -143,6 +148,8 @@ fn spread(writer: &mut Writer, head: &str, value: &Value, tail: &str) {
     }
 }
 
+/// Writes the attributes and blocks of an object that belong in a configuration. Sensitive
+/// attributes get a comment instead of their value.
 fn members(writer: &mut Writer, level: Level<'_>, object: &Value) {
     for (name, value) in object.as_map().into_iter().flatten() {
         let attribute = level.attribute(name);
@@ -169,8 +176,8 @@ fn members(writer: &mut Writer, level: Level<'_>, object: &Value) {
     }
 }
 
-/// An object without members does not count as empty, because the presence of a block can be
-/// significant by itself.
+/// Whether a value is left out of a configuration because it is empty. An object without members
+/// does not count as empty, because the presence of a block can be significant by itself.
 fn is_empty(level: Level<'_>, value: &Value) -> bool {
     match value {
         Value::Null | Value::Unknown => true,
@@ -183,6 +190,8 @@ fn is_empty(level: Level<'_>, value: &Value) -> bool {
     }
 }
 
+/// Writes one field or element between `head` and `tail`. Nested objects and their collections get
+/// a line for each member.
 fn member(writer: &mut Writer, head: &str, level: Level<'_>, value: &Value, tail: &str) {
     match (level, value) {
         (Level::Collection(..), Value::List(elements)) => {

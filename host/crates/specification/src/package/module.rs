@@ -86,6 +86,7 @@ fn start(import_path: &str) -> Writer {
     writer
 }
 
+/// Writes the fields that modules and projects share: the meta fields, `$inputs` and the outputs.
 fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool) {
     writer.line("@host(module)");
     writer.doc("Provider instances, by their names in the module.");
@@ -96,6 +97,7 @@ fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool
          s, m, h, d).",
     );
     writer.line(&format!("$lifecycle?: {DATA_REFRESH}?: string"));
+
     writer.open("$inputs?: {");
     for variable in module.variables.values() {
         writer.doc(&variable.description);
@@ -121,14 +123,15 @@ fn body(writer: &mut Writer, module: &Module, is_required: fn(&Variable) -> bool
         ));
     }
     writer.close("}");
+
     for output in module.outputs.values() {
         writer.doc(&output.description);
         writer.line(&format!("{}: _", label(&output.name)));
     }
 }
 
-/// Every type includes `null`. The constraint says which attributes are optional. Recursion is
-/// bounded by HCL's limit on nesting.
+/// Formats an HCL type as a CUE expression. Every type includes `null`. The constraint says which
+/// attributes are optional. Recursion is bounded by HCL's limit on nesting.
 fn type_text(kind: &Type, constraint: Option<&Constraint>) -> String {
     let element = |index, kind| {
         type_text(
@@ -136,6 +139,7 @@ fn type_text(kind: &Type, constraint: Option<&Constraint>) -> String {
             constraint.and_then(|constraint| constraint.element(index)),
         )
     };
+
     let text = match kind {
         Type::Dynamic => return "_".to_owned(),
         Type::Bool => "bool".to_owned(),

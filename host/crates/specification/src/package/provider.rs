@@ -55,8 +55,10 @@ pub(crate) fn provider_package_with(
     ));
     writer.line(&format!("package {}", package_name(import_path)));
     writer.line("");
+
     lifecycle(&mut writer);
     allow(&mut writer);
+
     writer.doc("A provider instance: `$name: #Provider & {...}`.");
     writer.doc(&schema.provider.description);
     writer.open("#Provider: {");
@@ -73,6 +75,7 @@ pub(crate) fn provider_package_with(
     } else {
         block(&mut writer, &schema.provider, 0);
     }
+
     types(&mut writer, Kind::Resource, schema, selection);
     types(&mut writer, Kind::Data, schema, selection);
     types(&mut writer, Kind::Ephemeral, schema, selection);
@@ -80,6 +83,7 @@ pub(crate) fn provider_package_with(
     if bundle::has_bundles(schema, selection) {
         bundle::definition(&mut writer);
     }
+
     writer.doc("The functions.");
     writer.open("#Function: {");
     writer.line("@templates()");
@@ -152,6 +156,7 @@ pub(crate) fn holder(kind: Kind) -> (&'static str, &'static str) {
     }
 }
 
+/// Writes the definition, such as `#Resource`, that contains the selected types of one kind.
 fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &Selection) {
     let (definition, marker) = holder(kind);
     writer.doc(match kind {
@@ -161,6 +166,7 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
     });
     writer.open(&format!("{definition}: {{"));
     writer.line("@templates()");
+
     let all = schema.type_names(kind);
     let mut meant = selection.meant(&all);
     if kind == Kind::Resource && bundle::has_bundles(schema, selection) {
@@ -175,7 +181,8 @@ fn types(writer: &mut Writer, kind: Kind, schema: &ProviderSchema, selection: &S
     writer.close("}");
 }
 
-/// An action has no record, so its body follows the rules of an ephemeral.
+/// Writes `#Action` with the selected actions. An action has no record, so its body follows the
+/// rules of an ephemeral.
 fn actions(writer: &mut Writer, schema: &ProviderSchema, selection: &Selection) {
     if schema.actions.is_empty() {
         return;
@@ -199,6 +206,8 @@ fn actions(writer: &mut Writer, schema: &ProviderSchema, selection: &Selection) 
     writer.close("}");
 }
 
+/// Writes one type with its attributes and meta fields. `marker` is the argument of its `@host`
+/// attribute.
 fn resource(writer: &mut Writer, kind: Kind, marker: &str, name: &str, schema: &ResourceSchema) {
     let attributes = &schema.block;
     writer.doc(&attributes.description);

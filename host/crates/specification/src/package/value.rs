@@ -24,7 +24,8 @@ pub(crate) fn mark(path: &Path, sensitive: &[Path]) -> &'static str {
     }
 }
 
-/// Unknowns need the policy package, imported as `pravo_policy`.
+/// Appends `value` to `out` as CUE. `path` is the path of the value, and the fields at the
+/// `sensitive` paths get a mark. Unknowns need the policy package, imported as `pravo_policy`.
 pub(crate) fn write_value(out: &mut String, value: &Value, path: &mut Path, sensitive: &[Path]) {
     write_in(
         Style {
@@ -46,6 +47,7 @@ pub(crate) struct Style<'a> {
     pub(crate) is_closed: bool,
 }
 
+/// Like [`write_value`], in the given style.
 pub(crate) fn write_in(
     style: Style<'_>,
     out: &mut String,

@@ -26,7 +26,8 @@ const SYNONYMS: [(&str, &str); 7] = [
     ("rename", "move"),
 ];
 
-/// An error for each such word, or a warning if the rule works in spite of it.
+/// Reports each word that the policy compares with an action, but that is not one. It is an error,
+/// or a warning if the rule works in spite of the word.
 pub(super) fn check(policy: &Package, imported: &[Package]) -> Vec<Diagnostic> {
     let written = imported
         .iter()
@@ -66,6 +67,7 @@ fn unknown_action(word: &Word, words: &[Word], files: &[File]) -> Diagnostic {
         .with_help(format!("{advice} actions are {}", ACTIONS.join(", ")))
 }
 
+/// The action that a wrong word probably stands for.
 fn meant(word: &str) -> Option<&'static str> {
     let word = word.to_lowercase();
     let synonym = SYNONYMS.iter().find(|(other, _)| word.starts_with(other));
@@ -74,7 +76,7 @@ fn meant(word: &str) -> Option<&'static str> {
         .or_else(|| nearest(&word, ACTIONS))
 }
 
-/// Whether the condition or list that has a word also names an action.
+/// Whether the condition or list that contains `word` also names `action`.
 fn is_next_to(word: &Word, action: &str, words: &[Word], files: &[File]) -> bool {
     let whole = Site::new(files, word.span).and_then(|site| {
         site.nodes

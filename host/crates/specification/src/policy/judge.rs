@@ -34,17 +34,22 @@ pub(super) struct Judge<'a> {
 }
 
 impl Judge<'_> {
+    /// Evaluates the policy, and visits each of its fields to collect the violations and the
+    /// undecided rules.
     pub(super) fn run(mut self) -> Result<Findings, Vec<Diagnostic>> {
         self.evaluator.session.check_given_data(self.plan_file);
         evaluate_all(&mut self.evaluator)?;
         let mut found = Findings::default();
         let mut seen = HashSet::new();
         let mut stack = vec![(self.evaluator.session.root(), false)];
+
         while let Some((node, is_in_helper)) = stack.pop() {
             let session = &self.evaluator.session;
             if !seen.insert(node) || self.label(node).starts_with(UNKNOWN) {
                 continue;
             }
+
+            // The policy names a resource or an output that the plan does not list.
             if let Some(parent) = session
                 .parent(node)
                 .filter(|parent| self.is_index(*parent) && !self.is_planned(node))
@@ -56,6 +61,7 @@ impl Judge<'_> {
                 }
                 continue;
             }
+
             let is_in_helper = is_in_helper || self.is_helper(node);
             self.find_undecided(node, &mut found);
             let session = &self.evaluator.session;
@@ -73,6 +79,7 @@ impl Judge<'_> {
             }
             found.violations.extend(errors);
         }
+
         found.violations.dedup();
         found.undecided.dedup();
         Ok(found)
@@ -84,6 +91,7 @@ impl Judge<'_> {
             .label_name(self.evaluator.session.label(node))
     }
 
+    /// Whether the generated file with the plan gives a value to a node.
     fn is_planned(&self, node: Node) -> bool {
         self.evaluator
             .session
@@ -108,13 +116,15 @@ impl Judge<'_> {
             .any(|name| self.part_of_plan(name) == Some(node))
     }
 
-    /// A rule about something that exists but does not change has nothing to check.
+    /// Whether `name`, which the struct `index` does not list, is merely unchanged. A rule about
+    /// something that exists but does not change has nothing to check.
     fn is_unchanged(&self, index: Node, name: &str) -> bool {
         self.part_of_plan("published") == Some(index)
             || self.part_of_plan("resources") == Some(index) && (self.exists)(name)
     }
 
-    /// A field that rules refer to may be incomplete where they do not use it.
+    /// Whether a node is a hidden or top-level field of the policy's own that rules refer to. Such
+    /// a helper may be incomplete where the rules do not use it.
     fn is_helper(&self, node: Node) -> bool {
         let session = &self.evaluator.session;
         let is_own = match session.label(node).kind() {
@@ -127,6 +137,8 @@ impl Judge<'_> {
         is_own && self.referenced.contains(&self.label(node))
     }
 
+    /// The violations at a node: failed constraints, and fields that the policy requires but the
+    /// plan lacks. Within a helper, being incomplete is not a violation.
     fn errors(&self, node: Node, is_in_helper: bool) -> Vec<Diagnostic> {
         let session = &self.evaluator.session;
         let mut errors = match session.absent_field(node) {
@@ -165,6 +177,7 @@ impl Judge<'_> {
             }
             None => Vec::new(),
         };
+
         if errors.is_empty()
             && !session.is_unknown(node)
             && (self.is_planned(node) || self.is_index(node) || !is_in_helper)
@@ -196,7 +209,8 @@ impl Judge<'_> {
             .collect()
     }
 
-    /// A change may have fields of the policy's own, but an unused `afterr` is not meant as one.
+    /// Whether a node is an unused field of a change whose name is close to one in the plan. A
+    /// change may have fields of the policy's own, but an unused `afterr` is not meant as one.
     fn is_misspelt(&self, node: Node) -> bool {
         let session = &self.evaluator.session;
         nodes::ancestors(session, node)
@@ -213,6 +227,7 @@ impl Judge<'_> {
             .is_some()
     }
 
+    /// The violation for a field that the policy requires, but that the plan does not have.
     fn not_in_plan(&self, node: Node) -> Vec<Diagnostic> {
         let session = &self.evaluator.session;
         if session.absent_field(node).is_none() && nodes::is_final_error(session, node) {
@@ -246,6 +261,7 @@ impl Judge<'_> {
         ]
     }
 
+    /// Adds the rules at a node that cannot be decided because they depend on an unknown value.
     fn find_undecided(&mut self, node: Node, found: &mut Findings) {
         let session = &mut self.evaluator.session;
         let of_alternatives = match session.shape(node) {
@@ -269,6 +285,7 @@ impl Judge<'_> {
                 sources.collect(),
             ));
         };
+
         for open in session.open_comprehensions(node) {
             add(
                 ": the rule depends on a value that is not known yet",
@@ -276,6 +293,7 @@ impl Judge<'_> {
                 &open.asks,
             );
         }
+
         let is_constrained = match session.shape(node) {
             Shape::Bottom => false,
             Shape::Pending(_) if session.is_constrained(node) => true,
@@ -337,6 +355,8 @@ fn evaluate_all(evaluator: &mut RootEvaluator) -> Result<(), Vec<Diagnostic>> {
     evaluator.check()
 }
 
+/// The errors of a node as violations. Their messages are hidden if the node is derived from a
+/// sensitive value.
 fn failures(evaluator: &RootEvaluator, node: Node) -> Vec<Diagnostic> {
     let trace = evaluator.session.trace(node);
     let hidden = trace.marks.with(trace.guard_marks).sensitive;

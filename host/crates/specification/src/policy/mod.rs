@@ -113,6 +113,8 @@ impl CuePolicy {
         &self.warnings
     }
 
+    /// Checks a plan against the policy. A rule that depends on an unknown value is a violation,
+    /// unless it has `@defer()` and can be checked again during the apply.
     fn decide(
         &self,
         plan: &PlanDocument,
@@ -131,6 +133,8 @@ impl CuePolicy {
         if undecided.is_empty() {
             return Ok(verdict);
         }
+
+        // Evaluate again without the deferred fields. What is still undecided has no `@defer()`.
         let deferred_fields: usize = imported
             .iter_mut()
             .chain([&mut package])
@@ -151,6 +155,8 @@ impl CuePolicy {
             );
             return Ok(verdict);
         }
+
+        // All undecided rules are deferred. Check that their unknowns can be waited for.
         for (error, sources) in undecided {
             let addresses: Option<Vec<_>> = sources
                 .iter()
@@ -173,6 +179,7 @@ impl CuePolicy {
         Ok(verdict)
     }
 
+    /// Unifies `package` with the plan, and returns what the policy finds.
     fn evaluate(
         &self,
         mut package: Package,

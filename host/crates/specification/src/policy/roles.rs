@@ -1,5 +1,5 @@
-//! Works out from a policy's syntax which expressions stand for changes and their actions, and which
-//! words those actions are compared with.
+//! Works out from a policy's syntax which expressions stand for changes and their actions, and
+//! which words those actions are compared with.
 //!
 //! Evaluating would find only the rules that the present plan reaches. The name `action` is not
 //! enough either, because resources have attributes of that name.
@@ -76,6 +76,7 @@ enum Target<'a> {
     ElementOf(&'a Expression),
 }
 
+/// The search for the roles of expressions, which runs until no new role is found.
 struct Roles<'a> {
     files: &'a [File],
     fields: HashMap<*const Field, Role>,
@@ -101,6 +102,7 @@ pub(super) fn action_words(files: &[File]) -> Vec<Word> {
     {
         roles.assign(field, Role::Plan);
     }
+
     let mentions_plan = |file: &Node<'_>| {
         file.descendants()
             .filter_map(|node| last_name(node.expression()?))
@@ -108,6 +110,7 @@ pub(super) fn action_words(files: &[File]) -> Vec<Word> {
     };
     let rules = files.iter().map(Node::File).filter(mentions_plan);
     let nodes: Vec<_> = rules.flat_map(Node::descendants).collect();
+
     while !roles.open.is_empty() {
         while let Some((expression, role)) = roles.open.pop() {
             roles.spread(expression, role);
@@ -120,11 +123,13 @@ pub(super) fn action_words(files: &[File]) -> Vec<Word> {
 }
 
 impl<'a> Roles<'a> {
+    /// Gives a role to a field and to its value.
     fn assign(&mut self, field: &'a Field, role: Role) {
         self.fields.entry(field).or_insert(role);
         self.expect(&field.value, Some(role));
     }
 
+    /// Queues an expression to pass its `role` on, unless it has had that role before.
     fn expect(&mut self, expression: &'a Expression, role: Option<Role>) {
         if let Some(role) = role
             && self.seen.insert((expression, role))
@@ -133,6 +138,7 @@ impl<'a> Roles<'a> {
         }
     }
 
+    /// Records a word that an action is compared with.
     fn note(&mut self, text: &str, span: Span, is_pattern: bool) {
         let word = Word {
             text: text.to_owned(),
@@ -152,6 +158,7 @@ impl<'a> Roles<'a> {
             }
             return;
         };
+
         match expression {
             Expression::Binary(binary) => match binary.operator {
                 Equal | NotEqual => {
@@ -274,6 +281,7 @@ impl<'a> Roles<'a> {
             | Expression::Postfix(_) => Some(role),
             _ => None,
         };
+
         for operand in node.children().into_iter().filter_map(Node::expression) {
             self.expect(operand, of_operands);
         }
@@ -285,6 +293,7 @@ impl<'a> Roles<'a> {
         self.role_within(expression, &mut steps_left)
     }
 
+    /// Like [`Self::role`]. Each expression that is examined uses up one of the `steps`.
     fn role_within(&self, expression: &'a Expression, steps: &mut usize) -> Option<Role> {
         *steps = steps.checked_sub(1)?;
         let expression = expression.without_closedness();
@@ -302,6 +311,7 @@ impl<'a> Roles<'a> {
                 return whole.member(Some(name));
             }
         }
+
         match expression {
             Expression::Selector(quoted) if selector(expression).is_none() => {
                 role(&quoted.operand)?.member(None)
@@ -344,6 +354,8 @@ impl<'a> Roles<'a> {
         }
     }
 
+    /// What a reference leads to: a `let`, an alias or a loop variable, or else the declarations of
+    /// a field.
     fn targets(&self, reference: &'a Expression) -> Vec<Target<'a>> {
         let variable = identifier(reference).and_then(|name| {
             Site::new(self.files, reference.span())?

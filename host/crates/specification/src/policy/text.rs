@@ -11,8 +11,9 @@ use serde::Serialize;
 use crate::package::POLICY;
 use crate::package::value::{Style, mark, write_in};
 
-/// The unknowns of each change come from a field with this name and its index. One more has all other
-/// unknowns. With a definition, the evaluator would not ask for a value that a rule takes for a struct.
+/// The unknowns of each change come from a field with this name and its index. One more has all
+/// other unknowns. With a definition, the evaluator would not ask for a value that a rule takes for
+/// a struct.
 pub(super) const UNKNOWN: &str = "_pravo_unknown_";
 
 /// The address whose unknowns come from the field with this name.
@@ -48,6 +49,7 @@ pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&O
         let _ = writeln!(out, "package {package}\n");
     }
     let _ = writeln!(out, "import pravo_policy {}\n", quote(POLICY));
+
     let count = plan.changes.len();
     // Unlike an unset tag, an unknown in a plan is sure to get a value.
     out.push_str("_#pravo_planned: {@host(planned), value: _}\n");
@@ -59,12 +61,14 @@ pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&O
     for source in (0..=count).filter(is_open) {
         let _ = writeln!(out, "{UNKNOWN}{source}: _#pravo_planned");
     }
+
     out.push_str("plan: pravo_policy.#Plan & {\n\tresources: {\n");
     for (source, change) in plan.changes.iter().enumerate() {
         resource(&mut out, source, change);
     }
     out.push_str("\t}\n");
     invocations(&mut out, count, &plan.invocations);
+
     if let Some(Output { value, sensitive }) = published {
         for (name, change) in value.as_map().into_iter().flatten() {
             for (field, value) in change.as_map().into_iter().flatten() {
@@ -76,6 +80,7 @@ pub(super) fn plan_text(package: &str, plan: &PlanDocument, published: Option<&O
             }
         }
     }
+
     let summary = plan.summary;
     let _ = writeln!(
         out,
@@ -93,6 +98,8 @@ fn name(value: impl Serialize) -> String {
     }
 }
 
+/// Writes one change as a field of `plan.resources`. `source` is the index of the field that its
+/// unknowns come from.
 fn resource(out: &mut String, source: usize, change: &ResourceChange) {
     let address = match &change.deposed {
         Some(key) => format!("{} (deposed {key})", change.address),
@@ -123,6 +130,7 @@ fn resource(out: &mut String, source: usize, change: &ResourceChange) {
     out.push_str("\t\t}\n");
 }
 
+/// Writes `plan.invocations`. `source` is the index of the field that their unknowns come from.
 fn invocations(out: &mut String, source: usize, invocations: &[Invocation]) {
     out.push_str("\tinvocations: [\n");
     for Invocation {

@@ -141,6 +141,7 @@ impl Root {
         }
     }
 
+    /// Reads what a root package imports and mounts, and finds the providers that all of it needs.
     fn read(
         reader: &mut Reader,
         root: &mut Package,
@@ -227,8 +228,8 @@ impl Root {
         self.requirements.allows(package)
     }
 
-    /// The whole `$allow` of each instance of a provider package, under any tags, as far as the syntax
-    /// shows it.
+    /// The whole `$allow` of each instance of a provider package, under any tags, as far as the
+    /// syntax shows it.
     #[doc(hidden)]
     pub fn instance_allows(&self, package: &str) -> &[InstanceAllow] {
         self.requirements.instances(package)
@@ -359,6 +360,7 @@ impl Root {
         let mut packages: Vec<Package> = self.imports.packages.values().cloned().collect();
         // This scans all sources, so it is skipped if no provider is imported.
         let selection = LazyCell::new(|| self.selection());
+
         let mut errors = Vec::new();
         for (path, at) in &self.imports.paths {
             let text = match builtin(without_qualifier(path)) {
@@ -390,6 +392,7 @@ impl Root {
                     _ => continue,
                 },
             };
+
             match parse_generated(sources, path, text) {
                 Ok(package) => packages.push(package),
                 Err(more) => errors.extend(more),
@@ -489,6 +492,7 @@ impl Root {
         self.conversation_of(self.terraform.clone(), schemas, expression)
     }
 
+    /// Like [`Root::new_conversation`], with `terraform` in place of the root's own Terraform code.
     fn conversation_of(
         &self,
         terraform: Option<Terraform>,
@@ -512,6 +516,7 @@ impl Root {
                 self.evaluate(schemas, expression)?
             }
         };
+
         let mut engine = settings.engine;
         engine.parallelism = self.parallelism.unwrap_or(engine.parallelism);
         let root = RootInfo {
@@ -530,6 +535,7 @@ impl Root {
         ))
     }
 
+    /// The schemas of the required providers by package. Those that cannot be loaded are left out.
     fn available_schemas(&self, schemas: Schemas<'_>) -> HashMap<String, Arc<ProviderSchema>> {
         let packages = self
             .requirements()
@@ -541,6 +547,8 @@ impl Root {
             .collect()
     }
 
+    /// Compiles the root and evaluates its settings. Also checks that the evaluation agrees with
+    /// what was read from the syntax, and with what other roots publish.
     fn evaluate(
         &self,
         schemas: Schemas<'_>,
@@ -556,6 +564,7 @@ impl Root {
             let unset_tags = self.tag_usage().unset_fields.clone();
             evaluator.session.track_missing_inputs(unset_tags);
             evaluator.session.track_skipped_code();
+
             let settings = settings(&mut evaluator)?;
             evaluator.check()?;
             self.check_gateway(&evaluator)?;

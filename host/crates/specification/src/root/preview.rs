@@ -29,8 +29,8 @@ impl Root {
     /// Gives an unknown value to the fields of the selected tags that are not set. Returns those
     /// tags, each with one of its attributes.
     ///
-    /// Settings cannot be unknown, so all but the gateway and the names of other roots are removed. The root must
-    /// not be used with a state afterwards.
+    /// Settings cannot be unknown, so all but the gateway and the names of other roots are removed.
+    /// The root must not be used with a state afterwards.
     pub fn assume_unknown_tags(
         &mut self,
         is_selected: impl Fn(&str) -> bool,
@@ -41,6 +41,7 @@ impl Root {
             tag.names()
                 .any(|name| given.values.iter().any(|(other, _)| *other == name))
         };
+
         for file in Arc::make_mut(&mut self.root.files) {
             let mut first = None;
             file.visit_fields(&mut |field, _| {
@@ -67,6 +68,7 @@ impl Root {
                 synthetic::add_import(file, UNKNOWN_IMPORT, POLICY, at);
             }
         }
+
         if !assumed.is_empty() {
             Arc::make_mut(&mut self.root.files)
                 .iter_mut()
@@ -115,6 +117,8 @@ impl Root {
     }
 }
 
+/// Replaces each `$settings` of a file with one that keeps only `gateway` and the names of the
+/// `roots`. Those roots get a local state.
 fn remove_settings(file: &mut File) {
     for declaration in &mut file.declarations {
         let Declaration::Field(field) = declaration else {
@@ -145,6 +149,7 @@ fn remove_settings(file: &mut File) {
     }
 }
 
+/// Builds the expression `{redb: path: "NAME/pravo.state"}`.
 fn local_state(name: &str, span: Span) -> Expression {
     let path = synthetic::structure(
         [(

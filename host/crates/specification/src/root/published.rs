@@ -55,6 +55,7 @@ impl Published {
                     .as_bytes(),
             );
         }
+
         for (field, value) in published
             .value
             .as_map()
@@ -69,6 +70,7 @@ impl Published {
                 );
                 continue;
             }
+
             let marks = sensitive_paths_in(published, &Path::attribute(field.clone()));
             let mut text = format!("{}{ROOTS}: {}: ", package.clause(), quote(name));
             // Diagnostics quote sources, so the source map gets a redacted version of the text that
@@ -82,6 +84,7 @@ impl Published {
                 &marks,
             );
             hash.update(text.as_bytes());
+
             let parsed = parse_generated(&mut sources.clone(), name, text.clone());
             let file = sources.add(format!("published by {name}"), shown.unwrap_or(text));
             if !marks.is_empty() {
@@ -89,6 +92,7 @@ impl Published {
             }
             Arc::make_mut(&mut package.files).extend(parsed?.files.iter().cloned());
         }
+
         self.names.insert(name.to_owned(), names);
         self.inputs.push(Input {
             name: format!("what the root {name} publishes"),
@@ -136,6 +140,9 @@ impl Published {
             return Ok(());
         };
         evaluator.evaluate([roots], Want::Final)?;
+
+        // A value that was made unknown must still be waiting, or something else has given it a
+        // value.
         let mut errors = Vec::new();
         for path in &self.unknown {
             let node = path
@@ -150,6 +157,7 @@ impl Published {
                 );
             }
         }
+
         for (root, names) in &self.names {
             for (name, node) in nodes::field(&evaluator.session, roots, root)
                 .into_iter()
@@ -171,6 +179,7 @@ impl Published {
                 }
             }
         }
+
         if errors.is_empty() {
             errors.extend(
                 evaluator
@@ -186,7 +195,8 @@ impl Published {
         }
     }
 
-    /// A conflict error quotes both sides, which may include a struct that contains a secret.
+    /// Hides the message of an error that points into a file with a secret. A conflict error quotes
+    /// both sides, which may include a struct that contains a secret.
     fn redact(&self, error: Diagnostic) -> Diagnostic {
         if error
             .labels
@@ -255,6 +265,7 @@ fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
     }
 }
 
+/// The error for a value that is no longer published, and whose declaration could not be set aside.
 /// A struct is never unknown as a whole, so its defaults would be mistaken for the real values.
 fn has_own_value(path: &str) -> Diagnostic {
     Diagnostic::error(
@@ -267,6 +278,7 @@ fn has_own_value(path: &str) -> Diagnostic {
     ))
 }
 
+/// Whether a field of `$roots` has no value of its own. An empty list or struct counts as none:
 /// `[...string]` defaults to an empty list, but is meant as a type. Treating it as a value would
 /// destroy the resources that are generated from its elements.
 fn lacks_value(tree: &Tree) -> bool {

@@ -64,7 +64,7 @@ impl Root {
         Ok(commands)
     }
 
-    /// What `$allow` requests for them.
+    /// The capabilities that `$terraform.$allow` requests for `local-exec` provisioners.
     pub fn command_allow(&self) -> Allow {
         let project = self
             .terraform
@@ -215,8 +215,8 @@ impl Root {
         self.project().into_iter().chain(called).chain(helpers)
     }
 
-    /// A root without providers manages nothing, so it was probably meant to accompany the `.tf`
-    /// files.
+    /// The warnings from reading the Terraform code. Also warns if a root without providers ignores
+    /// the `.tf` files next to it: it manages nothing, so it was probably meant to accompany them.
     pub(super) fn terraform_warnings(&self) -> Vec<Diagnostic> {
         let is_forgotten =
             self.terraform.is_none() && self.requirements().is_empty() && self.ignores_project();
@@ -262,8 +262,8 @@ impl Root {
 
 #[doc(hidden)]
 impl Root {
-    /// The mistakes that `terraform validate` would find in the project and in the modules that CUE calls,
-    /// as far as their schemas show them.
+    /// The mistakes that `terraform validate` would find in the project and in the modules that CUE
+    /// calls, as far as their schemas show them.
     pub fn terraform_mistakes(&self, schemas: Schemas<'_>) -> Vec<Diagnostic> {
         let all = self
             .terraform
@@ -272,7 +272,7 @@ impl Root {
         self.mistakes_in(all, schemas)
     }
 
-    /// The same for the helper modules of the tests, if they were read.
+    /// Like [`Root::terraform_mistakes`], for the helper modules of the tests, if they were read.
     pub fn helper_mistakes(&self, schemas: Schemas<'_>) -> Vec<Diagnostic> {
         let projects = self.terraform.iter().flat_map(|one| &one.project);
         self.mistakes_in(projects.flat_map(|project| &project.helpers), schemas)

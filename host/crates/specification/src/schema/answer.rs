@@ -77,6 +77,7 @@ fn select_in_set(
     if !configured.is_wholly_known() {
         return Ok(Value::Unknown);
     }
+
     let distances: Vec<Distance> = elements
         .iter()
         .map(|element| distance(inner, configured, element))
@@ -86,6 +87,8 @@ fn select_in_set(
         .iter()
         .zip(&distances)
         .filter(|(_, distance)| Some(*distance) == least);
+
+    // Elements that are equally close are fine, as long as they agree in the part that is read.
     let mut found = nearest
         .map(|(element, _)| select(inner, element, configured, rest))
         .collect::<Result<Vec<_>, _>>()?;
@@ -116,8 +119,11 @@ impl std::iter::Sum for Distance {
     }
 }
 
+/// Measures how much `value` differs from what is `configured`. Each configured element of a set is
+/// compared with the closest actual element.
 fn distance(level: Level<'_>, configured: &Value, value: &Value) -> Distance {
     let changed = |changed| Distance { changed, added: 0 };
+
     match (configured, value) {
         (Value::Null, value) => Distance {
             changed: 0,

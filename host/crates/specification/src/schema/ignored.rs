@@ -42,6 +42,7 @@ impl Ignored {
             .any(|entry| position(entry, path.steps()) != Position::Beside)
     }
 
+    /// Whether a path is at or below an ignored one.
     fn covers(&self, path: &[PathStep]) -> bool {
         self.0
             .iter()
@@ -63,6 +64,8 @@ impl Ignored {
         let Some((first, below)) = path.steps().split_first() else {
             return false;
         };
+
+        // Descend to the path in both values, but stop at a set.
         let mut level = Level::Object(Fields::Block(block)).step(first);
         let mut configured = configured;
         let mut object = object;
@@ -78,6 +81,7 @@ impl Ignored {
             configured = inner;
             object = object.get(&step_path).unwrap_or(&Value::Null);
         }
+
         let is_covered = self.covers(path.steps());
         match (configured, object) {
             (_, Value::Unknown) => false,
@@ -106,8 +110,8 @@ impl Ignored {
     }
 }
 
-/// Selecting a field of a list selects it in each element, and a block that CUE writes as a struct
-/// may be addressed as element 0 of a list.
+/// Compares a `path` with an `entry` of `ignore_changes`. Selecting a field of a list selects it in
+/// each element, and a block that CUE writes as a struct may be addressed as element 0 of a list.
 fn position(entry: &[Segment], path: &[PathStep]) -> Position {
     match (entry, path) {
         ([], _) => Position::AtOrBelow,
@@ -155,6 +159,7 @@ fn agrees(level: Level<'_>, configured: &Value, object: &Value) -> bool {
     }
 }
 
+/// Whether each written element agrees with some actual element, and the other way round.
 fn same_set(element: Level<'_>, written: &[Value], elements: &[Value]) -> bool {
     if !has_fixed_fields(element) && elements.iter().all(Value::is_wholly_known) {
         return Value::set(written.to_vec()) == Value::set(elements.to_vec());

@@ -73,6 +73,7 @@ pub(crate) fn is_declared(block: &Block, written: &Path) -> bool {
 }
 
 impl<'s> SchemaPath<'s> {
+    /// Translates a path as it is `written` in CUE, up to the first set.
     pub(crate) fn resolve(block: &'s Block, written: &Path) -> Self {
         let mut resolved = Self {
             path: Path::root(),
@@ -89,6 +90,8 @@ impl<'s> SchemaPath<'s> {
         resolved
     }
 
+    /// Appends one step of a CUE path. A singleton block gets the index that CUE leaves out, and
+    /// the name of a map's entry becomes a key.
     fn push(&mut self, step: &PathStep) {
         if let (Level::Collection(Nesting::List, fields), PathStep::Attribute(_)) =
             (self.level, step)
@@ -162,6 +165,7 @@ impl<'s> Level<'s> {
         }
     }
 
+    /// The schema of the field or map entry `name`. It is dynamic if the schema does not have one.
     pub(crate) fn field(self, name: &str) -> Self {
         if let Some(nested) = self.block(name) {
             let fields = Fields::Block(&nested.block);

@@ -85,6 +85,7 @@ pub(crate) fn value(kind: &Type, tree: Tree) -> Typed {
     }
 }
 
+/// Converts a tree to a value of the type `kind`, or returns the first mismatch.
 fn typed(kind: &Type, tree: Tree) -> Typed {
     match (kind, tree.data) {
         (Type::Dynamic, data)
@@ -127,6 +128,7 @@ fn typed(kind: &Type, tree: Tree) -> Typed {
     }
 }
 
+/// Converts the attribute or nested block `name` of a block.
 fn member(block: &Block, name: &str, tree: Tree) -> Typed {
     match (block.attributes.get(name), block.blocks.get(name)) {
         (None, Some(nested)) => nested_block(nested, tree),
@@ -146,6 +148,8 @@ fn attribute(schema: Option<&Attribute>, name: &str, tree: Tree) -> Typed {
     }
 }
 
+/// Converts a nested block, and checks the number of its elements. A struct stands for a list or
+/// set of one element.
 fn nested_block(nested: &NestedBlock, tree: Tree) -> Typed {
     let block = &nested.block;
     let node = tree.node;
@@ -177,7 +181,8 @@ fn nested_block(nested: &NestedBlock, tree: Tree) -> Typed {
     }
 }
 
-/// The plugin protocol requires unconfigured nested blocks to be empty collections, not null.
+/// Fills in the nested blocks that an object does not configure. The plugin protocol requires
+/// unconfigured nested blocks to be empty collections, not null.
 fn complete_blocks(block: &Block, mut value: Value) -> Value {
     if let Value::Map(entries) = &mut value {
         for (name, nested) in &block.blocks {
@@ -207,6 +212,7 @@ fn absent_block(nested: &NestedBlock) -> Value {
     }
 }
 
+/// Converts a single object, or a list, set or map of them. `element` converts each object.
 fn collection(nesting: Nesting, tree: Tree, element: impl Fn(Tree) -> Typed) -> Typed {
     match (nesting, tree.data) {
         (Nesting::Single | Nesting::Group, data) => element(Tree { data, ..tree }),
@@ -262,7 +268,8 @@ fn elements<T>(
         .collect()
 }
 
-/// These two fit every type; anything else is a mismatch.
+/// Converts a null or an unknown, which fit every type. Anything else is a mismatch with
+/// `expected`.
 fn null_or_unknown(tree: Tree, expected: impl ToString) -> Typed {
     if tree.is_null() || tree.is_unknown() {
         Ok(tree.into_value())

@@ -49,6 +49,7 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Ve
         return Err(evaluator.errors(root));
     }
     let publishes = may_publish(&mut evaluator.session);
+
     let mut reader = SettingsReader {
         evaluator,
         errors: Vec::new(),
@@ -67,6 +68,7 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Ve
         }
     }
     of_root.publishes = publishes;
+
     if reader.errors.is_empty() {
         Ok(of_root)
     } else {
@@ -75,6 +77,7 @@ pub(crate) fn settings(evaluator: &mut RootEvaluator) -> Result<RootSettings, Ve
 }
 
 impl SettingsReader<'_> {
+    /// Reads the value of `$settings`. An invalid field adds an error and keeps its default.
     fn settings(&mut self, tree: &Tree) -> RootSettings {
         let mut root = RootSettings::default();
         for (field, tree) in self.fields(&[SETTINGS], tree, &FIELDS) {

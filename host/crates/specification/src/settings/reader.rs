@@ -44,6 +44,7 @@ impl SettingsReader<'_> {
         );
     }
 
+    /// Reports that the setting at `path` is not of the `expected` kind.
     pub(super) fn mistyped(&mut self, path: &[&str], expected: &str, tree: &Tree) {
         let (what, help) = match &tree.data {
             Data::Unknown | Data::UnknownMembers => (
@@ -61,6 +62,8 @@ impl SettingsReader<'_> {
         );
     }
 
+    /// Returns the fields of a struct, including those that are not `known`, for which it reports
+    /// errors. Any other value is an error, and has no fields.
     pub(super) fn fields<'r>(
         &mut self,
         path: &[&str],
@@ -90,6 +93,7 @@ impl SettingsReader<'_> {
         fields
     }
 
+    /// Reads a string that is not empty, or reports an error.
     pub(super) fn text(&mut self, path: &[&str], tree: &Tree) -> Option<String> {
         match &tree.data {
             Data::String(text) if !text.is_empty() => return Some(text.clone()),
@@ -99,6 +103,7 @@ impl SettingsReader<'_> {
         None
     }
 
+    /// Reads a list of strings, and reports an error for each other element.
     pub(super) fn texts(&mut self, path: &[&str], tree: &Tree) -> Vec<String> {
         let Data::List(elements) = &tree.data else {
             self.mistyped(path, "list of strings", tree);

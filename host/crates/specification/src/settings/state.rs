@@ -10,6 +10,7 @@ use crate::tree::{Data, Field, Tree};
 pub(crate) const STORES: &[&str] = &["redb", "s3", "gcs", "azure", "postgres"];
 
 impl SettingsReader<'_> {
+    /// Reads the settings of one state. It is an error if they configure more than one store.
     pub(super) fn state(&mut self, path: &[&str], tree: &Tree) -> StateSettings {
         let mut state = StateSettings::default();
         let mut stores = Vec::new();
@@ -39,6 +40,7 @@ impl SettingsReader<'_> {
                 ),
             }
         }
+
         if let [(one, _), (other, _), ..] = stores.as_slice() {
             let help = "keep only one; to move a state from one backend to another, use pravo \
                         state move-to";
@@ -66,6 +68,8 @@ impl SettingsReader<'_> {
         login.is_some()
     }
 
+    /// Reads the settings of a file or a bucket store. Returns `None` for other stores, and if a
+    /// required field is missing.
     fn location(&mut self, path: &[&str], store: &str, tree: &Tree) -> Option<Location> {
         match store {
             "redb" => {
@@ -113,6 +117,8 @@ impl SettingsReader<'_> {
         Some(bucket)
     }
 
+    /// Reads the settings of a bucket store. `container` is the field with the bucket's name, and
+    /// `more` are the further fields that this store accepts.
     fn bucket(
         &mut self,
         path: &[&str],
@@ -128,6 +134,7 @@ impl SettingsReader<'_> {
         let mut bucket = Bucket::default();
         bucket.name = self.required(path, fields, container)?;
         bucket.key = self.required(path, fields, "key")?;
+
         bucket.endpoint = self.optional(path, fields, "endpoint");
         bucket.region = self.optional(path, fields, "region");
         bucket.profile = self.optional(path, fields, "profile");
@@ -137,6 +144,7 @@ impl SettingsReader<'_> {
         Some(bucket)
     }
 
+    /// Reads `encryption`, which must have from 1 to 16 keys.
     fn keys(&mut self, path: &[&str], tree: &Tree) -> Vec<KeySource> {
         let at = below(path, "keys");
         match self

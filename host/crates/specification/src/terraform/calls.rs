@@ -62,6 +62,7 @@ pub(super) fn read(
     if imported.is_empty() {
         return Ok(Vec::new());
     }
+
     let mut calls = Vec::new();
     for package in std::iter::once(root).chain(imports.packages.values_mut()) {
         let redirected = find(&package.files, &mut calls).map_err(|error| vec![error])?;
@@ -71,6 +72,8 @@ pub(super) fn read(
                 .for_each(|file| redirect(file, &redirected));
         }
     }
+
+    // A package that is imported without a use of its `#Module` still needs a module.
     for (package, span) in imported {
         if calls.iter().all(|call| call.selection.package != package) {
             add(
@@ -85,6 +88,7 @@ pub(super) fn read(
             );
         }
     }
+
     let mut called = Vec::new();
     let mut errors = Vec::new();
     for call in calls {
@@ -145,12 +149,14 @@ fn literal(declared: &Declared<'_>, used: &Use, name: &str) -> Result<Option<Str
         .transpose()
 }
 
-/// Returns the index of a module. Its key comes from the path of its first use, so `vpc: …` has the
-/// key of Terraform's `module "vpc"`.
+/// Adds a call unless `calls` already has the same selection, and returns its index. The key of a
+/// module comes from the path of its first use, so `vpc: …` has the key of Terraform's `module
+/// "vpc"`.
 fn add(calls: &mut Vec<Call>, selection: Selection, path: &[String], span: Span) -> usize {
     if let Some(index) = calls.iter().position(|call| call.selection == selection) {
         return index;
     }
+
     let is_plain = |name: &&str| {
         name.chars()
             .all(|c| c.is_alphanumeric() || matches!(c, '_' | '-'))
@@ -168,6 +174,7 @@ fn add(calls: &mut Vec<Call>, selection: Selection, path: &[String], span: Span)
     } else {
         name
     };
+
     calls.push(Call {
         selection,
         key,
@@ -262,6 +269,7 @@ fn redirect(file: &mut File, redirected: &HashMap<Span, usize>) {
     }
 }
 
+/// The values of the fields, `let`s, embeddings and comprehensions among some declarations.
 fn values(declarations: &mut [Declaration]) -> Vec<&mut Expression> {
     let mut found = Vec::new();
     for declaration in declarations {

@@ -23,6 +23,7 @@ pub(crate) fn default_slot(package: &str) -> Slot {
 #[derive(Clone, Default)]
 pub(crate) struct Grants(BTreeMap<Slot, Entry>);
 
+/// One entry of `$terraform.$allow`, with all the literals that are written for it.
 #[derive(Clone)]
 pub(crate) struct Entry {
     pub(crate) name: String,
@@ -38,7 +39,8 @@ impl Entry {
         self.grants().find_map(|grant| grant.gateway)
     }
 
-    /// Whether the evaluation has found nothing that `pravo init` cannot see.
+    /// Whether the literals of this entry cover the `evaluated` grant, so that the evaluation has
+    /// found nothing that `pravo init` cannot see.
     pub(crate) fn explains(&self, evaluated: &Grant) -> bool {
         let unseen = self
             .grants()
@@ -57,6 +59,8 @@ impl Entry {
 }
 
 impl Grants {
+    /// Assigns the `written` literals to the provider configurations that they name. Fails for an
+    /// unknown name, and for two names of the same provider.
     pub(super) fn new(
         written: Vec<(String, Written<Grant>)>,
         grantees: &BTreeMap<String, Slot>,
@@ -90,8 +94,9 @@ impl Grants {
         &self.0
     }
 
-    /// What holds for a package's entries that do not mention the gateway. An alias must not leave
-    /// it just by getting a credential of its own.
+    /// The default for the entries of a package that do not mention the gateway: what the package's
+    /// own entry says, or else `of_root`. An alias must not leave the gateway just by getting a
+    /// credential of its own.
     pub(crate) fn gateway(&self, package: &str, of_root: Gateway) -> Gateway {
         self.0
             .get(&default_slot(package))

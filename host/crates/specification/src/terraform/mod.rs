@@ -28,6 +28,7 @@ use crate::imports::Imports;
 use crate::load::{Package, Reader};
 use crate::requirements::Requirements;
 
+/// The Terraform code of a root, and the settings that it is evaluated with.
 #[derive(Clone)]
 pub(crate) struct Terraform {
     pub(crate) project: Option<Project>,
@@ -113,6 +114,8 @@ pub(crate) fn trees<'t>(
         .chain(called.iter().map(|called| &called.tree))
 }
 
+/// Sets up the file access of Terraform's functions, with the directories of the modules, the paths
+/// in `$read`, and the `secret` files that no module may read.
 fn files(
     reader: &Reader,
     project: Option<&Project>,

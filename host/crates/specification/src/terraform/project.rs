@@ -70,6 +70,7 @@ impl Project {
         if !reader.tree_options().finds_project(reader.directory()) || is_provider_instance(root) {
             return Ok(None);
         }
+
         let options = reader.tree_options().clone();
         let tree = match &options.test_run {
             Some(selection) => reader.tree_reader(warnings).tested_module(selection)?,
@@ -82,6 +83,7 @@ impl Project {
                 .helper_modules(directory)?;
         }
         warnings.extend(project.inherited_credentials());
+
         let text = format!(
             "{}import pravo_terraform {PROJECT_PACKAGE:?}\n{PROJECT}: pravo_terraform.#Module\n",
             root.clause()
@@ -92,6 +94,7 @@ impl Project {
         Ok(Some(project))
     }
 
+    /// Reads the fields of `$terraform` that must be literals, for the project in `tree`.
     fn of(root: &Package, tree: Arc<Tree>) -> Result<Self, Diagnostic> {
         let readable = written(root, &[PROJECT, "$read"])
             .map(literals::paths)
@@ -107,6 +110,7 @@ impl Project {
                      behind the gateway",
                 ));
         }
+
         let (of_commands, mut allows): (_, ByProvider<Grant>) = by_provider(root, "$allow", allow)?
             .into_iter()
             .partition(|(name, _)| name == LOCAL_EXEC);
@@ -123,6 +127,7 @@ impl Project {
                 .map(|(name, _)| name)
                 .collect(),
         };
+
         // The helper module of a test need not use the project's providers.
         if project
             .tree
@@ -144,7 +149,8 @@ impl Project {
     }
 }
 
-/// Combines the literals. CUE rejects two that give a field different values.
+/// Combines the literals of the `$allow` for `local-exec`. CUE rejects two that give a field
+/// different values.
 ///
 /// A module often has `external` examine the files that a command then packs, so commands may read
 /// whatever that provider may.
@@ -172,6 +178,7 @@ fn command_allow(
     Ok(all)
 }
 
+/// Every expression that the root's files write at a path.
 fn written<'a>(root: &'a Package, path: &[&str]) -> impl Iterator<Item = &'a Expression> + use<'a> {
     let values: Vec<_> = root
         .files
@@ -181,6 +188,7 @@ fn written<'a>(root: &'a Package, path: &[&str]) -> impl Iterator<Item = &'a Exp
     values.into_iter()
 }
 
+/// Reads each entry of a struct such as `$terraform.$version` with `read`.
 fn by_provider<T>(
     root: &Package,
     field: &str,
@@ -201,7 +209,7 @@ fn by_provider<T>(
         .collect()
 }
 
-/// A provider instance may have this name like any other.
+/// Whether `$terraform` is a provider instance, which may have this name like any other.
 fn is_provider_instance(root: &Package) -> bool {
     uses(&root.files, PROVIDERS, "#Provider")
         .get([PROJECT.to_owned()].as_slice())

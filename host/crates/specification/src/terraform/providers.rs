@@ -66,6 +66,7 @@ pub(super) fn require(
                 .map(|tree| &**tree),
         )
         .collect();
+
     let mut by_package: BTreeMap<&str, Vec<&RequiredProvider>> = BTreeMap::new();
     for required in trees
         .iter()
@@ -77,6 +78,7 @@ pub(super) fn require(
             .or_default()
             .push(required);
     }
+
     if let Some(project) = project {
         project.require(requirements).map_err(|error| vec![error])?;
     }
@@ -87,6 +89,7 @@ pub(super) fn require(
     {
         requirements.add_instance(package, &[], requirements.gateway);
     }
+
     for (package, all) in by_package {
         let requirement = requirements.entry(package);
         choose_source(requirement, &all).map_err(|error| vec![error])?;
@@ -104,8 +107,9 @@ pub(super) fn require(
     requirements.check_sources()
 }
 
-/// A package has one source. Without `$source`, all who name it must agree, or a module could
-/// redirect the providers of its caller.
+/// Sets the source of a package without `$source`, if the Terraform code requires it from a private
+/// registry. All who name the package must then agree on that host, or a module could redirect the
+/// providers of its caller.
 fn choose_source(
     requirement: &mut ProviderRequirement,
     all: &[&RequiredProvider],
@@ -127,6 +131,7 @@ fn choose_source(
     let Some((host, span)) = hosts.clone().find_map(|(host, span)| Some((host?, span))) else {
         return Ok(());
     };
+
     let name = requirement
         .package
         .trim_start_matches(PROVIDERS)
@@ -225,6 +230,9 @@ impl Project {
                 .sources
                 .push(source.clone());
         }
+
+        // The project configures a package itself if it has a `provider` block for it, or if
+        // `$providers` does not replace the default configuration.
         let empty = slots(&self.tree, true)
             .into_iter()
             .filter(|(name, slot)| slot.alias.is_none() && !self.replaced.contains(name));
@@ -232,6 +240,7 @@ impl Project {
             .map(|(_, slot)| slot.package)
             .chain(configured(&self.tree).into_iter().map(str::to_owned));
         let own: BTreeSet<String> = own.filter(|package| package != BUILTIN_PROVIDER).collect();
+
         let entries = self.grants.entries();
         for (slot, entry) in entries {
             if !own.contains(&slot.package) {
@@ -253,6 +262,7 @@ impl Project {
         {
             requirements.add_instance(package, &[], requirements.gateway);
         }
+
         let of_helpers = self
             .helpers
             .iter()

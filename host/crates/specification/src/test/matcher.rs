@@ -82,6 +82,8 @@ impl<'a> Matcher<'a> {
         }
     }
 
+    /// Compares the value `found` with the expectation, given as the nodes of `text::EXPECTED` and
+    /// `text::UNIFIED`, and returns all mismatches.
     pub(super) fn compare(
         mut self,
         found: &Value,
@@ -103,6 +105,8 @@ impl<'a> Matcher<'a> {
         Ok(self.mismatches)
     }
 
+    /// Checks the value at a place. The mismatches within a sensitive value are replaced with a
+    /// single one that reveals nothing.
     fn check(&mut self, place: Place<'_>) -> Evaluated {
         let before = self.mismatches.len();
         let spans = self.spans(place.unified);
@@ -140,6 +144,8 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
+    /// Checks the value at a place according to its shape, and adds a mismatch if it fails the
+    /// expectation.
     fn check_value(&mut self, place: Place<'_>) -> Evaluated {
         let session = &self.evaluator.session;
         // A field that only the result has can fail for no other reason.
@@ -160,6 +166,7 @@ impl<'a> Matcher<'a> {
             );
             return Ok(());
         }
+
         let default = place
             .expected
             .and_then(|node| session.default_choice(node).map(|_| self.concrete(node)));
@@ -170,6 +177,7 @@ impl<'a> Matcher<'a> {
             );
             return Ok(());
         }
+
         match (session.shape(place.unified), place.actual) {
             (Shape::Struct { open_ended: false }, Value::Map(entries)) => {
                 self.check_fields(place, entries)?
@@ -184,6 +192,7 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
+    /// Checks an unknown value. It matches `_` and, unless it is undecided, `#Unknown`.
     fn check_unknown(&mut self, place: Place<'_>) {
         let session = &self.evaluator.session;
         let is_top = matches!(
@@ -214,10 +223,13 @@ impl<'a> Matcher<'a> {
         }
     }
 
+    /// Whether a node is `#Unknown`.
     fn is_unknown(&self, node: Node) -> bool {
         matches!(self.evaluator.session.shape(node), Shape::Scalar(CueValue::Bytes(bytes)) if *bytes == *UNKNOWN.as_bytes())
     }
 
+    /// Checks each expected field against the actual `entries`. Missing fields, hidden fields, and
+    /// optional fields or patterns that check nothing are mismatches too.
     fn check_fields(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
         for arc in self.evaluator.session.arcs(place.unified) {
             if arc.class != FieldClass::Regular
@@ -250,6 +262,7 @@ impl<'a> Matcher<'a> {
                 });
             }
         }
+
         for hidden in self.evaluator.session.hidden_fields(place.unified) {
             let name = self
                 .evaluator
@@ -268,11 +281,13 @@ impl<'a> Matcher<'a> {
                 span,
             });
         }
+
         self.check_optional(place, entries)?;
         self.check_patterns(place, entries)
     }
 
-    /// A misspelt optional field would always pass.
+    /// Notes the optional fields of the expectation that cannot exist, since a misspelt optional
+    /// field would always pass.
     fn check_optional(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
         let result = self.result;
         let is_by_address = matches!(place.path.steps(), [PathStep::Attribute(name)] if matches!(name.as_str(), "actions" | "resources"));
@@ -281,6 +296,7 @@ impl<'a> Matcher<'a> {
             .session
             .constraints(place.unified)
             .map_err(|limit| vec![Diagnostic::error("cue.limit", limit.to_string())])?;
+
         for arc in optional
             .into_iter()
             .filter(|arc| arc.class == FieldClass::Regular && place.expected.is_some())
@@ -323,7 +339,8 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
-    /// A pattern that applies to some field has left its position among that field's conjuncts.
+    /// Adds a mismatch for each pattern that matches no field. A pattern that applies to some field
+    /// has left its position among that field's conjuncts.
     fn check_patterns(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
         let patterns = self
             .evaluator
@@ -360,6 +377,8 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
+    /// Checks each element of a list. A constraint on the elements of an empty list is a mismatch,
+    /// since it checks nothing.
     fn check_elements(&mut self, place: Place<'_>, elements: &[Value]) -> Evaluated {
         let constrains_elements = |text: &str| {
             text.strip_prefix('[')
@@ -398,7 +417,8 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
-    /// Several alternatives remain if they differ in fields that the result lacks.
+    /// Checks a value against the alternatives of a disjunction, of which one must match. Several
+    /// alternatives remain if they differ in fields that the result lacks.
     fn check_choices(&mut self, place: Place<'_>, choices: &[(Choice, bool)]) -> Evaluated {
         let before = self.mismatches.len();
         for (choice, _) in choices {
@@ -432,6 +452,8 @@ impl<'a> Matcher<'a> {
         Ok(())
     }
 
+    /// Adds a mismatch that shows the expected and the actual value. If the expectation itself has
+    /// a mistake, its error replaces `help`.
     fn differs(&mut self, place: Place<'_>, help: &str) {
         let session = &self.evaluator.session;
         // A mistake in the expectation itself, such as a reference to a field that does not exist.
@@ -503,6 +525,7 @@ impl<'a> Matcher<'a> {
         .then(|| tree.into_value())
     }
 
+    /// The source text of a node's conjuncts, shortened and on one line.
     fn source(&self, node: Node) -> String {
         let texts: Vec<&str> = self
             .spans(node)
@@ -555,6 +578,7 @@ fn is_within(path: &Path, above: &Path) -> bool {
     above.steps().len() <= path.steps().len() && path.steps().iter().zip(above.steps()).all(is_same)
 }
 
+/// Formats the value at `path` as CUE, without its `sensitive` parts.
 fn show(value: &Value, path: &Path, sensitive: &[Path]) -> String {
     let below = |step, member| show(member, &path.then(step), sensitive);
     let text = match value {

@@ -236,6 +236,7 @@ impl TestFile {
                 result.found.value.as_map()?.get(name.as_str())?.clone(),
             ))
         }));
+
         let text = text::comparison(&self.package.clause(), &test.name, earlier, &found);
         let mut evaluator = self.evaluator(&mut self.sources.clone(), Some(text))?;
         let [expected, unified] =
@@ -248,6 +249,7 @@ impl TestFile {
         })?;
         evaluator.evaluate([expected, unified], Want::Final)?;
         evaluator.check()?;
+
         if evaluator.fields(unified).next().is_none() {
             // The message of a conflict could quote a sensitive value.
             let detail = match evaluator.session.error(unified) {
@@ -269,6 +271,7 @@ impl TestFile {
         })
     }
 
+    /// Compiles the test file, together with `generated` CUE that has the results of steps.
     fn evaluator(
         &self,
         sources: &mut SourceMap,
@@ -289,6 +292,7 @@ impl TestFile {
     }
 }
 
+/// Reads a test file and adds the schema of tests to it. Returns its package and its imports.
 fn read(reader: &mut Reader, path: &FilePath) -> Result<(Package, Vec<Package>), Vec<Diagnostic>> {
     let mut package = reader.single(path)?;
     let errors: Vec<_> = package
@@ -324,6 +328,8 @@ fn field(
     )
 }
 
+/// Reads all tests of a file. Fails if there are none, or if the file has another regular field at
+/// the top level.
 fn tests(evaluator: &mut RootEvaluator) -> Result<Vec<WrittenTest>, Vec<Diagnostic>> {
     let node = field(evaluator, None, TESTS)?;
     if let Some((name, other)) = evaluator
@@ -340,6 +346,7 @@ fn tests(evaluator: &mut RootEvaluator) -> Result<Vec<WrittenTest>, Vec<Diagnost
         .with_help(help);
         return Err(vec![error.at_known(evaluator.span(other))]);
     }
+
     let named = node
         .map(|node| members(evaluator, node))
         .transpose()?
@@ -356,6 +363,7 @@ fn tests(evaluator: &mut RootEvaluator) -> Result<Vec<WrittenTest>, Vec<Diagnost
         .collect()
 }
 
+/// Evaluates a node far enough to list its regular fields, and fails if it is an error.
 fn members(
     evaluator: &mut RootEvaluator,
     node: Node,
@@ -367,6 +375,7 @@ fn members(
     )
 }
 
+/// Reads one test, which must have at least one step.
 fn test(
     evaluator: &mut RootEvaluator,
     name: String,
@@ -394,6 +403,7 @@ fn test(
     })
 }
 
+/// Reads one step. Of its `expect`, only the names of the fields are read and checked.
 fn step(evaluator: &mut RootEvaluator, node: Node) -> Result<WrittenStep, Vec<Diagnostic>> {
     let fields = data(evaluator, node, "expect")?;
     let span = nodes::field(&evaluator.session, node, "command")
@@ -406,6 +416,7 @@ fn step(evaluator: &mut RootEvaluator, node: Node) -> Result<WrittenStep, Vec<Di
                 .with_help("did you mean \"expect\"?"),
         ]);
     }
+
     let expect = evaluator
         .fields(node)
         .find(|(name, _)| name == "expect")

@@ -98,6 +98,8 @@ fn known(value: &Value) -> Option<Value> {
     }
 }
 
+/// Appends the fields and elements of a value as CUE. Unknowns are written as `_`, and so are all
+/// scalars unless `with_values` is set.
 fn write_found(out: &mut String, value: &Value, with_values: bool) {
     match value {
         Value::List(elements) => {

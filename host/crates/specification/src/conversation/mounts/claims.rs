@@ -10,6 +10,7 @@ use pravo_model::front_end::Event;
 pub(super) struct Claims(HashMap<Address, Span>);
 
 impl Claims {
+    /// Claims the address of a body or an instance. Fails if the address has been claimed before.
     pub(super) fn add(&mut self, event: &Event) -> Result<(), Diagnostic> {
         let (address, span) = match event {
             Event::Body(body) | Event::Action(body) => (&body.address, body.span),

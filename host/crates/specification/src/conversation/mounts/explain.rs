@@ -41,7 +41,8 @@ impl Mounts {
         self.started.values().flatten().find_map(Mount::cycle)
     }
 
-    /// Adds what each mount waits for, and what waits for all of its resources.
+    /// Adds edges to `graph` from each mount to what the mount waits for, and to each mount from
+    /// whatever waits for all of its resources.
     pub(in crate::conversation) fn add_waits(
         &self,
         cx: &Context,
@@ -63,18 +64,22 @@ impl Mounts {
                 awaited_owners(session, registry, node),
             );
         }
+
         for (id, _, instance) in &self.providers {
             add(
                 &registry.mount(*id).address,
                 awaited_owners(session, registry, registry.instance(*instance).node),
             );
         }
+
         for (id, owner) in self.open.values() {
             add(
                 &registry.mount(*id).address,
                 owner.iter().cloned().collect(),
             );
         }
+
+        // A `$depends_on` that names a mount waits until all resources in the mount are known.
         for mount in registry
             .mounts()
             .iter()

@@ -20,6 +20,8 @@ use crate::convert::path_from_cue;
 use crate::nodes;
 use crate::tree::{Data, Tree};
 
+/// Converts the field `input` of a mount's `$inputs` to a value of HCL, or says why it is not
+/// ready. `outputs` has the outputs of mounts that CUE has read.
 pub(super) fn read(
     cx: &mut Context,
     parts: Parts<'_>,
@@ -31,10 +33,13 @@ pub(super) fn read(
     let address = cx.registry.mount(mount).address.clone();
     cx.check_complete(&address, &scan.failures)
         .map_err(NotReady::Invalid)?;
+
+    // What `$inputs` itself has read, and its marks, apply to each input in it.
     let session = &cx.evaluator.session;
     let all = session.parent(input).unwrap_or(input);
     scan.add_reads(session, all);
     let around = session.trace(all).marks;
+
     let Some(value) = (Converter { cx, outputs }).value(&tree, 0) else {
         let summary = format!(
             "{} is nested deeper than {VALUE_DEPTH} levels",
@@ -44,6 +49,7 @@ pub(super) fn read(
             .at_known(cx.evaluator.span(input))
             .into());
     };
+
     let has_failed = parts.questions.any_failed(session, &scan.questions);
     let resources = cx
         .edges
@@ -51,6 +57,7 @@ pub(super) fn read(
     if let Some(unchecked) = parts.ignored.awaited_among(resources.iter()) {
         return Err(NotReady::Held(unchecked));
     }
+
     let value = value.marked(Marks {
         sensitive: around.sensitive,
         ephemeral: around.ephemeral,
@@ -68,7 +75,7 @@ struct Converter<'a> {
 }
 
 impl Converter<'_> {
-    /// `None` if the value is too deep.
+    /// Converts a tree to a value of HCL with its marks. Returns `None` if the value is too deep.
     fn value(&self, tree: &Tree, depth: usize) -> Option<Value> {
         if depth >= VALUE_DEPTH {
             return None;
@@ -103,9 +110,9 @@ impl Converter<'_> {
         }
     }
 
-    /// The output, or the part of one, that a value merely refers to. Unlike the copy in CUE, that
-    /// still tells a set from a list, and has the types of its unknowns and the places of its
-    /// marks.
+    /// If `tree` merely refers to an output of a mount, or to a part of one, returns the original
+    /// HCL value. Unlike the copy in CUE, the original still tells a set from a list, and has the
+    /// types of its unknowns and the places of its marks.
     fn original(&self, tree: &Tree) -> Option<Value> {
         let origins = if self.outputs.is_empty() {
             Vec::new()
@@ -120,6 +127,8 @@ impl Converter<'_> {
         {
             return None;
         }
+
+        // Add only the marks that the copy has gained in CUE.
         let mut of_copy = Vec::new();
         tree.visit(&mut Path::root(), &mut |_, tree| {
             of_copy.push(self.marks(tree))

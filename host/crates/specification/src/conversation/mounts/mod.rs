@@ -50,7 +50,7 @@ pub(super) struct Parts<'a> {
 
 #[derive(Default)]
 pub(super) struct Mounts {
-    /// How many of the registered ones have been queued.
+    /// How many of the registered mounts have been queued.
     seen: usize,
     unstarted: Parked<MountId>,
     /// `None` for a module about which too little is known, which only a mere look at the
@@ -60,7 +60,7 @@ pub(super) struct Mounts {
     inputs: Parked<(MountId, Node)>,
     /// The provider instances that have not been handed over.
     providers: Vec<(MountId, Slot, InstanceId)>,
-    /// Those that may have something to do.
+    /// The mounts that may have something to do.
     active: BTreeSet<MountId>,
     /// CUE's open questions about outputs.
     asked: BTreeMap<MountId, Vec<(CueQuestionId, Name)>>,
@@ -81,6 +81,7 @@ impl Mounts {
         let Some(terraform) = cx.terraform.clone() else {
             return;
         };
+
         let mut unstarted = self.unstarted.wake(&cx.evaluator.session);
         unstarted.sort_unstable();
         unstarted.extend(cx.registry.mounts_since(self.seen));
@@ -93,6 +94,7 @@ impl Mounts {
                     .map(|input| (id, input)),
             );
         }
+
         for (id, input) in inputs {
             match inputs::read(cx, parts, &self.outputs, id, input) {
                 Ok(traced) => {
@@ -108,6 +110,8 @@ impl Mounts {
                 Err(reason) => set_aside(cx, &mut self.inputs, (id, input), reason),
             }
         }
+
+        // A provider instance can be handed over once it has been emitted.
         let is_emitted = |(.., instance): &mut (_, _, InstanceId)| {
             cx.registry.instance(*instance).dependencies.is_some()
         };
@@ -152,6 +156,7 @@ impl Mounts {
         }
     }
 
+    /// Schedules a started mount for evaluation, and returns it.
     fn activate(&mut self, id: MountId) -> Option<&mut Mount> {
         let mount = self.started.get_mut(&id)?;
         self.active.insert(id);
@@ -182,7 +187,7 @@ impl Mounts {
         while !cx.is_batch_full()
             && let Some(id) = self.active.pop_first()
         {
-            // Asking for a result has it evaluated.
+            // Asking the mount for a result makes it evaluate that result, so ask before and after.
             progressed |= self.deliver(cx, questions, id, answered);
             progressed |= self.evaluate(cx, id);
             progressed |= self.deliver(cx, questions, id, answered);
@@ -193,6 +198,8 @@ impl Mounts {
         progressed
     }
 
+    /// Lets a mount evaluate as far as it can, and notes its new questions and invalid bodies.
+    /// Returns whether it has made progress.
     fn evaluate(&mut self, cx: &mut Context, id: MountId) -> bool {
         let Some(Some(mount)) = self.started.get_mut(&id) else {
             return false;
@@ -205,6 +212,7 @@ impl Mounts {
             sources: &mut cx.sources,
             numbers: &mut self.numbers,
         });
+
         for event in cx.events.iter().skip(events) {
             if let Event::Question(question) = event {
                 let owner = if let QuestionKind::Attribute { owner, .. } = &question.kind {
@@ -250,6 +258,7 @@ impl Mounts {
                 None => self.asked.entry(id).or_default().push((question, name)),
             }
         }
+
         let registered = cx.registry.mount_mut(id);
         if registered.resources.is_none() && !registered.dependents.is_empty() {
             registered.resources = match mount.as_mut() {
@@ -333,6 +342,7 @@ impl Mounts {
     }
 }
 
+/// Parks an item that is not ready, or reports its errors if it is invalid.
 fn set_aside<T: Copy + Eq + std::hash::Hash>(
     cx: &mut Context,
     parked: &mut Parked<T>,
@@ -346,8 +356,8 @@ fn set_aside<T: Copy + Eq + std::hash::Hash>(
     }
 }
 
-/// CUE has no marks on the parts of an answer, so a mark anywhere in an output applies to all of
-/// it.
+/// Answers a question of CUE with an output of a mount. CUE has no marks on the parts of an answer,
+/// so a mark anywhere in an output applies to all of it.
 fn answer_with(
     cx: &mut Context,
     questions: &mut Questions,
@@ -372,6 +382,7 @@ fn answer_with(
             CueAnswer::Unknown
         }
     };
+
     if output.trace.has_failed {
         questions.note_failure(question);
     }

@@ -38,6 +38,7 @@ impl Starter<'_> {
         } else {
             slots(tree, self.registered().called.is_none())
         };
+
         let mut passed = Vec::new();
         for (name, node) in fields {
             let slot = slots
@@ -54,6 +55,7 @@ impl Starter<'_> {
                     .at(block.span, "the block");
                 return Err(error.with_help("remove one of the two").into());
             }
+
             let id = self.instance(node)?;
             let package = &self.cx.registry.instance(id).package;
             if *package != slot.package {
@@ -70,6 +72,7 @@ impl Starter<'_> {
         Ok(Some(passed))
     }
 
+    /// The error for a name in `$providers` that is not a provider configuration of the module.
     fn unknown_slot(&self, name: &str, node: Node, slots: &BTreeMap<String, Slot>) -> Diagnostic {
         let names: Vec<&str> = slots.keys().map(String::as_str).collect();
         let help = match suggestion(name, names.iter().copied()) {
@@ -81,7 +84,8 @@ impl Starter<'_> {
             .with_help(help)
     }
 
-    /// The instance that a field refers to.
+    /// Evaluates a field of `$providers`, and registers the provider instance that it refers to.
+    /// Fails unless the field is a bare reference to an instance.
     fn instance(&mut self, node: Node) -> Result<InstanceId, NotReady> {
         self.cx
             .evaluator
@@ -93,6 +97,7 @@ impl Starter<'_> {
             Shape::Bottom => return Err(NotReady::Invalid(self.cx.evaluator.errors(node))),
             _ => {}
         }
+
         let referred = nodes::walked_origins(session, node)
             .next()
             .filter(|origin| origin.bare)
@@ -120,11 +125,13 @@ impl Starter<'_> {
                 .with_help(help)
                 .into());
         };
+
         // A failure has been reported.
         instances::register(self.cx, instance).ok_or(NotReady::Invalid(Vec::new()))
     }
 
-    /// The canonical `$allow` of each package or alias.
+    /// The canonical `$allow` for each provider package or alias that the mount may configure
+    /// itself. Only the project can have grants other than the default, in `$terraform.$allow`.
     pub(super) fn grants(&self) -> Result<BTreeMap<Slot, String>, NotReady> {
         let default = Grant::default().or(self.cx.gateway).canonical();
         let packages = self.parts.requirements.packages.iter();
@@ -132,11 +139,13 @@ impl Starter<'_> {
             .filter(|required| required.package != BUILTIN_PROVIDER)
             .map(|required| (default_slot(&required.package), default.clone()))
             .collect();
+
         let mount = self.registered();
         let project = match &self.terraform.project {
             Some(project) if mount.called.is_none() => project,
             _ => return Ok(grants),
         };
+
         let written = match self.value_of("$allow")? {
             Some(written) => written,
             None if project.grants.entries().is_empty() => return Ok(grants),
@@ -152,6 +161,8 @@ impl Starter<'_> {
                 .error("specification.literal", written.node, "must be a literal")
                 .into());
         }
+
+        // `pravo init` sees only literals, so refuse any grant that only the evaluation has found.
         for (name, field) in Tree::into_fields(written) {
             let grant = Grant::parse(&json(&field)).map_err(|error| {
                 self.error(

@@ -81,6 +81,8 @@ pub(super) fn called(evaluator: &RootEvaluator, node: Node) -> BTreeSet<usize> {
         .collect()
 }
 
+/// A mount that has started, with the inputs and provider instances that are still to be handed
+/// over to it.
 #[derive(Default)]
 pub(super) struct Started {
     pub(super) mount: Option<Mount>,
@@ -95,6 +97,7 @@ struct ExternalVariable {
     span: Option<pravo_diag::Span>,
 }
 
+/// Reads the meta fields of one mount, and starts it.
 pub(super) struct Starter<'a> {
     pub(super) cx: &'a mut Context,
     pub(super) terraform: &'a Terraform,
@@ -103,6 +106,8 @@ pub(super) struct Starter<'a> {
 }
 
 impl Starter<'_> {
+    /// Checks the fields of the mount and creates it. The result has no mount if its fields are
+    /// unknown and the purpose allows that.
     pub(super) fn start(mut self, depends_on: &mut DependsOn) -> Result<Started, NotReady> {
         let RegisteredMount {
             node,
@@ -117,6 +122,7 @@ impl Starter<'_> {
             .tree(called)
             .ok_or_else(|| self.error("specification.type", node, "is not a module"))?
             .clone();
+
         let Some(fields) = self.members(node)? else {
             return Ok(Started::default());
         };
@@ -127,6 +133,7 @@ impl Starter<'_> {
         else {
             return Ok(Started::default());
         };
+
         let variables = self.variables(&tree.module, &inputs)?;
         let grants = self.grants()?;
         let data_refresh = self.data_refresh()?;
@@ -180,6 +187,7 @@ impl Starter<'_> {
             moved_to_cue,
             limits: self.terraform.limits,
         };
+
         let is_project = called.is_none();
         let mut mount = match &self.terraform.console {
             Some(entry) if is_project => Mount::for_console(setup, entry.clone()),
@@ -194,6 +202,7 @@ impl Starter<'_> {
         for ExternalVariable { name, value, span } in variables {
             mount.set_input(&name, value, span);
         }
+
         Ok(Started {
             mount: Some(mount),
             inputs: inputs.into_iter().map(|(_, node)| node).collect(),
@@ -270,7 +279,8 @@ impl Starter<'_> {
         evaluated(evaluator, node).map(|(tree, _)| Some(tree))
     }
 
-    /// All fields but the meta fields are outputs.
+    /// Fails if a field has an error, or if the specification sets an output. All fields but the
+    /// meta fields are outputs.
     fn check_fields(&self, fields: &[(String, Node)]) -> Result<(), NotReady> {
         let evaluator = &self.cx.evaluator;
         let mut errors = Vec::new();
@@ -353,6 +363,7 @@ impl Starter<'_> {
                     .map(|(_, value)| value.node),
             );
         }
+
         if let Some(Tree {
             data: Data::List(paths),
             ..
@@ -370,6 +381,7 @@ impl Starter<'_> {
                     .map(|path| path.node),
             );
         }
+
         if let Some(node) = unseen.first() {
             return Err(self
                 .error(
@@ -382,7 +394,9 @@ impl Starter<'_> {
         Ok(())
     }
 
-    /// The project's variables that are set from outside. Checks the names in `$inputs`.
+    /// Returns the project's variables that are set from outside the specification. Fails if
+    /// `$inputs` has a name that is not a variable or is also set from outside, or if it lacks a
+    /// required one.
     fn variables(
         &self,
         module: &Module,
@@ -416,6 +430,7 @@ impl Starter<'_> {
                 );
             }
         }
+
         let session = &self.cx.evaluator.session;
         for (_, missing) in session
             .member(self.registered().node, "$inputs")
@@ -431,6 +446,7 @@ impl Starter<'_> {
                 .with_help("give it a value"),
             );
         }
+
         let traced = |value| Traced {
             value,
             trace: Trace::default(),
@@ -473,6 +489,7 @@ impl Starter<'_> {
             .ok_or_else(unknown)
     }
 
+    /// The refresh age that `$lifecycle` sets for the data sources of the module.
     fn data_refresh(&self) -> Result<Option<RefreshAge>, NotReady> {
         let is_usable = |lifecycle: &Tree| {
             self.cx.purpose.demand != Demand::Nothing || lifecycle.find(Tree::is_unknown).is_none()

@@ -11,6 +11,9 @@ use crate::dead_tests::shapes::{Closing, Place, Scope, Shape, Verdict};
 const FLATTENED: usize = 6;
 
 impl Places<'_> {
+    /// Replaces the expressions and copies in `shape` with the literals that they may lead to at
+    /// `place`. `is_copy` says that the shape has come through a reference. Recursive references
+    /// and exceeded limits yield [`ANYTHING`].
     pub(super) fn expand(&mut self, shape: &Shape, place: Place, is_copy: bool) -> Shape {
         let expanded = self.nested(|this| match shape {
             Shape::Group(group) => {
@@ -37,6 +40,8 @@ impl Places<'_> {
         expanded.unwrap_or(ANYTHING)
     }
 
+    /// The shape of a package, which unifies its files. What the files embed is included only if
+    /// `place` is the package itself.
     pub(super) fn expand_files(&mut self, package: u32, place: Place) -> Shape {
         let root = self.place(Origin::Package(package));
         let package = self.program.packages.get(package as usize);
@@ -51,6 +56,7 @@ impl Places<'_> {
         Shape::group(Unified, files)
     }
 
+    /// The expanded shape of one expression that is evaluated at `place`.
     fn expand_code(&mut self, expr: ExprId, scope: Scope, place: Place) -> Shape {
         let code = self.code;
         let scope = self.rebind(expr, scope, place);
@@ -76,6 +82,8 @@ impl Places<'_> {
         self.expand(&shape, place, false)
     }
 
+    /// The expanded shape of the struct literal `id`, with what it embeds and what its
+    /// comprehensions yield.
     fn expand_struct(&mut self, id: u32, outer: Scope, place: Place) -> Shape {
         let Some(literal) = self.code.structs.get(id as usize) else {
             return ANYTHING;
@@ -111,7 +119,8 @@ impl Places<'_> {
         Shape::group(Either, fallback.into_iter().chain([body]))
     }
 
-    /// The result of a call, for the functions that pass on parts of their arguments.
+    /// The shape of the result of a call. It is known only for the functions that pass on parts of
+    /// their arguments.
     fn result(&mut self, operands: Operands, scope: Scope) -> Shape {
         let code = self.code;
         let argument = self.resolve(code.operand(operands, 1), scope);

@@ -14,6 +14,7 @@ use crate::dead_tests::shapes::{Closing, Group, Place, Scope, Shape, Verdict, Ve
 const INDEXED: usize = 16;
 
 impl<'p> Places<'p> {
+    /// The declarations of a struct literal by label, from the cache if possible.
     fn fields(&mut self, literal: u32) -> Rc<Fields<'p>> {
         let found = self.code.structs.get(literal as usize);
         Rc::clone(self.fields.entry(literal).or_insert_with(|| {
@@ -65,7 +66,8 @@ impl<'p> Places<'p> {
         labels.filter(|label| label.is_regular()).collect()
     }
 
-    /// The parts of a group that matter for a member.
+    /// The parts of a group that may declare the member `key`. Large groups are indexed by label on
+    /// first use.
     fn relevant(&mut self, group: &Group, key: Key) -> Vec<Shape> {
         let label = match key {
             Key::Field(label) if group.how != Either && group.parts.len() >= INDEXED => label,
@@ -89,6 +91,8 @@ impl<'p> Places<'p> {
         found.into_iter().flatten().flatten().cloned().collect()
     }
 
+    /// The declarations that the place `parent` has for its member `key`, whose own place is
+    /// `member`.
     pub(super) fn declarations_in(&mut self, parent: Place, key: Key, member: Place) -> Shape {
         let shape = self.shape(parent);
         let found = self.select(&shape, key, member);
@@ -102,8 +106,11 @@ impl<'p> Places<'p> {
         }
     }
 
+    /// Collects what an expanded shape declares for its member `key`, whose own place is `member`.
+    /// The result is combined and closed in the same way as `shape`.
     fn select(&mut self, shape: &Shape, key: Key, member: Place) -> Shape {
         let is_data = !matches!(key, Key::Field(label) if !label.is_regular());
+
         match shape {
             _ if !self.spend(1) => ANYTHING,
             Shape::Group(group) => {
@@ -148,6 +155,8 @@ impl<'p> Places<'p> {
         Shape::Code(slot.value, self.enter_slot(scope, slot, member))
     }
 
+    /// Unifies what one struct literal declares for a member: the fields of that name, and the
+    /// patterns, computed labels and `...` that may apply to it.
     fn select_field(&mut self, literal: u32, scope: Scope, key: Key, member: Place) -> Shape {
         let fields = self.fields(literal);
         let (named, is_regular) = match key {
@@ -188,6 +197,7 @@ impl<'p> Places<'p> {
         found
     }
 
+    /// What the variants of an expanded shape say about a name.
     fn judge(&mut self, shape: &Shape, label: Label) -> Verdicts {
         Verdicts::of([match shape {
             _ if !self.spend(1) => Verdict::May,

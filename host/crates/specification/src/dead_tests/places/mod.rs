@@ -1,7 +1,7 @@
 //! Follows references as the evaluator does, but computes no value and drops no branch.
 //!
-//! A place has *declarations*, which `members` takes from the shape of its parent. `expansion` turns
-//! them into its own shape, which consists of literals. Both are made on demand.
+//! A place has *declarations*, which `members` takes from the shape of its parent. `expansion`
+//! turns them into its own shape, which consists of literals. Both are made on demand.
 
 mod expansion;
 mod members;
@@ -25,6 +25,7 @@ const STEPS_PER_EXPRESSION: usize = 100;
 
 const ANYTHING: Shape = Shape::Always(Verdict::May);
 
+/// Selects a member of a struct or list.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Key {
     Field(Label),
@@ -33,6 +34,7 @@ pub(super) enum Key {
     Element,
 }
 
+/// What a [`Place`] stands for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 pub(super) enum Origin {
     Package(u32),
@@ -48,6 +50,7 @@ pub(super) enum Origin {
 /// The declarations of a struct literal by label. `None` has the patterns and computed labels.
 type Fields<'p> = Map<Option<Label>, Vec<&'p Declared>>;
 
+/// Interns places and scopes, and caches their shapes.
 pub(super) struct Places<'p> {
     program: &'p Program,
     code: &'p Code,
@@ -107,6 +110,7 @@ impl<'p> Places<'p> {
         Some(result)
     }
 
+    /// The place for an origin, which is created on first use.
     pub(super) fn place(&mut self, origin: Origin) -> Place {
         *self.places.entry(origin).or_insert_with(|| {
             self.origins.push(origin);
@@ -118,6 +122,8 @@ impl<'p> Places<'p> {
         *self.origins.get(place.0).unwrap_or(&Origin::Unknown)
     }
 
+    /// The place of a member of `parent`. While a package is being expanded, its members are taken
+    /// from its files alone, so that its embeddings can refer to them.
     pub(super) fn member(&mut self, parent: Place, key: Key) -> Place {
         let parent = match (self.origin(parent), self.shapes.get(&parent)) {
             (Origin::Package(package), Some(None)) => self.place(Origin::Files(package)),
@@ -126,6 +132,7 @@ impl<'p> Places<'p> {
         self.place(Origin::Member(parent, key))
     }
 
+    /// The scope inside `outer` whose innermost frame is `place`.
     pub(super) fn enter(&mut self, outer: Scope, place: Place) -> Scope {
         *self.scopes.entry((outer, place)).or_insert_with(|| {
             self.frames.push((outer, place));
@@ -133,6 +140,7 @@ impl<'p> Places<'p> {
         })
     }
 
+    /// The scope that is `up` frames further out.
     pub(super) fn outer(&self, scope: Scope, up: u32) -> Scope {
         let outer = |scope: Scope| self.frames.get(scope.0).map(|(outer, _)| *outer);
         (0..up).fold(scope, |scope, _| outer(scope).unwrap_or(Self::OUTSIDE))
@@ -160,7 +168,8 @@ impl<'p> Places<'p> {
         self.enter(scope, variable)
     }
 
-    /// The alias of a value means the place that the value is copied to.
+    /// If `expr` has an alias for its own value, returns a scope in which the alias means `place`,
+    /// where the value is copied to. Otherwise returns `scope`.
     pub(super) fn rebind(&mut self, expr: ExprId, scope: Scope, place: Place) -> Scope {
         match self.code.carried.binary_search(&expr) {
             Ok(_) => self.enter(self.outer(scope, 1), place),
@@ -174,6 +183,7 @@ impl<'p> Places<'p> {
         target.unwrap_or_else(|| self.place(Origin::Unknown))
     }
 
+    /// Like [`Self::resolve`], but returns `None` if the target cannot be told.
     fn target(&mut self, expr: ExprId, scope: Scope) -> Option<Place> {
         if let Some((base, label)) = selection(self.code, expr) {
             let base = self.resolve(base, scope);
@@ -211,6 +221,7 @@ impl<'p> Places<'p> {
         }
     }
 
+    /// The unexpanded declarations of a place, from the cache if possible.
     pub(super) fn declarations(&mut self, place: Place) -> Shape {
         if let Some(known) = self.declarations.get(&place) {
             return known.clone();
@@ -231,6 +242,8 @@ impl<'p> Places<'p> {
         found
     }
 
+    /// The expanded shape of a place, from the cache if possible. A place that is still being
+    /// expanded may be anything.
     fn shape(&mut self, place: Place) -> Shape {
         if let Some(known) = self.shapes.get(&place) {
             return known.clone().unwrap_or(ANYTHING);

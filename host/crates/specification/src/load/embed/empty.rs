@@ -1,9 +1,9 @@
 //! Finds the `@embed` attributes that yield nothing.
 //!
 //! `cue` ignores a misplaced attribute, and lets an empty file stand for any value. A field with a
-//! type such as `[string]: #Team` is then valid and empty, and a plan would delete the resources that
-//! are made from it. So a specification refuses these attributes, while the commands that stand in
-//! for `cue` accept them.
+//! type such as `[string]: #Team` is then valid and empty, and a plan would delete the resources
+//! that are made from it. So a specification refuses these attributes, while the commands that
+//! stand in for `cue` accept them.
 
 use std::collections::BTreeSet;
 

@@ -81,6 +81,7 @@ impl From<String> for Failure {
 }
 
 impl Embedder<'_> {
+    /// Embeds the files for all `@embed` attributes of a field. Errors are added to `self.errors`.
     fn field(&mut self, field: &mut Field) {
         let attributes: Vec<Attribute> = field
             .attributes
@@ -105,6 +106,7 @@ impl Embedder<'_> {
                 error.with_path(crate::literals::name(&field.label).unwrap_or_default())
             }));
         }
+
         if self.errors.len() != errors_before {
             return;
         }
@@ -120,6 +122,8 @@ impl Embedder<'_> {
         }
     }
 
+    /// Unifies a field with the files that one attribute names. Files with `type=kubernetes` are
+    /// added to `bundle` instead, which is created if necessary.
     fn attribute(
         &mut self,
         field: &mut Field,
@@ -137,6 +141,7 @@ impl Embedder<'_> {
             self.add_to_bundle(&request, bundle)?;
             return Ok(());
         }
+
         let kind = request.kind.as_deref();
         let value = if request.files == Files::One {
             self.value(&request.path, kind, attribute.span)?
@@ -151,6 +156,8 @@ impl Embedder<'_> {
         Ok(())
     }
 
+    /// The names of the files that a request stands for. Fails if there are none, unless the
+    /// request allows that.
     fn names(&self, request: &Request) -> Result<Vec<String>, String> {
         let Request {
             path, may_be_empty, ..
@@ -213,8 +220,8 @@ impl Embedder<'_> {
         Ok((shown, bytes))
     }
 
-    /// A failed `helm template > file` leaves an empty file, and applying that would delete
-    /// everything.
+    /// Adds the files of a request to a bundle. Empty files are refused, because a failed `helm
+    /// template > file` leaves one, and applying that would delete everything.
     fn add_to_bundle(&mut self, request: &Request, bundle: &mut Bundle) -> Result<(), String> {
         let empty = |name: &str| {
             format!("{name:?} contains no objects: check that the command that wrote it succeeded")
@@ -282,6 +289,9 @@ impl Embedder<'_> {
                 })
                 .collect::<Vec<_>>()
         });
+
+        // Decoding has added the file to the copy. Add it to the real sources under the same ID,
+        // but masked.
         let Some((file, source)) = unmasked.iter().nth(sources.iter().count()) else {
             return values;
         };
@@ -308,6 +318,7 @@ impl Embedder<'_> {
     }
 }
 
+/// The encoding of an embedded file: the one that `type=` names, or else that of its extension.
 fn encoding(name: &str, kind: Option<&str>) -> Result<Encoding, String> {
     let encoding = match kind {
         Some(kind) => Encoding::named(kind).ok_or_else(|| {
@@ -327,7 +338,7 @@ fn encoding(name: &str, kind: Option<&str>) -> Result<Encoding, String> {
     Ok(encoding)
 }
 
-/// `(pravoBundle.template & {objects: …}).bundle`
+/// Builds the expression `(pravoBundle.template & {objects: …}).bundle`.
 fn bundle_of(objects: Expression, at: Span) -> Expression {
     let template = synthetic::select(synthetic::reference(BUNDLE_IMPORT, at), "template");
     synthetic::select(

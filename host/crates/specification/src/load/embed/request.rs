@@ -24,6 +24,8 @@ pub(super) enum Files {
 const BUNDLE_TYPE: &str = "kubernetes";
 
 impl Request {
+    /// Parses and checks the arguments of an `@embed` attribute. If an argument is repeated, the
+    /// last one counts.
     pub(super) fn parse(body: &str) -> Result<Self, String> {
         let arguments: Vec<(String, String)> = arguments(body).collect();
         let get = |name: &str| {
@@ -33,6 +35,7 @@ impl Request {
                 .map(|(_, value)| value.clone())
         };
         let path = |name: &str| get(name).filter(|path| !path.is_empty());
+
         let kind = get("type");
         let may_be_empty = get("allowEmptyGlob").is_some();
         let is_bundle = kind.as_deref() == Some(BUNDLE_TYPE);
@@ -45,6 +48,7 @@ impl Request {
                 "type=kubernetes takes file=, glob=, dir= and hooks=, but not {key}"
             ));
         }
+
         let directory = if is_bundle { path("dir") } else { None };
         let (path, files) = match (path("file"), path("glob"), directory) {
             (Some(file), None, None) if !may_be_empty => (file, Files::One),
@@ -64,6 +68,7 @@ impl Request {
             }
         };
         plain_path(&path)?;
+
         let extension = path
             .rsplit('/')
             .next()
@@ -79,6 +84,7 @@ impl Request {
                     .to_owned(),
             );
         }
+
         let hooks = match get("hooks") {
             Some(hooks) if is_bundle => Hooks::parse(&hooks)?,
             _ => Hooks::default(),

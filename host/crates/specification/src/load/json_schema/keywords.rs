@@ -30,6 +30,8 @@ const NO_FIELD: &str = "error(\"field not allowed\")";
 struct Keywords<'j>(&'j Map<String, Json>);
 
 impl<'j> Keywords<'j> {
+    /// Reads the keyword `name` with `read`, if it is present. `kind` names the expected type in
+    /// the error.
     fn typed<T>(
         self,
         name: &str,
@@ -107,6 +109,7 @@ impl Translator<'_> {
         })
     }
 
+    /// Translates the schema in the keyword `name`, which accepts anything if it is absent.
     fn optional(&mut self, keywords: Keywords<'_>, name: &str) -> Translated {
         self.schema(keywords.0.get(name).unwrap_or(&Json::Bool(true)))
     }
@@ -115,6 +118,7 @@ impl Translator<'_> {
         schemas.iter().map(|schema| self.schema(schema)).collect()
     }
 
+    /// Translates `allOf`, `anyOf`, `oneOf`, `not` and `if`, and returns the operands to unify.
     fn combinations(&mut self, keywords: Keywords<'_>) -> Result<Vec<String>, String> {
         let mut parts = self.each(keywords.list("allOf")?.map_or(&[], Vec::as_slice))?;
         for (name, count) in [("anyOf", ">=1"), ("oneOf", "1")] {
@@ -183,6 +187,7 @@ impl Translator<'_> {
         Ok(parts.join(" & "))
     }
 
+    /// Translates the keywords for numbers. `kind` is `int` or `number`.
     fn number(&mut self, kind: &str, keywords: Keywords<'_>) -> Translated {
         let mut parts = vec![kind.to_owned()];
         for (inclusive, exclusive, operator) in [
@@ -226,6 +231,7 @@ impl Translator<'_> {
         )
     }
 
+    /// Translates the keywords for arrays.
     fn array(&mut self, keywords: Keywords<'_>) -> Translated {
         let (first, rest) = if keywords.0.get("items").is_some_and(Json::is_array) {
             ("items", "additionalItems")
@@ -259,6 +265,7 @@ impl Translator<'_> {
         )
     }
 
+    /// Translates the keywords for objects.
     fn object(&mut self, keywords: Keywords<'_>) -> Translated {
         let mut parts = vec![format!("{{\n{}...\n}}", self.fields(keywords)?)];
         if let Some(schema) = keywords.0.get("propertyNames") {
@@ -324,6 +331,7 @@ fn texts(list: &Json) -> Option<Vec<&str>> {
     list.as_array()?.iter().map(Json::as_str).collect()
 }
 
+/// Declarations that require each of these fields, one per line.
 fn required<'n>(names: impl IntoIterator<Item = &'n str>) -> String {
     names
         .into_iter()

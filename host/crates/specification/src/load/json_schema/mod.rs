@@ -103,6 +103,7 @@ struct Translator<'j> {
 }
 
 impl Translator<'_> {
+    /// Translates the whole document to the source of a CUE file, with its imports and definitions.
     fn file(mut self) -> Translated {
         let mut taken = BTreeSet::new();
         for holder in ["$defs", "definitions"] {
@@ -122,6 +123,7 @@ impl Translator<'_> {
                 }
             }
         }
+
         let mut body = self.schema(self.document)?;
         while let Some((name, schema)) = self.pending.pop() {
             body += &format!("\n{name}: {}", self.schema(schema)?);
@@ -148,6 +150,7 @@ impl Translator<'_> {
                 "$ref {uri:?} points to another document; copy that schema into $defs"
             ));
         }
+
         let pointer = percent_encoding::percent_decode_str(fragment)
             .decode_utf8_lossy()
             .into_owned();

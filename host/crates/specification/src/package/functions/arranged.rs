@@ -20,7 +20,8 @@ pub(super) enum Types {
     Unified,
 }
 
-/// `lists` has the positions of the arguments whose elements are moved.
+/// Calls the HCL function `name`, which only moves elements. `lists` has the positions of the
+/// arguments whose elements are moved.
 pub(super) fn call(
     name: &str,
     lists: Range<usize>,
@@ -32,7 +33,8 @@ pub(super) fn call(
         .map_or_else(|| shared::call(name, arguments, host), Ok)
 }
 
-/// `None` leaves the call to the plain function, which also words the errors.
+/// Calls a function with numbers in place of the elements of the `lists`, and puts the elements
+/// back into its result. `None` leaves the call to the plain function, which also words the errors.
 fn by_numbers(
     name: &str,
     lists: Range<usize>,
@@ -51,6 +53,8 @@ fn by_numbers(
     if lists.iter().all(Value::is_concrete) {
         return None;
     }
+
+    // Replace each element with its index in `elements`.
     let mut elements = Vec::new();
     for list in lists {
         match list {
@@ -66,6 +70,8 @@ fn by_numbers(
         *list = Value::List(numbers.map(Value::integer).collect());
         elements.extend(more);
     }
+
+    // Replace each number in the result with the element that it stands for.
     let mut result = shared::call(name, &arguments, host).ok()?;
     let mut open = vec![&mut result];
     let mut budget = host.budget();
@@ -108,6 +114,8 @@ fn has_untyped_part(value: &Value) -> bool {
     }
 }
 
+/// A copy of a value in which each handle is replaced with its content. Returns `None` if the value
+/// is too deep or a handle cannot be read.
 fn unwrapped(value: &Value, host: &dyn Host, depth: usize) -> Option<Value> {
     let part = |part: &Value| unwrapped(part, host, depth + 1);
     Some(match value {

@@ -25,7 +25,8 @@ fn argument(arguments: &[Value], index: usize, wanted: Kinds, host: &mut dyn Hos
     }
 }
 
-/// A later field replaces an earlier one. One list stands for its elements, like `...` in HCL.
+/// Merges structs, where a later field replaces an earlier one. A single list stands for its
+/// elements, like `...` in HCL.
 pub(super) fn merge(arguments: &[Value], host: &mut dyn Host) -> Outcome {
     let structs = match argument(arguments, 0, Kinds::TOP, host)? {
         Value::List(elements) if arguments.len() == 1 => elements,
@@ -64,7 +65,7 @@ fn unknown_from(arguments: &[Value], kinds: Kinds, host: &mut dyn Host) -> Outco
     super::read_all(&Value::List(arguments.to_vec()), host, 0).map(|_| unknown(kinds))
 }
 
-/// The index wraps around.
+/// The element of a list at an index, which wraps around.
 pub(super) fn element(arguments: &[Value], host: &mut dyn Host) -> Outcome {
     match (
         argument(arguments, 0, Kinds::LIST, host)?,
@@ -81,6 +82,7 @@ pub(super) fn element(arguments: &[Value], host: &mut dyn Host) -> Outcome {
     }
 }
 
+/// The field of a struct with a given name, or else the third argument.
 pub(super) fn lookup(arguments: &[Value], host: &mut dyn Host) -> Outcome {
     match (
         argument(arguments, 0, Kinds::STRUCT, host)?,

@@ -1,8 +1,8 @@
 //! The package `pravo.dev/fn`: those of Terraform's pure functions that CUE lacks.
 //!
-//! Arguments arrive as handles, so that one unknown or sensitive part need not affect the whole result.
-//! `collections` rearranges members without reading them, and `shared` calls the `hcl` crate.
-//! `arranged` does so for the functions that only move elements.
+//! Arguments arrive as handles, so that one unknown or sensitive part need not affect the whole
+//! result. `collections` rearranges members without reading them, and `shared` calls the `hcl`
+//! crate. `arranged` does so for the functions that only move elements.
 
 mod arranged;
 mod collections;
@@ -18,6 +18,7 @@ use super::cidr::function;
 /// The most arguments of a variadic function.
 const MANY: usize = 32;
 
+/// The parameters of a function that takes from `least` to `MOST` arguments.
 const fn parameters<const MOST: usize>(least: usize) -> [Parameter; MOST] {
     let mut all = [Parameter::constraint().optional(); MOST];
     let (mut required, _) = all.split_at_mut(least);
