@@ -5,10 +5,12 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use pravo_diag::{Diagnostic, Span};
 
 /// Finds a cycle in a graph and returns its nodes in order, starting with the smallest. Takes
-/// linear time, plus one search from each node that remains after pruning (see [`core()`]).
+/// linear time, plus one search from each node that remains after pruning (see [`cyclic_core()`]).
 pub(crate) fn find<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> Option<Vec<&N>> {
-    let core = core(edges);
-    let mut cycle = core.iter().find_map(|&node| around(node, edges, &core))?;
+    let core = cyclic_core(edges);
+    let mut cycle = core
+        .iter()
+        .find_map(|&node| shortest_cycle(node, edges, &core))?;
     let smallest = cycle
         .iter()
         .enumerate()
@@ -19,7 +21,7 @@ pub(crate) fn find<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> Option<Vec<&N>> 
 }
 
 /// Formats a cycle as `a -> b -> a`.
-fn text<N: std::fmt::Display>(cycle: &[N]) -> String {
+fn format_cycle<N: std::fmt::Display>(cycle: &[N]) -> String {
     let mut names: Vec<String> = cycle.iter().map(N::to_string).collect();
     names.extend(names.first().cloned());
     names.join(" -> ")
@@ -41,8 +43,11 @@ pub(crate) fn diagnostic<N: std::fmt::Display>(
              by writing one of those values in the specification"
         }
     };
-    let diagnostic =
-        Diagnostic::error("specification.cycle", format!("cycle: {}", text(cycle))).with_help(help);
+    let diagnostic = Diagnostic::error(
+        "specification.cycle",
+        format!("cycle: {}", format_cycle(cycle)),
+    )
+    .with_help(help);
     cycle
         .iter()
         .filter_map(span)
@@ -51,7 +56,7 @@ pub(crate) fn diagnostic<N: std::fmt::Display>(
 
 /// Repeatedly removes nodes without outgoing edges. What remains are the cycles and the nodes that
 /// lead to them.
-fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
+fn cyclic_core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
     let mut before: BTreeMap<&N, Vec<&N>> = BTreeMap::new();
     let mut open: BTreeMap<&N, usize> = BTreeMap::new();
     for (node, next) in edges {
@@ -81,7 +86,7 @@ fn core<N: Ord>(edges: &BTreeMap<N, BTreeSet<N>>) -> BTreeSet<&N> {
 }
 
 /// The shortest path from `start` back to itself that stays within `core`.
-fn around<'g, N: Ord>(
+fn shortest_cycle<'g, N: Ord>(
     start: &'g N,
     edges: &'g BTreeMap<N, BTreeSet<N>>,
     core: &BTreeSet<&'g N>,
@@ -125,7 +130,7 @@ mod tests {
         for (from, to) in graph {
             edges.entry(from).or_default().insert(to);
         }
-        find(&edges).map(|cycle| text(&cycle))
+        find(&edges).map(|cycle| format_cycle(&cycle))
     }
 
     #[test]

@@ -12,7 +12,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Segment};
 
 use crate::convert::{number_out_of_range, path_from_cue};
-use crate::kubernetes::Positions;
+use crate::kubernetes::BundlePositions;
 use crate::load::Package;
 use crate::names::qualified;
 use crate::nodes::{self, HostKind};
@@ -287,8 +287,8 @@ impl RootEvaluator {
             .find(|span| self.is_written(*span))
     }
 
-    pub(crate) fn bundle_positions(&self) -> Option<Positions<'_>> {
-        Some(Positions {
+    pub(crate) fn bundle_positions(&self) -> Option<BundlePositions<'_>> {
+        Some(BundlePositions {
             session: &self.session,
             package: self.bundles?,
         })

@@ -20,7 +20,7 @@ pub(crate) const DEPENDS_ON: &str = "$depends_on";
 
 /// An address in a `$from`.
 #[derive(Clone)]
-pub(crate) struct Previous {
+pub(crate) struct PreviousAddress {
     pub(crate) moved: Move,
     /// It starts with `./` or `../`, so it follows the moves of the enclosing groups.
     pub(crate) is_relative: bool,
@@ -98,7 +98,7 @@ impl MetaReader<'_> {
         &mut self,
         schema: &ResourceSchema,
         fields: &[Field],
-    ) -> (Meta, Vec<Previous>) {
+    ) -> (Meta, Vec<PreviousAddress>) {
         let mut meta = Meta::default();
         let mut moves = Vec::new();
         for (name, tree) in fields.iter().filter(|(name, _)| name.starts_with('$')) {
@@ -131,7 +131,7 @@ impl MetaReader<'_> {
     }
 
     /// Reads the `$from` of a group.
-    pub(crate) fn group(&mut self, from: &Tree) -> Vec<Previous> {
+    pub(crate) fn group(&mut self, from: &Tree) -> Vec<PreviousAddress> {
         let path = Path::attribute("$from");
         let moves = if self.check_known(&path, from) {
             self.moves(&path, from)
@@ -224,7 +224,7 @@ impl MetaReader<'_> {
     }
 
     /// Reads a `$from`, which is one address or a list of them.
-    fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<Previous> {
+    fn moves(&mut self, path: &Path, tree: &Tree) -> Vec<PreviousAddress> {
         match &tree.data {
             Data::String(_) => self.moved(path, tree).into_iter().collect(),
             Data::List(addresses) if addresses.len() > MAXIMUM_MOVES => {
@@ -248,7 +248,7 @@ impl MetaReader<'_> {
 
     /// Reads one address of a `$from`. Reports an error and returns `None` if it is malformed or is
     /// the current address.
-    fn moved(&mut self, path: &Path, tree: &Tree) -> Option<Previous> {
+    fn moved(&mut self, path: &Path, tree: &Tree) -> Option<PreviousAddress> {
         let text = self.string(path, tree)?;
         let span = self.evaluator.value_span(tree.node).unwrap_or(NO_SPAN);
         let problem =
@@ -262,7 +262,7 @@ impl MetaReader<'_> {
                     let is_relative = text.starts_with('.');
                     // New uses of a definition have no record to move, like the new members of a
                     // group.
-                    return Some(Previous {
+                    return Some(PreviousAddress {
                         moved: Move {
                             from,
                             group: is_relative,

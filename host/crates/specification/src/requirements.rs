@@ -60,7 +60,7 @@ pub(crate) struct Requirements {
 
 /// What the place of a `#Provider` suggests that it is. `pravo init` checks that in the evaluation.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Role {
+enum ProviderRole {
     Instance,
     /// It is in a definition, a pattern or an imported package, and describes an instance that is
     /// declared elsewhere.
@@ -126,7 +126,7 @@ impl Requirements {
         self.add_conditional_instance(
             package,
             allows.iter().map(|allow| (allow.clone(), true)).collect(),
-            Role::Instance,
+            ProviderRole::Instance,
             default,
         );
     }
@@ -137,7 +137,7 @@ impl Requirements {
         &mut self,
         package: &str,
         allows: Vec<(Written<Grant>, bool)>,
-        role: Role,
+        role: ProviderRole,
         default: Gateway,
     ) {
         self.entry(package)
@@ -157,7 +157,7 @@ impl Requirements {
             .entry(package.to_owned())
             .or_default()
             .extend(possible_allows(&written, default));
-        if role == Role::Instance || !written.is_empty() {
+        if role == ProviderRole::Instance || !written.is_empty() {
             self.instances
                 .entry(package.to_owned())
                 .or_default()
@@ -226,9 +226,9 @@ pub(crate) fn requirements<'a>(
                     .iter()
                     .any(|label| label.trim_start_matches('_').starts_with(['#', '[']));
             let role = if is_constraint {
-                Role::Constraint
+                ProviderRole::Constraint
             } else {
-                Role::Instance
+                ProviderRole::Instance
             };
             declared.collect(role, &mut found, &mut errors);
         }
@@ -247,7 +247,7 @@ pub(crate) fn uses<'a>(
     files: &'a [File],
     prefix: &str,
     definition: &str,
-) -> BTreeMap<Vec<String>, Declared<'a>> {
+) -> BTreeMap<Vec<String>, DeclaredAtPath<'a>> {
     let imports: Vec<_> = files
         .iter()
         .map(|file| imports_below(file, prefix))
@@ -255,7 +255,7 @@ pub(crate) fn uses<'a>(
     let mut by_path = BTreeMap::new();
     if imports.iter().any(|imports| !imports.is_empty()) {
         for (file, imports) in files.iter().zip(&imports) {
-            Scanner {
+            UseScanner {
                 imports,
                 definition,
                 by_path: &mut by_path,
@@ -300,27 +300,27 @@ type Conditions = Vec<Span>;
 
 /// What is written under one path.
 #[derive(Default)]
-pub(crate) struct Declared<'a> {
-    pub(crate) uses: Vec<Use>,
+pub(crate) struct DeclaredAtPath<'a> {
+    pub(crate) uses: Vec<DefinitionUse>,
     /// `$version`, `$source` and `$allow`.
     pub(crate) fields: Vec<(&'a Field, Conditions)>,
 }
 
 /// A reference to the definition in a package.
-pub(crate) struct Use {
+pub(crate) struct DefinitionUse {
     pub(crate) package: String,
     pub(crate) span: Span,
     pub(crate) conditions: Conditions,
 }
 
-struct Scanner<'a, 'i> {
+struct UseScanner<'a, 'i> {
     imports: &'i BTreeMap<String, (String, Span)>,
     definition: &'i str,
-    by_path: &'i mut BTreeMap<Vec<String>, Declared<'a>>,
+    by_path: &'i mut BTreeMap<Vec<String>, DeclaredAtPath<'a>>,
     conditions: Conditions,
 }
 
-impl<'a> Scanner<'a, '_> {
+impl<'a> UseScanner<'a, '_> {
     fn declarations(
         &mut self,
         declarations: impl IntoIterator<Item = &'a Declaration>,
@@ -410,7 +410,7 @@ impl<'a> Scanner<'a, '_> {
                     && name.name == self.definition
                     && let Some((package, _)) = self.imports.get(&package.name)
                 {
-                    let used = Use {
+                    let used = DefinitionUse {
                         package: package.clone(),
                         span: selector.span,
                         conditions: self.conditions.clone(),
@@ -439,11 +439,11 @@ fn label_text(label: &Label) -> String {
     }
 }
 
-impl Declared<'_> {
+impl DeclaredAtPath<'_> {
     /// Adds the `$version`, `$source` and `$allow` fields under this path to the requirements of
     /// each package that is used there.
-    fn collect(self, role: Role, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
-        for Use {
+    fn collect(self, role: ProviderRole, found: &mut Requirements, errors: &mut Vec<Diagnostic>) {
+        for DefinitionUse {
             package,
             conditions,
             ..

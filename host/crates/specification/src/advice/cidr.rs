@@ -2,7 +2,7 @@
 
 use pravo_diag::{Diagnostic, Span};
 
-use super::outline::Outline;
+use super::outline::SourceIndex;
 
 const FUNCTIONS: [&str; 4] = ["Host", "Netmask", "Subnet", "Subnets"];
 
@@ -11,7 +11,7 @@ const HIDDEN: &str = "a field or variable named cidr hides the package; rename i
 
 /// Advice for a failed call to `pravo.dev/cidr`. Recognises a missing import, a field that hides
 /// the package, and the variadic arguments of Terraform's `cidrsubnets`.
-pub(super) fn call(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn call(error: &Diagnostic, at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     if outline.text(at) == "\"pravo.dev/cidr\"" {
         let calls = |function: &&str| outline.file(at).contains(&format!("cidr.{function}("));
         return (error.code != "cue.import" && FUNCTIONS.iter().any(calls))

@@ -7,7 +7,7 @@ use pravo_cue::syntax::ast::{Clause, Comprehension, Constraint, Expression, Fiel
 use pravo_diag::{Diagnostic, nearest};
 
 use super::label_from_variable;
-use super::site::Resolver;
+use super::site::SyntaxResolver;
 use super::syntax::{Node, TypeName, binds, computed, identifier, label, selector};
 use super::warnings::{CODE, ordinary_field};
 use crate::literals;
@@ -67,7 +67,7 @@ fn missing_dollars(files: &[File]) -> Vec<Diagnostic> {
         .filter(|(field, name, meant)| match &field.value {
             Expression::List(_) => *meant == FORGET && !is_read(files, name, None),
             value if *meant == SETTINGS => {
-                let members = Resolver::new(files).members(value);
+                let members = SyntaxResolver::new(files).members(value);
                 FIELDS.iter().any(|setting| {
                     members.iter().any(|member| {
                         label(member) == Some(setting) && TypeName::of(member).is_none()
@@ -170,7 +170,7 @@ fn fixed_label(comprehension: &Comprehension) -> Option<Diagnostic> {
 /// regular field has the same name.
 fn optional_resources(files: &[File]) -> Vec<Diagnostic> {
     let is_template = |field: &Field| label(field).is_none_or(|name| name.starts_with(['#', '_']));
-    let regular = LazyCell::new(|| names(files, |field| field.constraint.is_none()));
+    let regular = LazyCell::new(|| field_names(files, |field| field.constraint.is_none()));
     files
         .iter()
         .flat_map(|file| Node::File(file).walk(|node| !node.field().is_some_and(is_template)))
@@ -195,7 +195,7 @@ fn optional_resources(files: &[File]) -> Vec<Diagnostic> {
 /// Warns about a test such as `config.enabeld != _|_`, where no field has the tested name and
 /// `config` has a similar one.
 pub(crate) fn misspelt_guards(files: &[File]) -> Vec<Diagnostic> {
-    let declared = LazyCell::new(|| names(files, |_| true));
+    let declared = LazyCell::new(|| field_names(files, |_| true));
     let guards = nodes(files).filter_map(|node| match node.expression()? {
         Expression::Binary(binary) if matches!(binary.right, Expression::Bottom(_)) => {
             Some((binary.left.span(), selector(&binary.left)?))
@@ -217,7 +217,7 @@ pub(crate) fn misspelt_guards(files: &[File]) -> Vec<Diagnostic> {
 
 /// The names of a value's fields, or `None` if the files do not spell them all out.
 fn all_members<'a>(value: &'a Expression, files: &'a [File]) -> Option<Vec<&'a str>> {
-    let mut resolver = Resolver::new(files);
+    let mut resolver = SyntaxResolver::new(files);
     let mut members = Vec::new();
     for part in resolver.parts(value) {
         if literals::unreadable(part).is_some() && resolver.targets(part).is_empty() {
@@ -229,7 +229,7 @@ fn all_members<'a>(value: &'a Expression, files: &'a [File]) -> Option<Vec<&'a s
 }
 
 /// The names of all fields, at any depth, that `is_wanted` accepts.
-fn names(files: &[File], is_wanted: fn(&Field) -> bool) -> HashSet<String> {
+fn field_names(files: &[File], is_wanted: fn(&Field) -> bool) -> HashSet<String> {
     nodes(files)
         .filter_map(Node::field)
         .filter(|field| is_wanted(field))

@@ -6,8 +6,8 @@
 use pravo_cue::syntax::ast::{Expression, Field, File};
 use pravo_diag::{Diagnostic, SourceMap};
 
-use super::outline::Outline;
-use super::positions::{Position, positions};
+use super::outline::SourceIndex;
+use super::positions::{ValuePosition, positions};
 use super::syntax::{Node, conjuncts, is_definition, label, last_name, selector};
 use super::warnings::MOST;
 use crate::literals;
@@ -48,11 +48,11 @@ pub(crate) fn instance_warnings(
         return Vec::new();
     }
 
-    let code = Code {
+    let code = InstanceSearch {
         root,
         fields: positions(&files),
         parameters,
-        outline: Outline::new(sources),
+        outline: SourceIndex::new(sources),
     };
     code.omissions().into_iter().take(MOST).collect()
 }
@@ -75,17 +75,17 @@ fn uses_definition(field: &Field) -> bool {
 }
 
 /// The fields of a root and its imports, indexed for finding instances that are not passed on.
-struct Code<'a> {
+struct InstanceSearch<'a> {
     root: &'a [File],
     /// Each field, with the position of the struct that it is in.
-    fields: Vec<(&'a Field, Position)>,
+    fields: Vec<(&'a Field, ValuePosition)>,
     /// The instances that definitions declare.
     parameters: Vec<&'a Field>,
-    outline: Outline<'a>,
+    outline: SourceIndex<'a>,
 }
 
-impl<'a> Code<'a> {
-    fn fields_of_root(&self) -> impl Iterator<Item = &(&'a Field, Position)> {
+impl<'a> InstanceSearch<'a> {
+    fn fields_of_root(&self) -> impl Iterator<Item = &(&'a Field, ValuePosition)> {
         self.fields.iter().filter(|(field, _)| {
             self.root
                 .iter()
@@ -93,7 +93,7 @@ impl<'a> Code<'a> {
         })
     }
 
-    fn named(&self, name: &str) -> impl Iterator<Item = &(&'a Field, Position)> {
+    fn named(&self, name: &str) -> impl Iterator<Item = &(&'a Field, ValuePosition)> {
         self.fields.iter().filter(move |(field, _)| {
             literals::name(field.label.without_alias()).as_deref() == Some(name)
         })
@@ -177,7 +177,7 @@ impl<'a> Code<'a> {
 
     /// Whether a field called `name` is declared somewhere that may be unified with the struct at
     /// `user`.
-    fn may_be_supplied(&self, name: &str, user: &Position) -> bool {
+    fn may_be_supplied(&self, name: &str, user: &ValuePosition) -> bool {
         self.named(name)
             .any(|(field, at)| !self.is_parameter(field) && at.may_meet(user))
     }

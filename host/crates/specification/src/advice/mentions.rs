@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use pravo_diag::{FileId, Span};
 
-use super::outline::{Outline, words, words_at};
+use super::outline::{SourceIndex, words, words_at};
 
 /// A graph that leads from each field name to the field names that occur in the values of those
 /// fields. Fields of the same name are not told apart.
 #[derive(Default)]
-pub(super) struct Mentions {
-    names: Vec<Name>,
+pub(super) struct MentionGraph {
+    names: Vec<FieldName>,
     indexes: HashMap<String, usize>,
     /// For each file, the words that are field names: their offsets, and their indexes in `names`.
     files: BTreeMap<FileId, Vec<(usize, usize)>>,
@@ -19,16 +19,16 @@ pub(super) struct Mentions {
 
 /// What is known about all fields of one name.
 #[derive(Default)]
-struct Name {
+struct FieldName {
     /// The indexes of the names that occur in the values of these fields.
     mentions: Vec<usize>,
     missing_tags: Vec<String>,
 }
 
-impl Mentions {
+impl MentionGraph {
     /// Builds the graph. It stays empty if every tag is set, since it only serves to find unset
     /// tags.
-    pub(super) fn new(outline: &Outline<'_>) -> Self {
+    pub(super) fn new(outline: &SourceIndex<'_>) -> Self {
         let mut all = Self::default();
         if outline.fields().all(|field| field.missing_tag.is_none()) {
             return all;
@@ -44,7 +44,7 @@ impl Mentions {
         }
 
         for name in outline.names() {
-            let mut entry = Name::default();
+            let mut entry = FieldName::default();
             for field in outline.named(name) {
                 entry.mentions.extend(all.within(field.value));
                 entry.missing_tags.extend(field.missing_tag.clone());
@@ -57,12 +57,12 @@ impl Mentions {
     }
 
     /// The unset tags that the code at `at` refers to, directly or through other fields.
-    pub(super) fn unset_tags(&self, at: Span, outline: &Outline<'_>) -> BTreeSet<&str> {
+    pub(super) fn unset_tags(&self, at: Span, outline: &SourceIndex<'_>) -> BTreeSet<&str> {
         if self.names.is_empty() {
             return BTreeSet::new();
         }
 
-        let mut unseen: Vec<Option<&Name>> = self.names.iter().map(Some).collect();
+        let mut unseen: Vec<Option<&FieldName>> = self.names.iter().map(Some).collect();
         let mut open: Vec<usize> = if self.files.contains_key(&at.file) {
             self.within(at).collect()
         } else {
@@ -110,7 +110,7 @@ mod tests {
         );
         let mut sources = SourceMap::new();
         sources.add("main.cue", text.as_str());
-        let outline = Outline::new(&sources);
+        let outline = SourceIndex::new(&sources);
         let (mentions, x) = (outline.mentions(), outline.named("x").next().unwrap());
         assert_eq!(mentions.unset_tags(x.value, &outline), ["stage"].into());
         assert_eq!(

@@ -28,7 +28,7 @@ use pravo_diag::{Diagnostic, Label, SourceMap, Span};
 
 pub(crate) use ineffective::misspelt_guards;
 pub(crate) use instances::instance_warnings;
-use outline::{Outline, WrittenField, words};
+use outline::{SourceIndex, WrittenField, words};
 pub(crate) use self_reference::self_references;
 pub(crate) use sensitive::ignored_marks;
 pub(crate) use syntax::referenced_names;
@@ -53,7 +53,7 @@ const INCOMPLETE: [&str; 3] = [
 /// Adds a hint about what the author probably meant to each evaluation error, merges errors that
 /// have the same cause, and hides reasons that quote a secret.
 pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic> {
-    let outline = Outline::new(sources);
+    let outline = SourceIndex::new(sources);
     let (first, rest) = diagnostics.split_at(diagnostics.len().min(MOST_ADVISED));
     let closed: Vec<Diagnostic> = first
         .iter()
@@ -84,7 +84,7 @@ pub fn advise(diagnostics: &[Diagnostic], sources: &SourceMap) -> Vec<Diagnostic
 }
 
 /// Removes the messages and the labels that could show a secret.
-fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &Outline<'_>) {
+fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &SourceIndex<'_>) {
     for error in errors.iter_mut() {
         if credentials::is_about_credential(error) {
             credentials::hide_message(error);
@@ -113,7 +113,7 @@ fn hide_secrets(errors: &mut [Diagnostic], sources: &SourceMap, outline: &Outlin
 }
 
 /// A copy of `error` whose help is replaced with our advice, if there is any.
-fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
+fn with_help(error: &Diagnostic, outline: &SourceIndex<'_>) -> Diagnostic {
     error
         .clone()
         .with_help(help(error, outline).unwrap_or_else(|| error.help.clone()))
@@ -121,7 +121,7 @@ fn with_help(error: &Diagnostic, outline: &Outline<'_>) -> Diagnostic {
 
 /// Chooses the advice for an error by its code, and by the first place in the user's source that it
 /// points to.
-fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+fn help(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
     if let Some(help) = untyped_tag(error, outline) {
         return Some(help);
     }
@@ -163,7 +163,11 @@ fn help(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
 }
 
 /// Advice for an incomplete value that refers to the wrong field, or to a field without a value.
-fn hidden_or_unset_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
+fn hidden_or_unset_field(
+    error: &Diagnostic,
+    at: Span,
+    outline: &SourceIndex<'_>,
+) -> Option<String> {
     let site = outline.site(at)?;
     if let Some(help) = references::hidden(&site, outline) {
         return Some(help);
@@ -179,7 +183,7 @@ fn hidden_or_unset_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) ->
 }
 
 /// Advice for a failed evaluation for which the evaluator has none.
-fn unexplained(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+fn unexplained(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
     if !error.help.is_empty() {
         return None;
     }
@@ -200,7 +204,7 @@ fn unexplained(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
 
 /// Detects `subject: {…}` written for `subject: [{…}]` or vice versa, which look the same in HCL.
 /// CUE's own error would blame the `null` that an optional block allows.
-fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
+fn block_form(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<Diagnostic> {
     let name = error
         .path
         .rsplit('.')
@@ -267,7 +271,7 @@ fn block_form(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
 }
 
 /// Advice for a literal of the wrong type that Terraform would convert, as in `length: "2"`.
-fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
+fn literal_type(error: &Diagnostic, at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let declared = error
         .labels
         .iter()
@@ -308,7 +312,7 @@ fn literal_type(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<S
 
 /// Advice for `n: int @tag(n)` with `-t n=3`. The tag is a string, because its attribute names no
 /// type.
-fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+fn untyped_tag(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
     let (tags, fields): (Vec<Span>, Vec<Span>) = error
         .labels
         .iter()
@@ -338,7 +342,7 @@ fn untyped_tag(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
 
 /// Advice for `$random.random_pet` or `random.#Resource.random_pet`, where a selector is missing
 /// between the provider and the type.
-fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
+fn provider_member(at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let (base, rest) = outline
         .rest(at)
         .split_once('.')
@@ -363,7 +367,7 @@ fn provider_member(at: Span, outline: &Outline<'_>) -> Option<String> {
 }
 
 /// Advice for `length: length(xs)`. CUE has no such function, so the name resolves to the field.
-fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Option<String> {
+fn call_of_own_field(error: &Diagnostic, at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let rest = outline.rest(at);
     let callee = rest.split('(').next();
     let field = error.path.rsplit('.').next();
@@ -375,7 +379,7 @@ fn call_of_own_field(error: &Diagnostic, at: Span, outline: &Outline<'_>) -> Opt
 }
 
 /// Advice for `filename: filename`, where the name resolves to the field itself.
-fn self_reference(at: Span, outline: &Outline<'_>) -> Option<String> {
+fn self_reference(at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let WrittenField { name, .. } = outline
         .field_at(at)
         .filter(|field| outline.text(field.value) == field.name)?;
@@ -398,7 +402,7 @@ fn label_from_variable(name: &str) -> String {
 
 /// The tags that are not set, and that incomplete values refer to.
 pub fn missing_tags(diagnostics: &[Diagnostic], sources: &SourceMap) -> BTreeSet<String> {
-    let outline = Outline::new(sources);
+    let outline = SourceIndex::new(sources);
     let incomplete = diagnostics
         .iter()
         .filter(|error| INCOMPLETE.contains(&error.code.as_str()))
@@ -418,7 +422,7 @@ pub fn missing_tags(diagnostics: &[Diagnostic], sources: &SourceMap) -> BTreeSet
 
 /// Tells the user how to set each unset tag that the code at `at` needs, with one line for each
 /// tag.
-fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
+fn missing_parameters(at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let lines: Vec<String> = unset_tags(at, outline)
         .iter()
         .map(|name| {
@@ -438,7 +442,7 @@ fn missing_parameters(at: Span, outline: &Outline<'_>) -> Option<String> {
 }
 
 /// The unset tags that the field or expression at `at` needs.
-fn unset_tags<'o>(at: Span, outline: &'o Outline<'_>) -> BTreeSet<&'o str> {
+fn unset_tags<'o>(at: Span, outline: &'o SourceIndex<'_>) -> BTreeSet<&'o str> {
     let field = outline.field_at(at).or_else(|| outline.tagged_around(at));
     let code = field.map_or(at, |field| field.value);
     let mut missing = outline.mentions().unset_tags(code, outline);
@@ -447,7 +451,7 @@ fn unset_tags<'o>(at: Span, outline: &'o Outline<'_>) -> BTreeSet<&'o str> {
 }
 
 /// Returns the resource's path if the error rejects an attribute that the provider itself declares.
-fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Option<&'e str> {
+fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &SourceIndex<'_>) -> Option<&'e str> {
     if error.code != "cue.eval" {
         return None;
     }
@@ -460,7 +464,7 @@ fn refused_attribute_of<'e>(error: &'e Diagnostic, outline: &Outline<'_>) -> Opt
 
 /// If `error` comes from `TYPE & #Common`, where the closed definition rejects the attributes that
 /// it does not list, returns an error that blames the definition.
-fn closed_definition(error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
+fn closed_definition(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<Diagnostic> {
     let resource = refused_attribute_of(error, outline)?;
     let by_name = outline
         .named(resource.rsplit('.').next()?)

@@ -7,8 +7,8 @@ use pravo_cue::syntax::any_version;
 use pravo_cue::syntax::ast::{BinaryOperator, Expression, Field, File};
 use pravo_diag::{Source, SourceMap, Span};
 
-use super::mentions::Mentions;
-use super::site::{Resolver, Site};
+use super::mentions::MentionGraph;
+use super::site::{SourceSite, SyntaxResolver};
 use super::syntax::{HOLDERS, Node};
 use crate::literals;
 use crate::load::{Encoding, TagRequest};
@@ -30,13 +30,13 @@ pub(super) struct WrittenField {
 }
 
 /// The source files, parsed and indexed on first use.
-pub(super) struct Outline<'s> {
+pub(super) struct SourceIndex<'s> {
     sources: &'s SourceMap,
     files: OnceCell<Vec<File>>,
     /// The generated packages, by the provider's name.
     packages: OnceCell<BTreeMap<String, File>>,
     by_name: OnceCell<BTreeMap<String, Vec<WrittenField>>>,
-    mentions: OnceCell<Mentions>,
+    mentions: OnceCell<MentionGraph>,
 }
 
 /// Splits text into runs of identifier characters.
@@ -54,7 +54,7 @@ fn is_generated(source: &Source) -> bool {
     source.path().starts_with(PROVIDERS)
 }
 
-impl<'s> Outline<'s> {
+impl<'s> SourceIndex<'s> {
     pub(super) fn new(sources: &'s SourceMap) -> Self {
         Self {
             sources,
@@ -177,12 +177,12 @@ impl<'s> Outline<'s> {
         })
     }
 
-    pub(super) fn site(&self, span: Span) -> Option<Site<'_>> {
-        Site::new(self.files(), span)
+    pub(super) fn site(&self, span: Span) -> Option<SourceSite<'_>> {
+        SourceSite::new(self.files(), span)
     }
 
-    pub(super) fn resolver(&self) -> Resolver<'_> {
-        Resolver::new(self.files())
+    pub(super) fn resolver(&self) -> SyntaxResolver<'_> {
+        SyntaxResolver::new(self.files())
     }
 
     pub(super) fn fields(&self) -> impl Iterator<Item = &WrittenField> {
@@ -193,8 +193,8 @@ impl<'s> Outline<'s> {
         self.by_name().keys().map(String::as_str)
     }
 
-    pub(super) fn mentions(&self) -> &Mentions {
-        self.mentions.get_or_init(|| Mentions::new(self))
+    pub(super) fn mentions(&self) -> &MentionGraph {
+        self.mentions.get_or_init(|| MentionGraph::new(self))
     }
 
     pub(super) fn named(&self, name: &str) -> std::slice::Iter<'_, WrittenField> {

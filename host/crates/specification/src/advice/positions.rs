@@ -13,22 +13,22 @@ const MOST_LABELS: usize = 16;
 
 /// The path at which a struct may end up in the evaluated value.
 #[derive(Clone, Default, PartialEq)]
-pub(super) struct Position {
+pub(super) struct ValuePosition {
     /// Innermost first. A pattern or a computed label is `None`.
     labels: Rc<[Option<Rc<str>>]>,
-    start: Start,
+    start: PositionStart,
 }
 
 /// Where the labels of a position start.
 #[derive(Clone, Copy, Default, PartialEq)]
-enum Start {
+enum PositionStart {
     Top,
     /// In a value that references can take elsewhere.
     #[default]
     Anywhere,
 }
 
-impl Position {
+impl ValuePosition {
     /// The position of the value of a field that is declared here.
     pub(super) fn below(&self, field: &Field) -> Self {
         let name = literals::name(field.label.without_alias()).map(Rc::from);
@@ -42,7 +42,7 @@ impl Position {
     /// Whether structs at the two positions may be unified.
     pub(super) fn may_meet(&self, other: &Self) -> bool {
         let is_above =
-            |a: &Self, b: &Self| a.start == Start::Top && a.labels.len() < b.labels.len();
+            |a: &Self, b: &Self| a.start == PositionStart::Top && a.labels.len() < b.labels.len();
         let mut pairs = self.labels.iter().zip(other.labels.iter());
         !is_above(self, other)
             && !is_above(other, self)
@@ -51,16 +51,16 @@ impl Position {
 }
 
 /// All fields, each with the position of the struct that it is in.
-pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
+pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, ValuePosition)> {
     let copied = copied_names(files);
     let is_copied = |field: &Field| {
         literals::name(field.label.without_alias())
             .is_some_and(|name| is_definition(&name) || copied.contains(name.as_str()))
     };
 
-    let top = Position {
-        start: Start::Top,
-        ..Position::default()
+    let top = ValuePosition {
+        start: PositionStart::Top,
+        ..ValuePosition::default()
     };
     let mut open: Vec<_> = files
         .iter()
@@ -79,7 +79,7 @@ pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
         let inner = match node {
             Node::Field(field) if !is_copied(field) => position.below(field),
             Node::Field(_) | Node::Expression(Expression::Selector(_) | Expression::Index(_)) => {
-                Position::default()
+                ValuePosition::default()
             }
             _ => position,
         };
@@ -92,7 +92,7 @@ pub(super) fn positions<'a>(files: &[&'a File]) -> Vec<(&'a Field, Position)> {
                 if stays {
                     inner.clone()
                 } else {
-                    Position::default()
+                    ValuePosition::default()
                 },
             ));
         }

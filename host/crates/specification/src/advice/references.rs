@@ -5,8 +5,8 @@ use pravo_diag::{Span, nearest};
 
 use super::ineffective::own_fields;
 use super::instances::provider;
-use super::outline::Outline;
-use super::site::{Binding, Site, default_name, imports};
+use super::outline::SourceIndex;
+use super::site::{NameBinding, SourceSite, default_name, imports};
 use super::syntax::{HOLDERS, Node, identifier, label, selector};
 use super::{hides_outer_field, label_from_variable};
 use crate::package::native;
@@ -16,7 +16,7 @@ use crate::requirements::PROVIDERS;
 const LONGEST_QUOTE: usize = 60;
 
 /// Advice for a name that no scope declares.
-pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn undeclared(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let name = identifier(site.expression()?)?;
     unquoted(site, outline)
         .or_else(|| conditional(name, site, outline))
@@ -28,7 +28,7 @@ pub(super) fn undeclared(site: &Site<'_>, outline: &Outline<'_>) -> Option<Strin
 
 /// Advice for `$from: old` or `ignore_changes: [length]`. HCL writes these names without quotes,
 /// but CUE needs strings.
-pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn unquoted(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let mut expressions = site
         .nodes
         .iter()
@@ -57,7 +57,7 @@ pub(super) fn unquoted(site: &Site<'_>, outline: &Outline<'_>) -> Option<String>
 }
 
 /// Advice for a reference such as `db.id` outside the braces of `if wanted {db: …}`.
-fn conditional(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+fn conditional(name: &str, site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let clause = |file: &File| file.package().map(|package| package.name.clone());
     let others = outline
         .files()
@@ -76,7 +76,7 @@ fn conditional(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
 }
 
 /// Advice for `random.#Provider` in a file that does not import `random`.
-fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+fn missing_import(name: &str, site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let member = site.selected().filter(|member| !HOLDERS.contains(member))?;
     let elsewhere = outline
         .files()
@@ -105,7 +105,11 @@ fn missing_import(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<
 }
 
 /// Advice for `$random.#Resource` where no field `$random` exists.
-fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+fn missing_instance(
+    name: &str,
+    site: &SourceSite<'_>,
+    outline: &SourceIndex<'_>,
+) -> Option<String> {
     site.selected().filter(|member| HOLDERS.contains(member))?;
     let providers: Vec<_> = imports(site.file)
         .filter_map(|(name, path)| path.starts_with(PROVIDERS).then_some(name))
@@ -138,7 +142,7 @@ fn missing_instance(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Optio
 }
 
 /// Advice for an unused import of a provider, if no instance of the provider is declared.
-pub(super) fn unused_provider(at: Span, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn unused_provider(at: Span, outline: &SourceIndex<'_>) -> Option<String> {
     let file = outline
         .files()
         .iter()
@@ -153,7 +157,7 @@ pub(super) fn unused_provider(at: Span, outline: &Outline<'_>) -> Option<String>
 }
 
 /// Advice for `random_pet.pet.id`, where a reference starts with the resource's type, as in HCL.
-fn type_prefix(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+fn type_prefix(name: &str, site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let resource = site.selected()?;
     outline.named(resource).next()?;
     outline.holder_of(name)?;
@@ -163,7 +167,7 @@ fn type_prefix(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
 }
 
 /// Advice for `web: #Site & {x: pet.id}`, where only `#Site` declares `pet`.
-fn out_of_scope(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+fn out_of_scope(name: &str, site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let mut resolver = outline.resolver();
     let owner = site.fields().find(|field| {
         resolver
@@ -182,7 +186,7 @@ fn out_of_scope(name: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<St
 
 /// Advice for `prefix: "\(prefix)-x"`, where the label of an enclosing field hides the name that
 /// was meant.
-pub(super) fn hidden(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn hidden(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let operands = std::iter::successors(site.expression(), |part| match part {
         Expression::Selector(node) => Some(&node.operand),
         Expression::Index(node) => Some(&node.operand),
@@ -190,7 +194,7 @@ pub(super) fn hidden(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     });
     let name = identifier(operands.last()?)?;
     let bindings = site.bindings(name);
-    let [Binding::Fields(inner), outer, ..] = bindings.as_slice() else {
+    let [NameBinding::Fields(inner), outer, ..] = bindings.as_slice() else {
         return None;
     };
 
@@ -200,7 +204,7 @@ pub(super) fn hidden(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
     })?;
     // A field is in a struct, which may be the body of a loop.
     Some(match (outer, site.nodes.get(depth + 2)) {
-        (Binding::Variable, Some(Node::Comprehension(_))) => label_from_variable(name),
+        (NameBinding::Variable, Some(Node::Comprehension(_))) => label_from_variable(name),
         _ => {
             let value = outline.text(site.nodes.get(depth)?.field()?.value.span());
             let is_short = value.len() <= LONGEST_QUOTE && !value.contains('\n');

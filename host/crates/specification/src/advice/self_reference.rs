@@ -5,7 +5,7 @@ use pravo_cue::syntax::ast::{BinaryOperator, Declaration, Expression, Field, Fil
 use pravo_diag::Diagnostic;
 
 use super::hides_outer_field;
-use super::site::{Binding, Site};
+use super::site::{NameBinding, SourceSite};
 use super::syntax::{Node, identifier, label};
 use super::warnings::MOST;
 use crate::load::Package;
@@ -70,7 +70,7 @@ fn operand_named<'a>(value: &'a Expression, name: &str) -> Option<&'a Expression
 
 /// Whether the struct of `field` is merged into a struct that also declares `name`. For example,
 /// `{size: 3, #App & {size: size}}` declares one field twice, so nothing is lost.
-fn is_embedded_next_to(site: &Site<'_>, field: &Field, name: &str) -> bool {
+fn is_embedded_next_to(site: &SourceSite<'_>, field: &Field, name: &str) -> bool {
     let is_same_struct =
         |node: &&Node<'_>| match node.expression().map(Expression::without_closedness) {
             Some(Expression::Binary(binary)) => binary.operator == BinaryOperator::Unification,
@@ -101,12 +101,12 @@ fn is_embedded_next_to(site: &Site<'_>, field: &Field, name: &str) -> bool {
 /// declares the same name.
 fn warning(files: &[File], field: &Field, reference: &Expression) -> Option<Diagnostic> {
     let name = label(field)?;
-    let site = Site::new(files, reference.span())?;
+    let site = SourceSite::new(files, reference.span())?;
     let bindings = site.bindings(name);
-    let [Binding::Fields(inner), outer, ..] = bindings.as_slice() else {
+    let [NameBinding::Fields(inner), outer, ..] = bindings.as_slice() else {
         return None;
     };
-    if matches!(outer, Binding::Fields(_)) && is_embedded_next_to(&site, field, name) {
+    if matches!(outer, NameBinding::Fields(_)) && is_embedded_next_to(&site, field, name) {
         return None;
     }
     inner.iter().find(|other| other.span == field.span)?;

@@ -13,7 +13,7 @@ use crate::package::package_name;
 const MOST_STEPS: usize = 32;
 
 /// A span in the source, with the syntax nodes around it.
-pub(crate) struct Site<'a> {
+pub(crate) struct SourceSite<'a> {
     files: &'a [File],
     pub(super) file: &'a File,
     pub(super) span: Span,
@@ -22,12 +22,12 @@ pub(crate) struct Site<'a> {
 }
 
 /// What a scope declares under a name.
-pub(super) enum Binding<'a> {
+pub(super) enum NameBinding<'a> {
     Fields(Vec<&'a Field>),
     Variable,
 }
 
-impl<'a> Site<'a> {
+impl<'a> SourceSite<'a> {
     pub(crate) fn new(files: &'a [File], span: Span) -> Option<Self> {
         let file = files.iter().find(|file| file.span.file == span.file)?;
         let contains =
@@ -68,28 +68,30 @@ impl<'a> Site<'a> {
     }
 
     /// The declarations of a name in the enclosing scopes. The first hides the others.
-    pub(super) fn bindings(&self, name: &str) -> Vec<Binding<'a>> {
+    pub(super) fn bindings(&self, name: &str) -> Vec<NameBinding<'a>> {
         let is_let =
             |one: &Declaration| matches!(one, Declaration::Let(one) if one.name.name == name);
         let binding = |node: &Node<'a>| {
             let mut fields = match *node {
-                Node::Comprehension(node) if binds(node, name) => return Some(Binding::Variable),
-                Node::Expression(Expression::Comprehension(node)) if binds(node, name) => {
-                    return Some(Binding::Variable);
+                Node::Comprehension(node) if binds(node, name) => {
+                    return Some(NameBinding::Variable);
                 }
-                _ if node.declarations().iter().any(is_let) => return Some(Binding::Variable),
-                Node::File(file) => top_level(self.files, clause(file)),
+                Node::Expression(Expression::Comprehension(node)) if binds(node, name) => {
+                    return Some(NameBinding::Variable);
+                }
+                _ if node.declarations().iter().any(is_let) => return Some(NameBinding::Variable),
+                Node::File(file) => top_level(self.files, package_clause(file)),
                 _ => node.fields().collect(),
             };
             fields.retain(|field| label(field) == Some(name));
-            (!fields.is_empty()).then_some(Binding::Fields(fields))
+            (!fields.is_empty()).then_some(NameBinding::Fields(fields))
         };
         self.nodes.iter().filter_map(binding).collect()
     }
 }
 
 /// The package name in a file's package clause.
-fn clause(file: &File) -> Option<&str> {
+fn package_clause(file: &File) -> Option<&str> {
     Some(&file.package()?.name)
 }
 
@@ -97,7 +99,7 @@ fn clause(file: &File) -> Option<&str> {
 fn top_level<'a>(files: &'a [File], package: Option<&str>) -> Vec<&'a Field> {
     files
         .iter()
-        .filter(|file| clause(file) == package)
+        .filter(|file| package_clause(file) == package)
         .flat_map(|file| Node::File(file).fields())
         .collect()
 }
@@ -124,12 +126,12 @@ pub(super) fn imports(file: &File) -> impl Iterator<Item = (String, String)> {
 
 /// Follows references through the syntax. It gives up after [`MOST_STEPS`], so each question needs
 /// a new resolver.
-pub(crate) struct Resolver<'a> {
+pub(crate) struct SyntaxResolver<'a> {
     files: &'a [File],
     steps: usize,
 }
 
-impl<'a> Resolver<'a> {
+impl<'a> SyntaxResolver<'a> {
     pub(crate) fn new(files: &'a [File]) -> Self {
         Self { files, steps: 0 }
     }
@@ -146,13 +148,13 @@ impl<'a> Resolver<'a> {
             return fields;
         }
         let binding = identifier(reference).and_then(|name| {
-            Site::new(self.files, reference.span())?
+            SourceSite::new(self.files, reference.span())?
                 .bindings(name)
                 .into_iter()
                 .next()
         });
         match binding {
-            Some(Binding::Fields(fields)) => fields,
+            Some(NameBinding::Fields(fields)) => fields,
             _ => Vec::new(),
         }
     }
@@ -183,7 +185,7 @@ impl<'a> Resolver<'a> {
     /// The path of the package that an identifier stands for.
     pub(crate) fn import_path(&self, reference: &Expression) -> Option<String> {
         let name = identifier(reference)?;
-        let site = Site::new(self.files, reference.span())?;
+        let site = SourceSite::new(self.files, reference.span())?;
         let (_, path) = imports(site.file).find(|(imported, _)| imported == name)?;
         site.bindings(name).is_empty().then_some(path)
     }

@@ -78,8 +78,10 @@ impl<'a> Node<'a> {
             Self::File(_) | Self::Expression(Expression::Struct(_)) => {
                 return declared(self.declarations()).collect();
             }
-            Self::Comprehension(node) => return parts(node),
-            Self::Expression(Expression::Comprehension(node)) => return parts(node),
+            Self::Comprehension(node) => return comprehension_children(node),
+            Self::Expression(Expression::Comprehension(node)) => {
+                return comprehension_children(node);
+            }
             Self::Field(field) => computed(&field.label)
                 .iter()
                 .chain([&field.value])
@@ -104,7 +106,7 @@ fn declared(declarations: &[Declaration]) -> impl Iterator<Item = Node<'_>> {
 
 /// The child nodes of a comprehension: the operands of its clauses, its body, and the declarations
 /// of its fallback.
-fn parts(comprehension: &Comprehension) -> Vec<Node<'_>> {
+fn comprehension_children(comprehension: &Comprehension) -> Vec<Node<'_>> {
     let clauses = comprehension.clauses.iter().filter_map(literals::operand);
     let fallback = comprehension
         .fallback

@@ -2,8 +2,8 @@
 
 use pravo_cue::syntax::ast::Expression;
 
-use super::outline::Outline;
-use super::site::{Site, default_name};
+use super::outline::SourceIndex;
+use super::site::{SourceSite, default_name};
 use super::syntax::{HOLDERS, Node, TypeName, label, selector};
 use crate::imports::without_qualifier;
 use crate::literals;
@@ -11,7 +11,7 @@ use crate::requirements::PROVIDERS;
 
 /// Advice for selecting a type that the provider lacks, as in `$random.#Resource.pet`. The name may
 /// belong to another kind of type or to another provider.
-pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn unknown_type(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let TypeName {
         instance,
         holder,
@@ -43,7 +43,10 @@ pub(super) fn unknown_type(site: &Site<'_>, outline: &Outline<'_>) -> Option<Str
 }
 
 /// Advice for `pet.name`, where the type of `pet` has no such attribute.
-pub(super) fn unknown_attribute(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn unknown_attribute(
+    site: &SourceSite<'_>,
+    outline: &SourceIndex<'_>,
+) -> Option<String> {
     let (resource, attribute) = selector(site.expression()?)?;
     let TypeName {
         instance,
@@ -58,7 +61,11 @@ pub(super) fn unknown_attribute(site: &Site<'_>, outline: &Outline<'_>) -> Optio
 
 /// Advice for `content: pet`, which gives a whole resource to an attribute. It applies only if the
 /// error at `path` is about `content` itself.
-pub(super) fn whole_resource(path: &str, site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn whole_resource(
+    path: &str,
+    site: &SourceSite<'_>,
+    outline: &SourceIndex<'_>,
+) -> Option<String> {
     let reference = site.expression()?;
     let attribute = literals::name(&site.fields().next()?.label)?;
     let is_used_alone = matches!(
@@ -93,7 +100,7 @@ pub(super) fn whole_resource(path: &str, site: &Site<'_>, outline: &Outline<'_>)
 }
 
 /// The provider's type that a value is unified with, directly or through references.
-fn type_of<'a>(value: &'a Expression, outline: &'a Outline<'_>) -> Option<TypeName<'a>> {
+fn type_of<'a>(value: &'a Expression, outline: &'a SourceIndex<'_>) -> Option<TypeName<'a>> {
     outline
         .resolver()
         .parts(value)
@@ -102,7 +109,7 @@ fn type_of<'a>(value: &'a Expression, outline: &'a Outline<'_>) -> Option<TypeNa
 }
 
 /// The provider of an instance, such as `hashicorp/random`.
-fn provider_of(instance: &Expression, outline: &Outline<'_>) -> Option<String> {
+fn provider_of(instance: &Expression, outline: &SourceIndex<'_>) -> Option<String> {
     let mut resolver = outline.resolver();
     let (package, _) = resolver
         .parts(instance)

@@ -3,19 +3,19 @@
 use pravo_cue::syntax::ast::{BinaryOperator, Expression, Label, LiteralKind, UnaryOperator};
 use pravo_diag::Diagnostic;
 
-use super::outline::Outline;
-use super::site::Site;
+use super::outline::SourceIndex;
+use super::site::SourceSite;
 use super::syntax::{Node, identifier, iterates, label};
 
 /// Advice for an error that points at two values.
-pub(super) fn conflict(error: &Diagnostic, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn conflict(error: &Diagnostic, outline: &SourceIndex<'_>) -> Option<String> {
     let [one, other] = error.labels.as_slice() else {
         return None;
     };
     [(one.span, other.span), (other.span, one.span)].into_iter().find_map(|(one, other)| {
         let one = outline.site(one)?;
         if outline.is_tag(other) {
-            let (name, kind) = fixed(&one)?;
+            let (name, kind) = fixed_field(&one)?;
             return Some(format!(
                 "a variable cannot override a value; make the value a default: `{name}: *VALUE | \
                  {kind}`"
@@ -30,7 +30,7 @@ pub(super) fn conflict(error: &Diagnostic, outline: &Outline<'_>) -> Option<Stri
 }
 
 /// The name and the type of a field whose whole value is the literal here.
-fn fixed<'a>(site: &Site<'a>) -> Option<(&'a str, &'static str)> {
+fn fixed_field<'a>(site: &SourceSite<'a>) -> Option<(&'a str, &'static str)> {
     let kind = match site.expression()? {
         Expression::Interpolation(_) => "string",
         Expression::Literal(literal) => match literal.kind {
@@ -46,8 +46,8 @@ fn fixed<'a>(site: &Site<'a>) -> Option<(&'a str, &'static str)> {
 }
 
 /// Advice for `_base & {length: 3}`, where `_base` already has another length.
-fn overridden(one: &Site<'_>, other: &Site<'_>) -> Option<String> {
-    let (name, kind) = fixed(one).filter(|found| fixed(other) == Some(*found))?;
+fn overridden(one: &SourceSite<'_>, other: &SourceSite<'_>) -> Option<String> {
+    let (name, kind) = fixed_field(one).filter(|found| fixed_field(other) == Some(*found))?;
     Some(format!(
         "CUE does not override values; remove one, or make it a default: `{name}: *VALUE | {kind}`"
     ))
@@ -55,7 +55,7 @@ fn overridden(one: &Site<'_>, other: &Site<'_>) -> Option<String> {
 
 /// Advice for `for n in names {pet: prefix: n}`, where a loop's variable is used below labels that
 /// are all fixed.
-fn repeated(site: &Site<'_>) -> Option<String> {
+fn repeated(site: &SourceSite<'_>) -> Option<String> {
     let names: Vec<_> = Node::Expression(site.expression()?)
         .descendants()
         .filter_map(|node| identifier(node.expression()?))
@@ -78,7 +78,7 @@ fn repeated(site: &Site<'_>) -> Option<String> {
 }
 
 /// Advice for `pets: ["a", "b"]` next to `pets: [string]: …`.
-fn list_for_pattern(list: &Site<'_>, other: &Site<'_>) -> Option<String> {
+fn list_for_pattern(list: &SourceSite<'_>, other: &SourceSite<'_>) -> Option<String> {
     let has_pattern = Node::Expression(other.expression()?)
         .fields()
         .any(|field| matches!(field.label.without_alias(), Label::Pattern(_)));
@@ -92,7 +92,7 @@ fn list_for_pattern(list: &Site<'_>, other: &Site<'_>) -> Option<String> {
 
 /// Advice for a reference to a field that has only a type, or alternatives without a default.
 /// `site` is the reference, or the label of the field whose value is the reference.
-pub(super) fn unset(site: &Site<'_>, outline: &Outline<'_>) -> Option<String> {
+pub(super) fn unset(site: &SourceSite<'_>, outline: &SourceIndex<'_>) -> Option<String> {
     let reference = site
         .expression()
         .or_else(|| Some(&site.nodes.first()?.field()?.value))?;

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pravo_cue::syntax::ast::{Declaration, Expression, Field, File};
 use pravo_diag::{Diagnostic, SourceMap, Span, nearest};
 
-use super::outline::{Outline, words};
+use super::outline::{SourceIndex, words};
 use crate::literals::{self, members};
 use crate::settings::SETTINGS;
 
@@ -16,7 +16,7 @@ pub(super) const MOST: usize = 10;
 
 /// The warnings about the files of a root.
 pub(crate) fn warnings(files: &[File], sources: &SourceMap) -> Vec<Diagnostic> {
-    let outline = Outline::new(sources);
+    let outline = SourceIndex::new(sources);
     let fields = files
         .iter()
         .flat_map(File::body)
@@ -73,7 +73,7 @@ pub(super) fn ordinary_field(name: &str, field: &Field, meant: &str) -> Diagnost
 
 /// Warns about `resource: random_pet: pet: {…}`, which copies the layout of HCL, unless something
 /// gives those structs a type.
-fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Option<Diagnostic> {
+fn terraform_layout(fields: &[(String, &Field)], outline: &SourceIndex<'_>) -> Option<Diagnostic> {
     let mut declared = fields
         .iter()
         .filter(|(name, _)| name == "resource")
@@ -102,7 +102,11 @@ fn terraform_layout(fields: &[(String, &Field)], outline: &Outline<'_>) -> Optio
 
 /// Warns about `"${x}"`, where `x` is one of the top-level `names`, or starts with `var.` or
 /// `local.`. Multi-line strings are skipped because they are often scripts.
-fn interpolation(value: Span, names: &BTreeSet<&str>, outline: &Outline<'_>) -> Option<Diagnostic> {
+fn interpolation(
+    value: Span,
+    names: &BTreeSet<&str>,
+    outline: &SourceIndex<'_>,
+) -> Option<Diagnostic> {
     let text = outline.text(value);
     let is_one_line_string = text.starts_with('"') && text.ends_with('"') && !text.contains('\n');
     if !is_one_line_string {

@@ -6,7 +6,7 @@ use std::cell::OnceCell;
 use pravo_cue::data::{self, Format};
 use pravo_diag::{Diagnostic, SourceMap, Span};
 
-use super::outline::{Outline, words};
+use super::outline::{SourceIndex, words};
 use crate::load::{Encoding, decode_error_span};
 
 /// The sources that are not valid YAML, each with the error that a function would report. They are
@@ -26,7 +26,11 @@ impl<'s> BrokenFiles<'s> {
 
     /// Adds the position in the file to the error of a call, if decoding that file gives the same
     /// error.
-    pub(super) fn explain(&self, error: &Diagnostic, outline: &Outline<'_>) -> Option<Diagnostic> {
+    pub(super) fn explain(
+        &self,
+        error: &Diagnostic,
+        outline: &SourceIndex<'_>,
+    ) -> Option<Diagnostic> {
         let decodes = |word: &str| word.starts_with("Unmarshal") || word.starts_with("Validate");
         error.labels.iter().find(|label| {
             error.code == "cue.eval" && words(outline.text(label.span)).any(decodes)

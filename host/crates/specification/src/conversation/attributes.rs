@@ -8,14 +8,14 @@ use pravo_model::schema::Block;
 
 use crate::tree::{Data, Defect, Field, Tree, configured_fields};
 
-pub(super) struct Attributes {
+pub(super) struct ConfiguredAttributes {
     /// The fields that are set. An attribute that may or may not be set is unknown.
     pub(super) fields: Vec<Field>,
     /// The gaps that might hold a meta field, each with its name, or any attribute at all.
     pub(super) undecided: Vec<(Option<Name>, Gap)>,
 }
 
-impl Attributes {
+impl ConfiguredAttributes {
     /// Reads the fields of the resource or provider instance `owner`, whose schema is `block`.
     pub(super) fn read(session: &mut Session, owner: Node, block: &Block) -> Self {
         let tree = Tree::configured(session, owner);

@@ -9,7 +9,7 @@ use pravo_model::{Address, Dependencies};
 
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
-use super::questions::Questions;
+use super::questions::QuestionRouter;
 use super::reference_lists::{DependsOn, NotReady, triggers};
 use super::registry::{BodyState, Registry, Resource, ResourceId};
 use super::walk::Walk;
@@ -18,7 +18,7 @@ use crate::nodes::Readiness;
 
 /// The resources that wait to be emitted, sorted by what they wait for.
 #[derive(Default)]
-pub(super) struct Bodies {
+pub(super) struct BodyQueue {
     /// How many of the registered resources have been queued.
     seen: usize,
     queued: VecDeque<ResourceId>,
@@ -35,13 +35,13 @@ pub(super) struct Bodies {
     depends_on: DependsOn,
 }
 
-impl Bodies {
+impl BodyQueue {
     /// Emits completed bodies until the batch is full. Returns whether any were emitted.
     pub(super) fn emit(
         &mut self,
         cx: &mut Context,
         walk: &Walk,
-        questions: &Questions,
+        questions: &QuestionRouter,
         ignored: &mut IgnoredAttributes,
     ) -> bool {
         self.queue_candidates(cx);
@@ -113,7 +113,7 @@ impl Bodies {
         &mut self,
         cx: &mut Context,
         walk: &Walk,
-        questions: &Questions,
+        questions: &QuestionRouter,
         ignored: &IgnoredAttributes,
         id: ResourceId,
     ) -> Result<Body, NotReady> {

@@ -11,13 +11,13 @@ use pravo_model::schema::Block;
 use pravo_model::specification::{Body, Demand, Kind, Meta, Move, Trigger};
 use pravo_model::{Address, Dependencies, Path, PathStep, Value};
 
-use super::attributes::Attributes;
+use super::attributes::ConfiguredAttributes;
 use super::concealed::conceal_secrets;
 use super::context::Context;
 use super::presence::{may_protect, unknown_presence};
-use super::questions::Questions;
+use super::questions::QuestionRouter;
 use super::registry::{Resource, ResourceId};
-use super::scan::{Scan, schema_paths};
+use super::scan::{ValueScan, schema_paths};
 use crate::evaluator::RootEvaluator;
 use crate::meta::MetaReader;
 use crate::names::qualified;
@@ -31,7 +31,7 @@ use crate::tree::{Data, Field, Tree};
 /// first previous address, so any others are returned next to it.
 pub(super) fn read(
     cx: &mut Context,
-    questions: &Questions,
+    questions: &QuestionRouter,
     id: ResourceId,
 ) -> Result<(Body, Vec<Move>), Vec<Diagnostic>> {
     let resource = &cx.registry.resource(id).clone();
@@ -53,10 +53,10 @@ pub(super) fn read(
     };
 
     let mut body = unknown_body(resource);
-    let Attributes { fields, undecided } =
-        Attributes::read(&mut cx.evaluator.session, resource.node, &schema.block);
+    let ConfiguredAttributes { fields, undecided } =
+        ConfiguredAttributes::read(&mut cx.evaluator.session, resource.node, &schema.block);
     let mut fields = without_reference_lists(fields);
-    let scan = Scan::of_fields(&cx.evaluator.session, &fields);
+    let scan = ValueScan::of_fields(&cx.evaluator.session, &fields);
     cx.check_complete(address, &scan.failures)?;
     for (name, gap) in &undecided {
         check_undecided(cx, resource, name.as_deref(), gap)?;
@@ -168,7 +168,7 @@ fn check_undecided(
 fn drop_incomplete_lifecycle(cx: &mut Context, address: &Address, fields: &mut Vec<Field>) {
     let session = &cx.evaluator.session;
     fields.retain(|(name, field)| {
-        let failures = Scan::of(session, field).failures;
+        let failures = ValueScan::of(session, field).failures;
         let error = cx.incomplete.blame(session, &failures, address).pop();
         match error {
             Some(error) if name == "$lifecycle" => {
@@ -220,7 +220,7 @@ fn without_reference_lists(mut fields: Vec<Field>) -> Vec<Field> {
 
 /// Returns the resources that a resource depends on: whatever its attributes (`scan`) and its
 /// hidden fields refer to, and its nested resources.
-fn references(cx: &mut Context, id: ResourceId, mut scan: Scan) -> Dependencies {
+fn references(cx: &mut Context, id: ResourceId, mut scan: ValueScan) -> Dependencies {
     let session = &mut cx.evaluator.session;
     let registry = &cx.registry;
     let resource = registry.resource(id);
@@ -302,7 +302,7 @@ fn misplaced_marks(
     evaluator: &RootEvaluator,
     resource: &Resource,
     block: &Block,
-    scan: &Scan,
+    scan: &ValueScan,
 ) -> Vec<Diagnostic> {
     let is_meta = |path: &Path| matches!(path.steps().first(), Some(PathStep::Attribute(name)) if name.starts_with('$'));
     let is_stored = |path: &Path| {

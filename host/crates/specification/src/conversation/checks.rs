@@ -10,7 +10,7 @@ use crate::nodes::{self, HostKind, Readiness};
 use crate::package::{BUNDLE_MARK, EMBEDDED_MARK};
 
 #[derive(Default)]
-pub(super) struct Checks {
+pub(super) struct PostponedChecks {
     /// Plain structs, each with a field that only a resource should have.
     meta_fields: Vec<(Node, Node)>,
     misspelt: Vec<MisspeltField>,
@@ -28,7 +28,7 @@ struct MisspeltField {
     meant: &'static str,
 }
 
-impl Checks {
+impl PostponedChecks {
     /// Notes the fields of a plain struct that only a resource should have.
     pub(super) fn add_meta_fields_of(&mut self, session: &Session, node: Node) {
         let fields = ["$lifecycle", "$import"]

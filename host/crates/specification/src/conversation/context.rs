@@ -12,9 +12,9 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::Demand;
 
 use super::edges::EdgeCache;
-use super::groups::Groups;
-use super::incomplete::{Incomplete, warning};
-use super::kept::Kept;
+use super::groups::GroupMoves;
+use super::incomplete::{IncompleteCode, warning};
+use super::kept::KeptObjects;
 use super::registry::Registry;
 use crate::advice::credentials::is_about_credential;
 use crate::evaluator::RootEvaluator;
@@ -37,10 +37,10 @@ pub(super) struct Context {
     pub(super) gateway: Gateway,
     pub(super) purpose: Purpose,
     pub(super) registry: Registry,
-    pub(super) groups: Groups,
+    pub(super) groups: GroupMoves,
     pub(super) edges: EdgeCache,
-    pub(super) incomplete: Incomplete,
-    pub(super) kept: Kept,
+    pub(super) incomplete: IncompleteCode,
+    pub(super) kept: KeptObjects,
     pub(super) events: Vec<Event>,
     pub(super) errors: Vec<Diagnostic>,
 }
@@ -63,10 +63,10 @@ impl Context {
             gateway,
             purpose: Purpose::default(),
             registry: Registry::default(),
-            groups: Groups::default(),
+            groups: GroupMoves::default(),
             edges: EdgeCache::default(),
-            incomplete: Incomplete::default(),
-            kept: Kept::default(),
+            incomplete: IncompleteCode::default(),
+            kept: KeptObjects::default(),
             events: Vec::new(),
             errors: Vec::new(),
         }

@@ -68,7 +68,7 @@ impl EnclosingCopies {
 }
 
 /// A resource in a struct that was passed whole.
-struct Passed {
+struct PassedResource {
     node: Node,
     original: Node,
     through: CopiedStruct,
@@ -79,14 +79,14 @@ struct Passed {
 }
 
 #[derive(Default)]
-pub(super) struct Copies {
-    passed: Vec<Passed>,
+pub(super) struct CopyTracker {
+    passed: Vec<PassedResource>,
     /// The resources that a struct has although the one that was passed to it does not.
     added: Vec<(Node, CopiedStruct)>,
     reported: Set<Node>,
 }
 
-impl Copies {
+impl CopyTracker {
     /// Whether a resource or module is declared at this node. If not, the node is registered as an
     /// alias or reported.
     pub(super) fn is_original(
@@ -144,7 +144,7 @@ impl Copies {
 
         cx.registry.add_alias(node, original);
         cx.groups.note_passed(through.node);
-        self.passed.push(Passed {
+        self.passed.push(PassedResource {
             node,
             original,
             through,
@@ -165,7 +165,7 @@ impl Copies {
             .collect();
         for (node, copy) in std::mem::take(&mut self.added) {
             if passed_structs.contains(&copy.node) && self.reported.insert(copy.node) {
-                errors.push(changed(
+                errors.push(changed_copy_error(
                     session,
                     copy,
                     &format!("adds the resource {}", session.path(node)),
@@ -186,7 +186,7 @@ impl Copies {
     }
 }
 
-impl Passed {
+impl PassedResource {
     /// The errors if the passed resource is not simply an alias, because it has several originals
     /// or differs from its original.
     fn errors(&self, cx: &Context) -> Vec<Diagnostic> {
@@ -215,7 +215,7 @@ impl Passed {
         let mut difference = None;
         Tree::configured(session, self.node).visit(&mut Path::root(), &mut |path, part| {
             if difference.is_none()
-                && let Some(verb) = change(session, part, at(&original, path))
+                && let Some(verb) = describe_change(session, part, value_at(&original, path))
             {
                 difference = Some((verb, path.clone(), part.node));
             }
@@ -235,12 +235,12 @@ impl Passed {
             return Vec::new();
         };
         let what = format!("{verb} {}", qualified(session.path(self.node), &path));
-        vec![changed(session, self.through, &what).at_known(evaluator.value_span(node))]
+        vec![changed_copy_error(session, self.through, &what).at_known(evaluator.value_span(node))]
     }
 }
 
 /// The part of a value at a path. Every part of an unknown is unknown.
-fn at<'v>(value: &'v Value, path: &Path) -> &'v Value {
+fn value_at<'v>(value: &'v Value, path: &Path) -> &'v Value {
     path.steps()
         .iter()
         .fold(value, |value, step| match (value, step) {
@@ -255,7 +255,7 @@ fn at<'v>(value: &'v Value, path: &Path) -> &'v Value {
 
 /// Compares a `part` of an alias with the same part of the original. If they differ, returns the
 /// verb for the error message.
-fn change(session: &Session, part: &Tree, original: &Value) -> Option<&'static str> {
+fn describe_change(session: &Session, part: &Tree, original: &Value) -> Option<&'static str> {
     match part.data {
         Data::Invalid(Defect::Missing) => Some("requires"),
         // An alias in a hidden field of a resource has the computed attributes too.
@@ -268,7 +268,7 @@ fn change(session: &Session, part: &Tree, original: &Value) -> Option<&'static s
 }
 
 /// The error for a definition that changes a resource that was passed to it.
-fn changed(session: &Session, copy: CopiedStruct, what: &str) -> Diagnostic {
+fn changed_copy_error(session: &Session, copy: CopiedStruct, what: &str) -> Diagnostic {
     let name = session.path(copy.node);
     let target = session.path(copy.origin.target);
     Diagnostic::error("specification.copy", format!("{name} refers to {target}, but also {what}"))

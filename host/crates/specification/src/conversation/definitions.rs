@@ -16,7 +16,7 @@ use crate::nodes::{self, HostKind};
 use crate::settings::SETTINGS;
 
 #[derive(Default)]
-pub(super) struct Definitions {
+pub(super) struct DefinitionCheck {
     /// The values that the walk has met but not entered.
     skipped: Vec<Node>,
     /// Resources, provider instances, modules and function calls. They are evaluated together with
@@ -24,7 +24,7 @@ pub(super) struct Definitions {
     hosted: Vec<Node>,
 }
 
-impl Definitions {
+impl DefinitionCheck {
     /// Notes the fields of a plain struct that the walk leaves out: its definitions, and the root's
     /// settings.
     pub(super) fn add_fields_of(&mut self, session: &Session, node: Node) {

@@ -14,7 +14,7 @@ use pravo_model::Dependencies;
 use pravo_model::specification::InstanceId;
 
 use super::registry::Registry;
-use super::scan::Scan;
+use super::scan::ValueScan;
 use crate::nodes::HostKind;
 
 /// Sets and differences up to this size are converted node by node.
@@ -24,7 +24,7 @@ const RECENT: usize = 4;
 
 #[derive(Default)]
 pub(super) struct EdgeCache {
-    cache: Map<NodeSet, Owners>,
+    cache: Map<NodeSet, ReadOwners>,
     /// The sets that were converted whole, newest first.
     recent: VecDeque<NodeSet>,
     /// What the outputs of mounts depend on.
@@ -34,7 +34,7 @@ pub(super) struct EdgeCache {
 
 /// What a set of nodes stands for: resources, provider instances and a number of mounts.
 #[derive(Clone, Default)]
-struct Owners {
+struct ReadOwners {
     resources: Dependencies,
     instances: Vec<InstanceId>,
     mounts: usize,
@@ -55,13 +55,13 @@ impl EdgeCache {
         &mut self,
         session: &mut Session,
         registry: &Registry,
-        scan: &Scan,
+        scan: &ValueScan,
     ) -> Dependencies {
         let set = scan
             .owners
             .iter()
             .fold(NodeSet::default(), |all, set| session.union(all, *set));
-        let Owners {
+        let ReadOwners {
             mut resources,
             instances,
             mounts,
@@ -92,9 +92,9 @@ impl EdgeCache {
 
     /// Looks up what a set of nodes stands for. A large set comes from the cache or, if possible,
     /// from its difference to a recently converted set.
-    fn convert(&mut self, session: &Session, registry: &Registry, set: NodeSet) -> Owners {
+    fn convert(&mut self, session: &Session, registry: &Registry, set: NodeSet) -> ReadOwners {
         let whole = |limit| {
-            Some(Owners::default().with(
+            Some(ReadOwners::default().with(
                 session,
                 registry,
                 &session.difference(set, NodeSet::default(), limit)?,
@@ -130,7 +130,7 @@ impl EdgeCache {
     }
 }
 
-impl Owners {
+impl ReadOwners {
     /// Adds what these nodes stand for.
     fn with(mut self, session: &Session, registry: &Registry, nodes: &[Node]) -> Self {
         let mut resources = Vec::new();

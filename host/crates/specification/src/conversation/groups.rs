@@ -8,7 +8,7 @@ use pravo_model::front_end::Event;
 use pravo_model::specification::{Demand, Group, Move};
 
 use crate::evaluator::RootEvaluator;
-use crate::meta::{MetaReader, Previous};
+use crate::meta::{MetaReader, PreviousAddress};
 use crate::nodes;
 use crate::tree::Tree;
 
@@ -29,16 +29,16 @@ pub(super) struct FromField {
 }
 
 #[derive(Default)]
-pub(super) struct Groups {
+pub(super) struct GroupMoves {
     fields: Vec<FromField>,
     ids: Map<Node, GroupId>,
     /// The values of the fields that have been resolved so far, in the same order.
-    moves: Vec<Vec<Previous>>,
+    moves: Vec<Vec<PreviousAddress>>,
     /// The structs that only stand for a group elsewhere.
     passed: Set<Node>,
 }
 
-impl Groups {
+impl GroupMoves {
     /// Registers a `$from`, or updates it if its node has been registered before.
     pub(super) fn add(&mut self, field: FromField) -> GroupId {
         let next = GroupId(self.fields.len() as u32);
@@ -116,7 +116,7 @@ impl Groups {
     /// something. The provider instance moves along with a group that it is in.
     pub(super) fn moves_of(
         &self,
-        own: &[Previous],
+        own: &[PreviousAddress],
         group: Option<GroupId>,
         resource: &Address,
         instance: &Address,
@@ -139,7 +139,7 @@ impl Groups {
         let mut open = vec![(resource.clone(), None)];
         for (owner, entries) in levels {
             for (address, moved_instance) in open.clone() {
-                for Previous { moved, is_relative } in entries {
+                for PreviousAddress { moved, is_relative } in entries {
                     let Some(from) = address.rebase(owner, &moved.from) else {
                         continue;
                     };

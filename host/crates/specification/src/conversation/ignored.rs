@@ -17,7 +17,7 @@ use pravo_model::specification::{Body, IgnoreChanges};
 use pravo_model::{Address, Name, Path, PathStep, Value};
 
 use super::context::Context;
-use super::parked::Parked;
+use super::parked::ParkedItems;
 use super::registry::{BodyState, Resource, ResourceId};
 use crate::convert::{path_from_cue, to_cue};
 use crate::names::qualified;
@@ -31,15 +31,15 @@ pub(super) struct IgnoredAttributes {
     /// Emitted resources with `ignore_changes` that nothing has read yet.
     unread: Map<ResourceId, IgnoreChanges>,
     /// Resources with `ignore_changes` that have been read.
-    ignoring: Map<ResourceId, Ignoring>,
+    ignoring: Map<ResourceId, IgnoringResource>,
     /// Reads of structs that the walk has not reached yet.
     early: Vec<WatchedRead>,
     /// Reads that have not been checked yet, keyed by the resource that is read.
-    unchecked: Map<ResourceId, Vec<Read>>,
+    unchecked: Map<ResourceId, Vec<AttributeRead>>,
     /// The resources in `unchecked` that have been read or emitted since the last check.
     due: BTreeSet<ResourceId>,
     /// The resources in `unchecked` whose checks wait for answers.
-    waiting: Parked<ResourceId>,
+    waiting: ParkedItems<ResourceId>,
     /// The resources in `unchecked`, by address.
     awaited: Map<Address, ResourceId>,
     /// Whether an output will be read.
@@ -47,7 +47,7 @@ pub(super) struct IgnoredAttributes {
 }
 
 /// A resource with `ignore_changes` whose attributes are read.
-struct Ignoring {
+struct IgnoringResource {
     ignored: Ignored,
     /// The attributes as the body sets them.
     configured: Value,
@@ -56,7 +56,7 @@ struct Ignoring {
 }
 
 /// A reference to an attribute of a resource that may have `ignore_changes`.
-struct Read {
+struct AttributeRead {
     path: Path,
     /// `None` for an output.
     reader: Option<Node>,
@@ -77,12 +77,12 @@ impl IgnoredAttributes {
         }
         if !self.has_output {
             self.unread.insert(id, body.meta.ignore_changes.clone());
-        } else if let Some(ignoring) = Ignoring::new(cx, id, &body.meta.ignore_changes) {
+        } else if let Some(ignoring) = IgnoringResource::new(cx, id, &body.meta.ignore_changes) {
             for (name, _) in ignoring.configured.as_map().into_iter().flatten() {
                 self.queue(
                     cx,
                     id,
-                    Read {
+                    AttributeRead {
                         path: Path::attribute(name.clone()),
                         reader: None,
                     },
@@ -131,7 +131,7 @@ impl IgnoredAttributes {
                 continue;
             };
             if let Some(ignore) = self.unread.remove(&id)
-                && let Some(ignoring) = Ignoring::new(cx, id, &ignore)
+                && let Some(ignoring) = IgnoringResource::new(cx, id, &ignore)
             {
                 self.ignoring.insert(id, ignoring);
             }
@@ -177,7 +177,7 @@ impl IgnoredAttributes {
                     self.queue(
                         cx,
                         id,
-                        Read {
+                        AttributeRead {
                             path: path_from_cue(session, &read.path),
                             reader: Some(read.reader),
                         },
@@ -189,7 +189,7 @@ impl IgnoredAttributes {
         }
     }
 
-    fn queue(&mut self, cx: &Context, id: ResourceId, read: Read) {
+    fn queue(&mut self, cx: &Context, id: ResourceId, read: AttributeRead) {
         self.awaited
             .insert(cx.registry.resource(id).address.clone(), id);
         self.unchecked.entry(id).or_default().push(read);
@@ -246,7 +246,7 @@ impl IgnoredAttributes {
     }
 }
 
-impl Ignoring {
+impl IgnoringResource {
     fn new(cx: &Context, id: ResourceId, ignore: &IgnoreChanges) -> Option<Self> {
         let resource = cx.registry.resource(id);
         let fields = tree::configured_fields(&cx.evaluator.session, resource.node)
@@ -270,10 +270,10 @@ impl Ignoring {
         &mut self,
         cx: &mut Context,
         id: ResourceId,
-        reads: Vec<Read>,
+        reads: Vec<AttributeRead>,
         refuses: bool,
         questions: &mut Vec<QuestionId>,
-    ) -> Result<Vec<Read>, Vec<Diagnostic>> {
+    ) -> Result<Vec<AttributeRead>, Vec<Diagnostic>> {
         let mut waiting = Vec::new();
         for read in reads {
             let Some(PathStep::Attribute(name)) = read.path.steps().first() else {
@@ -282,7 +282,7 @@ impl Ignoring {
             if !self.ignored.touches(&read.path) || self.configured.get(&read.path).is_none() {
                 continue;
             }
-            if let Some(answer) = self.ask(cx, id, name)? {
+            if let Some(answer) = self.request_attribute(cx, id, name)? {
                 questions.extend(cx.evaluator.session.waits_for(answer));
                 waiting.push(read);
             } else if let Some(reader) = read.reader
@@ -297,7 +297,7 @@ impl Ignoring {
 
     /// Requests an attribute of the object. Returns the node of the answer if that is still
     /// pending.
-    fn ask(
+    fn request_attribute(
         &mut self,
         cx: &mut Context,
         id: ResourceId,

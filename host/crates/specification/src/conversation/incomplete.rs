@@ -14,13 +14,13 @@ use pravo_diag::{Diagnostic, Severity, Span};
 use crate::nodes;
 
 #[derive(Default)]
-pub(super) struct Incomplete {
+pub(super) struct IncompleteCode {
     seen: BTreeSet<FailureId>,
     /// The errors of the failures that may change something that is planned.
     harmful: BTreeMap<FailureId, Diagnostic>,
 }
 
-impl Incomplete {
+impl IncompleteCode {
     /// Records failures, so that [`Self::finish`] reports them even if nothing is blamed on them.
     pub(super) fn note(&mut self, failures: Vec<FailureId>) {
         self.seen.extend(failures);

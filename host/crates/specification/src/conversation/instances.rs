@@ -9,13 +9,13 @@ use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::{AttributeKind, ProviderSchema};
 use pravo_model::specification::{Demand, Instance, InstanceId};
 
-use super::attributes::Attributes;
+use super::attributes::ConfiguredAttributes;
 use super::context::Context;
-use super::parked::Parked;
+use super::parked::ParkedItems;
 use super::passed_instances::{is_unchanged, sources};
 use super::presence::unknown_presence;
 use super::registry::{MAXIMUM_ALIASES, RegisteredInstance, Registry};
-use super::scan::{Scan, schema_paths};
+use super::scan::{ValueScan, schema_paths};
 use crate::Conventions;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::gateway::{Gateway, Grant};
@@ -30,7 +30,7 @@ use crate::tree::{Data, Field, Tree};
 pub(super) struct InstanceQueue {
     /// How many of the registered instances have been queued.
     seen: u32,
-    waiting: Parked<InstanceId>,
+    waiting: ParkedItems<InstanceId>,
     /// The instances that have been read, or are being read.
     started: Set<InstanceId>,
     emitted: Map<InstanceId, Instance>,
@@ -194,12 +194,12 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
     let instance = registry.instance(id);
     let address = &instance.address;
     let block = &instance.schema.provider;
-    let Attributes { fields, undecided } =
-        Attributes::read(&mut evaluator.session, instance.node, block);
+    let ConfiguredAttributes { fields, undecided } =
+        ConfiguredAttributes::read(&mut evaluator.session, instance.node, block);
     let session = &evaluator.session;
 
     // Find the code that could not be evaluated, and that may change this instance.
-    let mut failures = Scan::of_fields(session, &fields).failures;
+    let mut failures = ValueScan::of_fields(session, &fields).failures;
     failures.extend(
         undecided
             .iter()
@@ -224,7 +224,7 @@ fn read(cx: &mut Context, id: InstanceId, requirements: &Requirements) -> Option
     let (meta, mut fields): (Vec<Field>, Vec<Field>) = fields
         .into_iter()
         .partition(|(name, _)| name.starts_with('$'));
-    let scan = Scan::of_fields(&evaluator.session, &fields);
+    let scan = ValueScan::of_fields(&evaluator.session, &fields);
     errors.extend(scan.errors(evaluator, address));
     MetaReader {
         evaluator,

@@ -12,12 +12,12 @@ use super::lookup;
 use crate::evaluator::RootEvaluator;
 
 #[derive(Default)]
-pub(super) struct Kept {
+pub(super) struct KeptObjects {
     /// The reasons by the prefix of the addresses; `None` is the root.
     reasons: HashMap<Option<Address>, Diagnostic>,
 }
 
-impl Kept {
+impl KeptObjects {
     /// Keeps all objects at or below `prefix` from being deleted. The first reason for a prefix is
     /// the one that is shown.
     pub(super) fn add(&mut self, prefix: Option<Address>, reason: Diagnostic) {

@@ -1,5 +1,5 @@
 //! Finds the missing inputs and invalid variants to warn about. Those that decide something also
-//! reach [`Incomplete`](super::incomplete::Incomplete), which turns them into errors.
+//! reach [`IncompleteCode`](super::incomplete::Incomplete), which turns them into errors.
 
 use pravo_cue::program::Presence;
 use pravo_cue::session::{FailureId, Session, Shape};
@@ -9,13 +9,13 @@ use pravo_diag::Diagnostic;
 use crate::nodes;
 
 #[derive(Default)]
-pub(super) struct Missing {
+pub(super) struct MissingInputs {
     /// The required fields that are absent, outside hidden fields.
     fields: Vec<Node>,
     is_finished: bool,
 }
 
-impl Missing {
+impl MissingInputs {
     /// Notes the required fields of a struct that are not set.
     pub(super) fn add_fields_of(&mut self, session: &Session, node: Node) {
         let absent = session.unordered_arcs(node).filter(|arc| {

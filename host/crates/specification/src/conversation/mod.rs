@@ -5,8 +5,8 @@
 //! 1. [`Walk`] finds resources, provider instances, aliases and groups, and registers them.
 //! 2. [`IgnoredAttributes`] compares the ignored attributes that were read with the objects.
 //! 3. [`InstanceQueue`] emits the provider instances whose configuration is evaluated.
-//! 4. [`Bodies`] emits the resources whose configuration is evaluated, each after its instance.
-//! 5. [`Questions`] emits what the evaluator needs from the engine. An answer wakes what waited for
+//! 4. [`BodyQueue`] emits the resources whose configuration is evaluated, each after its instance.
+//! 5. [`QuestionRouter`] emits what the evaluator needs from the engine. An answer wakes what waited for
 //!    it.
 //! 6. [`Mounts`] evaluates Terraform's modules. It gets their inputs after step 3, and answers the
 //!    questions about their outputs.
@@ -65,14 +65,14 @@ use pravo_model::settings::EngineSettings;
 use pravo_model::specification::{Answer, Demand, Input, Output, QuestionId};
 use pravo_model::{Address, Dependencies, Name, Path, Segment};
 
-use self::bodies::Bodies;
+use self::bodies::BodyQueue;
 use self::context::Context;
 use self::ignored::IgnoredAttributes;
 use self::instances::InstanceQueue;
-use self::mounts::{Mounts, Parts};
+use self::mounts::{ConversationParts, Mounts};
 use self::output::WantedOutputs;
 pub(crate) use self::preview::{PreviewConversation, evaluate_package};
-use self::questions::Questions;
+use self::questions::QuestionRouter;
 pub use self::values::Values;
 use self::walk::Walk;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
@@ -106,8 +106,8 @@ pub(crate) struct CueConversation {
     walk: Walk,
     ignored: IgnoredAttributes,
     instances: InstanceQueue,
-    bodies: Bodies,
-    questions: Questions,
+    bodies: BodyQueue,
+    questions: QuestionRouter,
     mounts: Mounts,
     outputs: WantedOutputs,
     /// The fields that were not there when the settings were read.
@@ -143,8 +143,8 @@ impl CueConversation {
             root,
             ignored: IgnoredAttributes::default(),
             instances: InstanceQueue::default(),
-            bodies: Bodies::default(),
-            questions: Questions::default(),
+            bodies: BodyQueue::default(),
+            questions: QuestionRouter::default(),
             mounts: Mounts::default(),
             outputs: WantedOutputs::default(),
             has_examined_tests: false,
@@ -185,7 +185,7 @@ impl CueConversation {
             let mut progressed = self.instances.emit(cx, &self.root.requirements);
             self.mounts.feed(
                 cx,
-                Parts {
+                ConversationParts {
                     walk: &self.walk,
                     questions: &self.questions,
                     ignored: &self.ignored,

@@ -15,8 +15,8 @@ use pravo_model::{Address, Name, Path, PathStep, Segment, Value};
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
 use super::lookup;
-use super::parked::Parked;
-use super::scan::Scan;
+use super::parked::ParkedItems;
+use super::scan::ValueScan;
 use crate::evaluator::RootEvaluator;
 use crate::names::{qualified, suggestion};
 use crate::nodes::{self, HostKind};
@@ -31,7 +31,7 @@ pub(super) struct WantedOutputs {
     paths: Vec<Vec<Segment>>,
     /// The nodes of the outputs that have been found so far.
     found: Set<Node>,
-    unsettled: Parked<Node>,
+    unsettled: ParkedItems<Node>,
 }
 
 impl WantedOutputs {
@@ -40,7 +40,7 @@ impl WantedOutputs {
     pub(super) fn set(&mut self, paths: &[Option<String>]) -> Result<(), Vec<Diagnostic>> {
         self.paths = paths
             .iter()
-            .map(|path| segments(path.as_deref()))
+            .map(|path| parse_path(path.as_deref()))
             .collect::<Result<_, _>>()?;
         Ok(())
     }
@@ -49,7 +49,8 @@ impl WantedOutputs {
     /// fields.
     pub(super) fn request(&mut self, evaluator: &mut RootEvaluator) {
         let start = |path: &Vec<Segment>| {
-            expression(&mut evaluator.session, path).or_else(|| Some(find(evaluator, path).ok()?.0))
+            expression(&mut evaluator.session, path)
+                .or_else(|| Some(find_output(evaluator, path).ok()?.0))
         };
         let mut nodes: Vec<Node> = self.paths.iter().rev().filter_map(start).collect();
         if self.paths.iter().any(Vec::is_empty) && evaluator.session.asked().is_none() {
@@ -80,7 +81,7 @@ impl WantedOutputs {
         while let Some(node) = stack.pop() {
             let session = &mut evaluator.session;
             let node = nodes::resolve_default(session, node);
-            want(session, node);
+            request_node(session, node);
             let shape = session.shape(node);
             if !session.is_final(node) {
                 unsettled.push(node);
@@ -126,7 +127,7 @@ fn may_show_objects(session: &mut Session, node: Node) -> bool {
 }
 
 /// Asks the evaluator for as much of a node as an output needs.
-fn want(session: &mut Session, node: Node) {
+fn request_node(session: &mut Session, node: Node) {
     let is_hosted =
         nodes::ancestors(session, node).any(|above| HostKind::of(session, above).is_some());
     let is_group = session.is_struct(node) || matches!(session.shape(node), Shape::List { .. });
@@ -168,7 +169,7 @@ pub(super) fn read(
     path: Option<&str>,
 ) -> Result<Output, Vec<Diagnostic>> {
     let evaluator = &mut cx.evaluator;
-    let segments = segments(path)?;
+    let segments = parse_path(path)?;
     let path = path.unwrap_or_default();
     if let Some(node) = expression(&mut evaluator.session, &segments) {
         return read_node(cx, ignored, node, "expression");
@@ -180,7 +181,7 @@ pub(super) fn read(
                 .with_help(help),
         ]
     };
-    let (node, rest) = match find(evaluator, &segments) {
+    let (node, rest) = match find_output(evaluator, &segments) {
         Ok(found) => found,
         Err((parent, segment)) => {
             let causes = incomplete_declarations(&mut evaluator.session, parent, segment);
@@ -191,7 +192,7 @@ pub(super) fn read(
         }
     };
     rest.iter()
-        .try_fold(read_node(cx, ignored, node, path)?, select)
+        .try_fold(read_node(cx, ignored, node, path)?, select_member)
         .map_err(missing)
 }
 
@@ -204,7 +205,7 @@ fn suggest_field(evaluator: &RootEvaluator, parent: Node, missing: &Segment) -> 
     {
         fields.extend(evaluator.fields(project));
     }
-    nearest(missing, fields.iter().map(|(name, _)| name.as_str()))
+    suggest_name(missing, fields.iter().map(|(name, _)| name.as_str()))
 }
 
 /// The errors of the code that might have declared a missing field.
@@ -232,9 +233,9 @@ pub(super) fn origins(
     cx: &mut Context,
     path: Option<&str>,
 ) -> Option<BTreeSet<(Address, Option<Name>)>> {
-    let segments = segments(path).ok()?;
+    let segments = parse_path(path).ok()?;
     let node = expression(&mut cx.evaluator.session, &segments)
-        .or_else(|| Some(find(&mut cx.evaluator, &segments).ok()?.0))?;
+        .or_else(|| Some(find_output(&mut cx.evaluator, &segments).ok()?.0))?;
     let session = &cx.evaluator.session;
     let registry = &cx.registry;
     let address = |node| {
@@ -270,7 +271,7 @@ pub(super) fn origins(
 /// remains for the parts of a computed attribute, which exist only in its answer.
 ///
 /// If there is no such field, the error has the last node that exists and the missing segment.
-fn find<'p>(
+fn find_output<'p>(
     evaluator: &mut RootEvaluator,
     path: &'p [Segment],
 ) -> Result<(Node, &'p [Segment]), (Node, &'p Segment)> {
@@ -315,7 +316,7 @@ fn project(evaluator: &RootEvaluator) -> Option<Node> {
 
 /// Selects one member of an output, with its marks. On failure, returns a suggestion, which is
 /// empty if the member names are sensitive.
-fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Output, String> {
+fn select_member(Output { value, sensitive }: Output, segment: &Segment) -> Result<Output, String> {
     let step = match segment {
         Segment::Field(name) => PathStep::Attribute(name.into()),
         Segment::Index(index) => PathStep::Index(*index),
@@ -334,7 +335,8 @@ fn select(Output { value, sensitive }: Output, segment: &Segment) -> Result<Outp
         value.as_map()
     };
     let visible = entries.into_iter().flatten();
-    let member = member.ok_or_else(|| nearest(segment, visible.map(|(name, _)| name.as_str())))?;
+    let member =
+        member.ok_or_else(|| suggest_name(segment, visible.map(|(name, _)| name.as_str())))?;
     let marks = sensitive.iter().filter_map(|mark| match mark.steps() {
         [] => Some(Path::root()),
         [first, rest @ ..] => (*first == step).then(|| Path(rest.to_vec())),
@@ -368,7 +370,7 @@ fn read_node(
     };
     ignored.overlay(cx, &mut tree);
 
-    let mut scan = Scan::of(&evaluator.session, &tree);
+    let mut scan = ValueScan::of(&evaluator.session, &tree);
     // Only a value that is asked for by name has to be concrete.
     scan.defects
         .retain(|(.., defect)| node != evaluator.session.root() || matches!(defect, Defect::Error));
@@ -410,7 +412,7 @@ fn read_node(
 
 /// The errors for all outputs that are neither concrete nor unknown.
 pub(super) fn not_concrete(evaluator: &RootEvaluator) -> Vec<Diagnostic> {
-    Scan::of(
+    ValueScan::of(
         &evaluator.session,
         &export(evaluator, evaluator.session.root(), |_| false),
     )
@@ -418,7 +420,7 @@ pub(super) fn not_concrete(evaluator: &RootEvaluator) -> Vec<Diagnostic> {
 }
 
 /// Parses the path of an output. `None` is the empty path.
-fn segments(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
+fn parse_path(path: Option<&str>) -> Result<Vec<Segment>, Vec<Diagnostic>> {
     match path.map(str::parse::<Address>) {
         None => Ok(Vec::new()),
         Some(Ok(address)) => Ok(address.segments()),
@@ -548,7 +550,7 @@ fn decimal_places(session: &Session, node: Node) -> Option<u16> {
         .filter(|places| *places > 0)
 }
 
-fn nearest<'a>(missing: &Segment, fields: impl Iterator<Item = &'a str>) -> String {
+fn suggest_name<'a>(missing: &Segment, fields: impl Iterator<Item = &'a str>) -> String {
     if let Segment::Field(name) = missing {
         suggestion(name, fields)
     } else {

@@ -30,7 +30,7 @@ pub(super) fn awaited(questions: &[QuestionId]) -> Option<QuestionId> {
 }
 
 /// Items that wait for the answers to questions.
-pub(super) struct Parked<T> {
+pub(super) struct ParkedItems<T> {
     items: Set<T>,
     /// May still list an item that another question has woken.
     by_question: Map<QuestionId, Vec<T>>,
@@ -40,7 +40,7 @@ pub(super) struct Parked<T> {
     seen: usize,
 }
 
-impl<T> Default for Parked<T> {
+impl<T> Default for ParkedItems<T> {
     fn default() -> Self {
         Self {
             items: Set::default(),
@@ -51,7 +51,7 @@ impl<T> Default for Parked<T> {
     }
 }
 
-impl<T: Copy + Eq + Hash> Parked<T> {
+impl<T: Copy + Eq + Hash> ParkedItems<T> {
     /// Sets an item aside that waits for these open questions.
     pub(super) fn park(&mut self, item: T, questions: &[QuestionId]) {
         self.items.insert(item);

@@ -17,11 +17,11 @@ use crate::settings::PUBLISH;
 
 #[derive(Default)]
 pub(super) struct PresenceCheck {
-    undecided: Vec<Undecided>,
+    undecided: Vec<UndecidedResources>,
 }
 
 /// Resources that may or may not exist. A targeted plan fails only if they are in its scope.
-struct Undecided {
+struct UndecidedResources {
     /// The known prefix of their addresses; `None` is the root.
     prefix: Option<Address>,
     error: Diagnostic,
@@ -113,7 +113,7 @@ impl PresenceCheck {
             Demand::All if is_refused => cx.errors.extend(errors),
             Demand::Part { .. } if is_refused => {
                 self.undecided
-                    .extend(errors.into_iter().map(|error| Undecided {
+                    .extend(errors.into_iter().map(|error| UndecidedResources {
                         prefix: prefix.clone(),
                         error,
                     }))
@@ -124,7 +124,7 @@ impl PresenceCheck {
 
     /// The error for a group that may have more resources than a partial plan can see.
     pub(super) fn undecided_in(&self, group: &Address) -> Option<&Diagnostic> {
-        let is_inside = |undecided: &&Undecided| {
+        let is_inside = |undecided: &&UndecidedResources| {
             undecided
                 .prefix
                 .as_ref()

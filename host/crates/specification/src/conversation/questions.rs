@@ -29,7 +29,7 @@ use crate::schema::typing;
 use crate::tree::Tree;
 
 #[derive(Default)]
-pub(super) struct Questions {
+pub(super) struct QuestionRouter {
     /// How many of the evaluator's questions have been routed.
     seen: u32,
     /// Questions about structs that the walk has not reached yet.
@@ -50,7 +50,7 @@ enum Route {
     Postponed,
 }
 
-impl Questions {
+impl QuestionRouter {
     /// Emits the new questions. Returns those that could be answered without the engine.
     pub(super) fn emit(
         &mut self,
@@ -73,7 +73,7 @@ impl Questions {
                 Some(Question::Call {
                     template,
                     arguments,
-                }) => call(cx, template, arguments).map(|kind| Route::Engine(None, kind)),
+                }) => call_question(cx, template, arguments).map(|kind| Route::Engine(None, kind)),
                 None => continue,
             };
 
@@ -144,7 +144,7 @@ impl Questions {
             }
         };
 
-        let answer = match translate(cx, id, owner, value) {
+        let answer = match translate_answer(cx, id, owner, value) {
             Ok(Value::Unknown) => Answer::Unknown,
             Ok(value) => Answer::Known(to_cue(value)),
             Err(error) => {
@@ -281,7 +281,11 @@ fn has_no_object(
 
 /// Builds the question for a call of a provider function, with typed arguments in the order of the
 /// parameters. Also emits an event for each secret in the arguments.
-fn call(cx: &mut Context, node: Node, arguments: CueValue) -> Result<QuestionKind, Diagnostic> {
+fn call_question(
+    cx: &mut Context,
+    node: Node,
+    arguments: CueValue,
+) -> Result<QuestionKind, Diagnostic> {
     if let Some(error) = cx.evaluator.number_out_of_range(node) {
         return Err(error);
     }
@@ -366,7 +370,7 @@ fn describe_wrong_argument(path: &str, parameter: &str, mismatch: &typing::Misma
 
 /// Converts a provider's value to the form that CUE reads. For a path into a set, the engine
 /// returns the whole set and the element is selected here.
-fn translate(
+fn translate_answer(
     cx: &Context,
     id: QuestionId,
     owner: Option<ResourceId>,

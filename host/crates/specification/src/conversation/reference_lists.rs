@@ -48,12 +48,12 @@ enum Unresolved {
 
 /// What references resolve to. The resources in a mount are known only later.
 #[derive(Clone, Default)]
-struct Targets {
+struct DependencyTargets {
     resources: Dependencies,
     mounts: Vec<MountId>,
 }
 
-impl Targets {
+impl DependencyTargets {
     fn union(all: Vec<Self>) -> Self {
         let mounts = all
             .iter()
@@ -74,7 +74,7 @@ impl Targets {
 #[derive(Default)]
 pub(super) struct DependsOn {
     /// The members of each group that has been referenced so far.
-    groups: Map<Node, Targets>,
+    groups: Map<Node, DependencyTargets>,
 }
 
 impl DependsOn {
@@ -189,7 +189,7 @@ impl DependsOn {
 
         // Every mount must be asked for its resources before the first one that is not ready blocks
         // this list.
-        let Targets { resources, mounts } = Targets::union(found);
+        let DependencyTargets { resources, mounts } = DependencyTargets::union(found);
         let own = cx.registry.mount_at(owner);
         let in_mounts: Vec<_> = mounts
             .into_iter()
@@ -212,7 +212,7 @@ impl DependsOn {
         walk: &Walk,
         node: Node,
         depth: u32,
-    ) -> Result<Targets, Unresolved> {
+    ) -> Result<DependencyTargets, Unresolved> {
         let session = &cx.evaluator.session;
         let registry = &cx.registry;
         let node = registry
@@ -220,13 +220,13 @@ impl DependsOn {
             .ok_or(Unresolved::NoResource)?;
         for ancestor in nodes::ancestors(session, node) {
             if let Some(id) = registry.resource_at(ancestor) {
-                return Ok(Targets {
+                return Ok(DependencyTargets {
                     resources: registry.addresses(&[id]),
                     mounts: Vec::new(),
                 });
             }
             if let Some(id) = registry.mount_at(ancestor) {
-                return Ok(Targets {
+                return Ok(DependencyTargets {
                     resources: Dependencies::default(),
                     mounts: vec![id],
                 });
@@ -251,7 +251,7 @@ impl DependsOn {
         }
 
         let Members { resources, mounts } = registry.members(&cx.evaluator, node);
-        let found = Targets {
+        let found = DependencyTargets {
             resources: registry.addresses(&resources),
             mounts,
         };
@@ -271,12 +271,12 @@ impl DependsOn {
         walk: &Walk,
         node: Node,
         depth: u32,
-    ) -> Result<Targets, Unresolved> {
+    ) -> Result<DependencyTargets, Unresolved> {
         if depth >= MAXIMUM_ALIASES {
             return Err(Unresolved::NoResource);
         }
         let origins = nodes::walked_origins(&cx.evaluator.session, node);
-        let found = Targets::union(
+        let found = DependencyTargets::union(
             origins
                 .map(|origin| self.resolve(cx, walk, origin.target, depth + 1))
                 .collect::<Result<_, _>>()?,

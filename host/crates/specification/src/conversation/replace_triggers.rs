@@ -23,7 +23,7 @@ const FORMS: &str = "refer to a resource, a group of resources, or one attribute
                      replace_triggered_by: [db, config.version]";
 
 /// What an element of the list refers to.
-enum Target {
+enum TriggerTarget {
     /// A resource of any kind, and an attribute of it or the root.
     Resource(ResourceId, Path),
     Group(Vec<ResourceId>),
@@ -64,15 +64,20 @@ pub(super) fn read(
     let mut sources = Vec::new();
     let mut errors = Vec::new();
     for (span, node) in elements {
-        let found = match node.map_or(Target::Nothing, |node| target(cx, walk, node, 0)) {
-            Target::Resource(source, path) => {
-                attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)])
+        let found = match node.map_or(TriggerTarget::Nothing, |node| {
+            resolve_target(cx, walk, node, 0)
+        }) {
+            TriggerTarget::Resource(source, path) => {
+                trigger_attribute(cx, id, source, &path).map(|attribute| vec![(source, attribute)])
             }
-            Target::Group(members) => group(cx, id, members),
-            Target::Growing(question) => return Err(NotReady::Waiting(question)),
-            Target::Undecided => return Err(NotReady::Blocked),
-            Target::Mount => Err(Refusal::new("cannot refer to a Terraform module", FORMS)),
-            Target::Nothing => Err(Refusal::new(
+            TriggerTarget::Group(members) => group_sources(cx, id, members),
+            TriggerTarget::Growing(question) => return Err(NotReady::Waiting(question)),
+            TriggerTarget::Undecided => return Err(NotReady::Blocked),
+            TriggerTarget::Mount => Err(InvalidTrigger::new(
+                "cannot refer to a Terraform module",
+                FORMS,
+            )),
+            TriggerTarget::Nothing => Err(InvalidTrigger::new(
                 "has an element that does not refer to a resource",
                 FORMS,
             )),
@@ -113,7 +118,7 @@ fn check_evaluated(cx: &Context, list: Node) -> Result<(), NotReady> {
 
 /// Finds out what an element of `replace_triggered_by` refers to. `depth` counts the plain fields
 /// that have been followed.
-fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
+fn resolve_target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> TriggerTarget {
     let session = &cx.evaluator.session;
     let registry = &cx.registry;
     if let Some((hosted, path)) = place_in_body(session, node) {
@@ -121,14 +126,14 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
             .resolve(session, hosted)
             .or_else(|| registry.resource_at(session.owner(hosted)?));
         match source {
-            Some(source) => return Target::Resource(source, without_view(path)),
+            Some(source) => return TriggerTarget::Resource(source, without_view(path)),
             None if !walk.is_done()
                 && !session.is_template(hosted)
                 && !session.is_binding(hosted) =>
             {
-                return Target::Undecided;
+                return TriggerTarget::Undecided;
             }
-            None => return Target::Nothing,
+            None => return TriggerTarget::Nothing,
         }
     }
 
@@ -136,13 +141,13 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
         .follow_aliases(session, node)
         .filter(|node| !session.is_template(*node))
     else {
-        return Target::Nothing;
+        return TriggerTarget::Nothing;
     };
     if let Some(source) = registry.resource_at(node) {
-        return Target::Resource(source, Path::root());
+        return TriggerTarget::Resource(source, Path::root());
     }
     if let Some(questions) = walk.awaited_below(session, node) {
-        return awaited(&questions).map_or(Target::Undecided, Target::Growing);
+        return awaited(&questions).map_or(TriggerTarget::Undecided, TriggerTarget::Growing);
     }
 
     let members = if session.is_binding(node) {
@@ -153,16 +158,18 @@ fn target(cx: &Context, walk: &Walk, node: Node, depth: u32) -> Target {
     if !members.mounts.is_empty()
         || nodes::ancestors(session, node).any(|above| registry.mount_at(above).is_some())
     {
-        return Target::Mount;
+        return TriggerTarget::Mount;
     }
     if !members.resources.is_empty() {
-        return Target::Group(members.resources);
+        return TriggerTarget::Group(members.resources);
     }
 
     // Follow a plain field such as `version: config.version` to its target.
     match nodes::walked_origins(session, node).next() {
-        Some(origin) if depth < MAXIMUM_ALIASES => target(cx, walk, origin.target, depth + 1),
-        _ => Target::Nothing,
+        Some(origin) if depth < MAXIMUM_ALIASES => {
+            resolve_target(cx, walk, origin.target, depth + 1)
+        }
+        _ => TriggerTarget::Nothing,
     }
 }
 
@@ -190,18 +197,18 @@ fn place_in_body(session: &Session, node: Node) -> Option<(Node, Path)> {
 
 /// Checks that changes to the attribute at `path` of the resource `source` can replace the resource
 /// `id`. Returns the path of the attribute in the provider's value.
-fn attribute(
+fn trigger_attribute(
     cx: &Context,
     id: ResourceId,
     source: ResourceId,
     path: &Path,
-) -> Result<Path, Refusal> {
+) -> Result<Path, InvalidTrigger> {
     let resource = cx.registry.resource(source);
     let name = qualified(&resource.address, path);
     if source == id {
         let help = "to replace it whenever a value changes, put the value in the keepers of a \
                     random_id and refer to that resource";
-        return Err(Refusal::new(
+        return Err(InvalidTrigger::new(
             format!("refers to {name}, but a resource cannot trigger its own replacement"),
             help,
         ));
@@ -210,7 +217,7 @@ fn attribute(
     if let Some(kind) = unmanaged(resource) {
         let help = "only managed resources can trigger a replacement: put a non-ephemeral value \
                     in the keepers of a random_id and refer to that resource";
-        return Err(Refusal::new(
+        return Err(InvalidTrigger::new(
             format!("refers to {name}, but {} is {kind}", resource.address),
             help,
         ));
@@ -221,7 +228,7 @@ fn attribute(
         .schema(resource)
         .filter(|schema| is_declared(&schema.block, path))
     else {
-        return Err(Refusal::new(
+        return Err(InvalidTrigger::new(
             format!(
                 "refers to {name}, but the type {} has no attribute {path}",
                 resource.type_name
@@ -233,7 +240,7 @@ fn attribute(
     let resolved = SchemaPath::resolve(&schema.block, path);
     if resolved.write_only {
         let help = "refer to the resource, or to the attribute that holds the version of the value";
-        return Err(Refusal::new(
+        return Err(InvalidTrigger::new(
             format!("refers to {name}, which is write-only, so a plan cannot detect changes to it"),
             help,
         ));
@@ -242,17 +249,17 @@ fn attribute(
 }
 
 /// The managed resources of a group, other than `id`.
-fn group(
+fn group_sources(
     cx: &Context,
     id: ResourceId,
     members: Vec<ResourceId>,
-) -> Result<Vec<(ResourceId, Path)>, Refusal> {
+) -> Result<Vec<(ResourceId, Path)>, InvalidTrigger> {
     let managed = members
         .into_iter()
         .filter(|member| *member != id && unmanaged(cx.registry.resource(*member)).is_none());
     let sources: Vec<_> = managed.map(|member| (member, Path::root())).collect();
     if sources.is_empty() {
-        Err(Refusal::new(
+        Err(InvalidTrigger::new(
             "refers to a group that has no other managed resource",
             FORMS,
         ))
@@ -272,12 +279,12 @@ fn unmanaged(resource: &Resource) -> Option<&'static str> {
 }
 
 /// What is wrong with an element.
-struct Refusal {
+struct InvalidTrigger {
     what: String,
     help: &'static str,
 }
 
-impl Refusal {
+impl InvalidTrigger {
     fn new(what: impl Into<String>, help: &'static str) -> Self {
         Self {
             what: what.into(),

@@ -18,7 +18,7 @@ use crate::tree::{Data, Defect, Field, Tree};
 
 /// What a pass over a value has found.
 #[derive(Default)]
-pub(super) struct Scan {
+pub(super) struct ValueScan {
     /// The hosted structs that were read.
     pub(super) owners: Vec<NodeSet>,
     /// The questions whose answers were read.
@@ -32,7 +32,7 @@ pub(super) struct Scan {
     pub(super) defects: Vec<(Path, Node, Defect)>,
 }
 
-impl Scan {
+impl ValueScan {
     pub(super) fn of(session: &Session, tree: &Tree) -> Self {
         let mut scan = Self::default();
         tree.visit(&mut Path::root(), &mut |path, tree| {

@@ -25,13 +25,13 @@ pub(super) struct Template {
 
 /// A cache, since most resources share their template with many others.
 #[derive(Default)]
-pub(super) struct Templates {
+pub(super) struct TemplateCache {
     /// Keyed by the target of a resource's only reference.
     by_origin: Map<Node, Template>,
     names: Set<Arc<str>>,
 }
 
-impl Templates {
+impl TemplateCache {
     /// The template of a resource, which must have exactly one.
     pub(super) fn of(
         &mut self,

@@ -8,7 +8,7 @@ use pravo_cue::{Map, Node};
 use super::parked::scattered;
 use crate::nodes;
 
-pub(super) struct Unfinished<T> {
+pub(super) struct UnfinishedNodes<T> {
     /// The visit of each node, with the node itself and its ancestors.
     visits: Map<Node, (T, Vec<Node>)>,
     /// A triple for each unfinished node and each of its ancestors: the ancestor, the rank from
@@ -16,7 +16,7 @@ pub(super) struct Unfinished<T> {
     below: BTreeSet<(Node, u32, Node)>,
 }
 
-impl<T> Default for Unfinished<T> {
+impl<T> Default for UnfinishedNodes<T> {
     fn default() -> Self {
         Self {
             visits: Map::default(),
@@ -25,7 +25,7 @@ impl<T> Default for Unfinished<T> {
     }
 }
 
-impl<T> Unfinished<T> {
+impl<T> UnfinishedNodes<T> {
     pub(super) fn insert(&mut self, session: &mut Session, node: Node, visit: T) {
         session.follow(node);
         let ancestors: Vec<_> = nodes::ancestors(session, node).collect();

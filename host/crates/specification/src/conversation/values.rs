@@ -28,24 +28,24 @@ const SHORTEST_FRAGMENT: usize = 6;
 #[doc(hidden)]
 #[derive(Default)]
 pub struct Values {
-    root: Option<Entry>,
+    root: Option<ValueEntry>,
     /// The strings in hidden values. Marks do not reach the fields that such a value was taken
     /// from, so those are recognised by value.
     secrets: BTreeSet<String>,
 }
 
-struct Entry {
+struct ValueEntry {
     kinds: Kinds,
-    content: Content,
+    content: ValueContent,
 }
 
-enum Content {
+enum ValueContent {
     Hidden,
     Unknown,
     /// It is not concrete, or nothing needed it.
     Open,
     Scalar(Value),
-    Members(Vec<(Segment, Entry)>),
+    Members(Vec<(Segment, ValueEntry)>),
 }
 
 /// What a node inherits from those above it.
@@ -59,7 +59,7 @@ struct Surroundings<'s> {
     is_setting: bool,
 }
 
-struct Copier<'e> {
+struct ValueCopier<'e> {
     evaluator: &'e RootEvaluator,
     registry: &'e Registry,
     secrets: BTreeSet<String>,
@@ -70,7 +70,7 @@ impl Values {
     /// Copies the values of a finished evaluation. The result is empty if there are too many
     /// values, because the rest might have revealed that one of the copied values is a secret.
     pub(super) fn of(evaluator: &RootEvaluator, registry: &Registry, sources: &SourceMap) -> Self {
-        let mut copier = Copier {
+        let mut copier = ValueCopier {
             evaluator,
             registry,
             secrets: sources.secrets().map(str::to_owned).collect(),
@@ -85,14 +85,14 @@ impl Values {
 
     /// The regular fields of the struct at a path, with their kinds.
     pub fn fields(&self, path: &[Segment]) -> Vec<(String, String)> {
-        let Some(Entry {
-            content: Content::Members(members),
+        let Some(ValueEntry {
+            content: ValueContent::Members(members),
             ..
         }) = self.find(path)
         else {
             return Vec::new();
         };
-        let field = |(segment, entry): &(Segment, Entry)| match segment {
+        let field = |(segment, entry): &(Segment, ValueEntry)| match segment {
             Segment::Field(name) => Some((name.clone(), entry.kinds.to_string())),
             _ => None,
         };
@@ -103,33 +103,33 @@ impl Values {
     pub fn text(&self, path: &[Segment]) -> Option<String> {
         let entry = self
             .find(path)
-            .filter(|entry| !matches!(entry.content, Content::Open))?;
+            .filter(|entry| !matches!(entry.content, ValueContent::Open))?;
         let mut lines = Vec::new();
         self.write(entry, "", "", &mut lines);
         Some(lines.join("\n"))
     }
 
     /// The value at a path. Whatever is below a hidden or unknown value is the same as that value.
-    fn find(&self, path: &[Segment]) -> Option<&Entry> {
+    fn find(&self, path: &[Segment]) -> Option<&ValueEntry> {
         path.iter()
             .try_fold(self.root.as_ref()?, |entry, segment| match &entry.content {
-                Content::Members(members) => members
+                ValueContent::Members(members) => members
                     .iter()
                     .find(|(other, _)| other == segment)
                     .map(|(_, member)| member),
-                Content::Hidden | Content::Unknown => Some(entry),
-                Content::Open | Content::Scalar(_) => None,
+                ValueContent::Hidden | ValueContent::Unknown => Some(entry),
+                ValueContent::Open | ValueContent::Scalar(_) => None,
             })
     }
 
     /// Appends the lines that display `entry`. `label` is put in front of the first line.
-    fn write(&self, entry: &Entry, indent: &str, label: &str, lines: &mut Vec<String>) {
+    fn write(&self, entry: &ValueEntry, indent: &str, label: &str, lines: &mut Vec<String>) {
         let text = match &entry.content {
-            Content::Hidden => SENSITIVE.to_owned(),
-            Content::Unknown => "(known after apply)".to_owned(),
-            Content::Open => entry.kinds.to_string(),
-            Content::Scalar(value) => self.scalar(value),
-            Content::Members(members) => {
+            ValueContent::Hidden => SENSITIVE.to_owned(),
+            ValueContent::Unknown => "(known after apply)".to_owned(),
+            ValueContent::Open => entry.kinds.to_string(),
+            ValueContent::Scalar(value) => self.scalar(value),
+            ValueContent::Members(members) => {
                 let (open, close) = if entry.kinds == Kinds::LIST {
                     ('[', ']')
                 } else {
@@ -148,12 +148,17 @@ impl Values {
 
     /// Appends the lines for the members of a struct or list. Unknown fields come last, because a
     /// resource can have dozens of them.
-    fn write_members(&self, members: &[(Segment, Entry)], indent: &str, lines: &mut Vec<String>) {
+    fn write_members(
+        &self,
+        members: &[(Segment, ValueEntry)],
+        indent: &str,
+        lines: &mut Vec<String>,
+    ) {
         let mut members: Vec<_> = members.iter().collect();
         members.sort_by_key(|(segment, entry)| {
             matches!(
                 (segment, &entry.content),
-                (Segment::Field(_), Content::Unknown)
+                (Segment::Field(_), ValueContent::Unknown)
             )
         });
         for (segment, member) in members {
@@ -203,10 +208,10 @@ fn searchable(value: &Value) -> Option<String> {
     }
 }
 
-impl<'e> Copier<'e> {
+impl<'e> ValueCopier<'e> {
     /// Copies the value of the field `name` at the node `written`, and notes the secrets in it.
     /// Returns `None` if a limit is exceeded.
-    fn copy(&mut self, written: Node, name: &str, above: Surroundings<'e>) -> Option<Entry> {
+    fn copy(&mut self, written: Node, name: &str, above: Surroundings<'e>) -> Option<ValueEntry> {
         self.count += 1;
         if self.count > MOST_VALUES || above.depth > MAXIMUM_DEPTH {
             return None;
@@ -219,16 +224,18 @@ impl<'e> Copier<'e> {
         let mut here = self.surroundings(written, node, above);
         let content = match session.shape(node) {
             _ if here.schema.is_some() && node == written && session.is_only_declared(node) => {
-                Content::Unknown
+                ValueContent::Unknown
             }
             Shape::Struct { .. } | Shape::List { .. } => {
-                Content::Members(self.members(node, here)?)
+                ValueContent::Members(self.members(node, here)?)
             }
-            Shape::Pending(_) => Content::Unknown,
-            _ => session.scalar(node).map_or(Content::Open, Content::Scalar),
+            Shape::Pending(_) => ValueContent::Unknown,
+            _ => session
+                .scalar(node)
+                .map_or(ValueContent::Open, ValueContent::Scalar),
         };
 
-        if let Content::Scalar(value) = &content
+        if let ValueContent::Scalar(value) = &content
             && let Some(text) = searchable(value)
         {
             here.is_secret |= here.is_setting && may_be_secret(name, &text);
@@ -236,10 +243,10 @@ impl<'e> Copier<'e> {
                 self.secrets.insert(text);
             }
         }
-        Some(Entry {
+        Some(ValueEntry {
             kinds: session.kinds(node),
             content: if here.is_secret {
-                Content::Hidden
+                ValueContent::Hidden
             } else {
                 content
             },
@@ -266,7 +273,11 @@ impl<'e> Copier<'e> {
     }
 
     /// Copies the fields or elements of a node. Returns `None` if a limit is exceeded.
-    fn members(&mut self, node: Node, here: Surroundings<'e>) -> Option<Vec<(Segment, Entry)>> {
+    fn members(
+        &mut self,
+        node: Node,
+        here: Surroundings<'e>,
+    ) -> Option<Vec<(Segment, ValueEntry)>> {
         let evaluator = self.evaluator;
         let mut members = Vec::new();
         let session = &evaluator.session;

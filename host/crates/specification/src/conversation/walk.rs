@@ -12,16 +12,16 @@ use pravo_model::front_end::Event;
 use pravo_model::specification::Demand;
 use pravo_model::{Address, Dependencies, Segment};
 
-use super::checks::{Checks, bundle_without_files, depends_on_of_call};
+use super::checks::{PostponedChecks, bundle_without_files, depends_on_of_call};
 use super::context::Context;
-use super::copies::{Copies, EnclosingCopies};
-use super::definitions::Definitions;
+use super::copies::{CopyTracker, EnclosingCopies};
+use super::definitions::DefinitionCheck;
 use super::groups::{FromField, GroupId};
-use super::missing::Missing;
+use super::missing::MissingInputs;
 use super::presence::PresenceCheck;
 use super::registry::{BodyState, Resource, ResourceId};
-use super::template::Templates;
-use super::unfinished::Unfinished;
+use super::template::TemplateCache;
+use super::unfinished::UnfinishedNodes;
 use super::{instances, mounts};
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::nodes::{self, HostKind, Relation};
@@ -84,14 +84,14 @@ impl Enclosing {
 }
 
 /// A node, and what its earlier visits have done.
-struct Visit {
+struct NodeVisit {
     node: Node,
     enclosing: Enclosing,
     /// While it is not final: the labels of the children that were queued, and what they inherit.
     entered: Option<(Set<Label>, Enclosing)>,
 }
 
-impl Visit {
+impl NodeVisit {
     fn new(node: Node, enclosing: Enclosing) -> Self {
         Self {
             node,
@@ -105,15 +105,15 @@ impl Visit {
 #[derive(Default)]
 pub(super) struct Walk {
     frontier: Vec<(Node, Enclosing)>,
-    unfinished: Unfinished<Visit>,
+    unfinished: UnfinishedNodes<NodeVisit>,
     /// The nodes that are only assumed to be final. Skipped code may still leave gaps in them.
     assumed: Vec<Node>,
-    templates: Templates,
+    templates: TemplateCache,
     presence: PresenceCheck,
-    checks: Checks,
-    missing: Missing,
-    copies: Copies,
-    definitions: Definitions,
+    checks: PostponedChecks,
+    missing: MissingInputs,
+    copies: CopyTracker,
+    definitions: DefinitionCheck,
 }
 
 impl Walk {
@@ -147,7 +147,7 @@ impl Walk {
                 cx.evaluator
                     .evaluate(chunk.iter().map(|(node, _)| *node), Want::Value)?;
                 for (node, enclosing) in chunk {
-                    self.visit(cx, Visit::new(node, enclosing));
+                    self.visit(cx, NodeVisit::new(node, enclosing));
                 }
             }
         }
@@ -199,7 +199,7 @@ impl Walk {
     }
 
     /// What the walk has left out so far.
-    pub(super) fn take_definitions(&mut self) -> Definitions {
+    pub(super) fn take_definitions(&mut self) -> DefinitionCheck {
         std::mem::take(&mut self.definitions)
     }
 
@@ -227,7 +227,7 @@ impl Walk {
 
     /// Visits an unfinished node again. If the node has been replaced or has become a disjunction,
     /// its earlier visits are undone first.
-    fn revisit(&mut self, cx: &mut Context, mut visit: Visit) {
+    fn revisit(&mut self, cx: &mut Context, mut visit: NodeVisit) {
         let session = &cx.evaluator.session;
         let node = visit.node;
         if session.current(node) != node || matches!(session.shape(node), Shape::Disjunction(_)) {
@@ -238,7 +238,7 @@ impl Walk {
 
     /// Undoes the earlier visits of a node. Nothing in it has been emitted, because the code that
     /// has now changed its nature kept all of it from being final.
-    fn withdraw(&mut self, cx: &mut Context, visit: &mut Visit) {
+    fn withdraw(&mut self, cx: &mut Context, visit: &mut NodeVisit) {
         visit.entered = None;
         let withdrawn: Vec<_> = self
             .unfinished
@@ -253,7 +253,7 @@ impl Walk {
 
     /// Visits an evaluated node. A node that is not final is entered as far as possible, and is
     /// then set aside for another visit.
-    fn visit(&mut self, cx: &mut Context, mut visit: Visit) {
+    fn visit(&mut self, cx: &mut Context, mut visit: NodeVisit) {
         let session = &cx.evaluator.session;
         let node = nodes::resolve_default(session, session.current(visit.node));
         visit.node = node;
@@ -305,7 +305,7 @@ impl Walk {
 
     /// Visits a struct or list according to what it is: an alias, a provider instance, a resource,
     /// a module, a function call or plain data.
-    fn visit_composite(&mut self, cx: &mut Context, visit: &mut Visit) {
+    fn visit_composite(&mut self, cx: &mut Context, visit: &mut NodeVisit) {
         let session = &mut cx.evaluator.session;
         let node = visit.node;
         // A short name for the types of an instance: `_R: $aws.#Resource`.
@@ -360,7 +360,7 @@ impl Walk {
 
     /// Queues the members of a struct or list that is not hosted. Once it is final, it is also
     /// noted for the checks at the end of the walk.
-    fn visit_plain(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
+    fn visit_plain(&mut self, cx: &mut Context, visit: &mut NodeVisit, enclosing: &Enclosing) {
         let inner = enclosing.enter(cx, visit.node, None);
         let node = visit.node;
         let session = &cx.evaluator.session;
@@ -408,7 +408,7 @@ impl Walk {
     fn queue(
         &mut self,
         cx: &mut Context,
-        visit: &mut Visit,
+        visit: &mut NodeVisit,
         children: Vec<Node>,
         inner: Enclosing,
     ) {
@@ -433,7 +433,7 @@ impl Walk {
                 if let Some(earlier) = self.unfinished.remove(child) {
                     self.revisit(
                         cx,
-                        Visit {
+                        NodeVisit {
                             enclosing: inner.clone(),
                             ..earlier
                         },
@@ -445,7 +445,7 @@ impl Walk {
     }
 
     /// Registers a resource and queues its hidden fields, which may hold nested ones.
-    fn visit_resource(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
+    fn visit_resource(&mut self, cx: &mut Context, visit: &mut NodeVisit, enclosing: &Enclosing) {
         let node = visit.node;
         let Some(id) = self.register(cx, node, enclosing) else {
             return;
@@ -458,7 +458,7 @@ impl Walk {
     }
 
     /// Registers a Terraform module, which is a group for its `$from` and its hidden fields.
-    fn visit_mount(&mut self, cx: &mut Context, visit: &mut Visit, enclosing: &Enclosing) {
+    fn visit_mount(&mut self, cx: &mut Context, visit: &mut NodeVisit, enclosing: &Enclosing) {
         let inner = enclosing.enter(cx, visit.node, None);
         let node = visit.node;
         if let Some(address) = inner.address.clone()

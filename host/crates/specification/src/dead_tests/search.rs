@@ -11,9 +11,9 @@ use pravo_cue::program::{
 use pravo_cue::{Kinds, Label, Set};
 use pravo_diag::FileId;
 
-use super::places::{Key, Origin, Places, is_reference, selection};
+use super::places::{MemberKey, PlaceOrigin, PlaceTable, is_reference, selection};
 use super::shapes::Verdict::{Declares, Lacks, May, Refuses, Silent, Top};
-use super::shapes::{Place, Scope, Shape};
+use super::shapes::{PlaceId, ScopeId, ValueShape};
 
 /// How often a recursive definition is unfolded, unless there is data for more.
 const UNFOLDINGS: usize = 2;
@@ -43,10 +43,10 @@ pub(super) fn dead_tests<'p>(
         .filter(|(expr, span)| tested(code, **expr).is_some() && own.contains(&span.file))
         .map(|(_, span)| span.file)
         .collect();
-    let mut search = Search {
+    let mut search = TestSearch {
         code,
         own,
-        places: Places::new(program, written),
+        places: PlaceTable::new(program, written),
         follows_references: false,
         open: Vec::new(),
         seen: Set::default(),
@@ -106,39 +106,39 @@ fn tested(code: &Code, expr: Expr) -> Option<ExprId> {
 
 /// Where an expression is evaluated.
 #[derive(Clone, Copy)]
-struct Site {
-    scope: Scope,
-    place: Place,
-    /// The last of the references that led here, in [`Search::trails`].
+struct CodeSite {
+    scope: ScopeId,
+    place: PlaceId,
+    /// The last of the references that led here, in [`TestSearch::trails`].
     trail: Option<usize>,
 }
 
-struct Search<'p> {
+struct TestSearch<'p> {
     code: &'p Code,
     own: &'p Set<FileId>,
-    places: Places<'p>,
+    places: PlaceTable<'p>,
     follows_references: bool,
-    open: Vec<(ExprId, Site)>,
-    seen: Set<(ExprId, Scope, Place)>,
+    open: Vec<(ExprId, CodeSite)>,
+    seen: Set<(ExprId, ScopeId, PlaceId)>,
     /// Each place that was copied, with the place of the copy.
-    copies: Set<(Place, Place)>,
+    copies: Set<(PlaceId, PlaceId)>,
     /// References, each with the one before it.
     trails: Vec<(ExprId, Option<usize>)>,
     /// The declarations for which a recursive definition was unfolded further.
     unfolded: Set<ExprId>,
     /// The selections in tests that nothing allows so far, with a struct that refuses the label.
-    suspects: BTreeMap<(ExprId, ExprId), Option<(Place, Label)>>,
+    suspects: BTreeMap<(ExprId, ExprId), Option<(PlaceId, Label)>>,
     cleared: Set<(ExprId, ExprId)>,
 }
 
-impl Search<'_> {
+impl TestSearch<'_> {
     /// Makes one pass over the code in `files`, and updates the suspects.
     fn run(&mut self, program: &Program, files: &Set<FileId>) {
         self.seen.clear();
         for (index, package) in (0..).zip(&program.packages) {
-            let place = self.places.place(Origin::Package(index));
-            let site = Site {
-                scope: Places::OUTSIDE,
+            let place = self.places.place(PlaceOrigin::Package(index));
+            let site = CodeSite {
+                scope: PlaceTable::OUTSIDE,
                 place,
                 trail: None,
             };
@@ -156,13 +156,13 @@ impl Search<'_> {
         {
             let scope = self.places.rebind(expr, site.scope, site.place);
             if self.seen.insert((expr, scope, site.place)) {
-                self.visit(expr, Site { scope, ..site });
+                self.visit(expr, CodeSite { scope, ..site });
             }
         }
     }
 
     /// Judges an expression if it is a test, and queues the code inside it.
-    fn visit(&mut self, expr: ExprId, site: Site) {
+    fn visit(&mut self, expr: ExprId, site: CodeSite) {
         let code = self.code;
         let all = |of: Operands| (0..of.count).map(move |n| code.operand(of, n));
         match code.expr(expr) {
@@ -201,7 +201,7 @@ impl Search<'_> {
     }
 
     /// Queues the code in an operand, which has a place of its own.
-    fn add_operand(&mut self, operand: ExprId, site: Site) {
+    fn add_operand(&mut self, operand: ExprId, site: CodeSite) {
         let mut open = vec![operand];
         while let Some(expr) = open.pop() {
             let own = match self.code.expr(expr) {
@@ -218,10 +218,10 @@ impl Search<'_> {
                 _ => Some((expr, site.scope)),
             };
             if let Some((expr, scope)) = own {
-                let place = self.places.place(Origin::Operand(expr, scope));
+                let place = self.places.place(PlaceOrigin::Operand(expr, scope));
                 self.open.push((
                     expr,
-                    Site {
+                    CodeSite {
                         scope,
                         place,
                         ..site
@@ -232,13 +232,13 @@ impl Search<'_> {
     }
 
     /// Queues the value of a field or an element, unless it is a scalar.
-    fn add_member(&mut self, key: Key, slot: Slot, site: Site) {
+    fn add_member(&mut self, key: MemberKey, slot: Slot, site: CodeSite) {
         if self.places.spend(1) && !is_scalar(self.code.expr(slot.value)) {
             let place = self.places.member(site.place, key);
             let scope = self.places.enter_slot(site.scope, slot, place);
             self.open.push((
                 slot.value,
-                Site {
+                CodeSite {
                     scope,
                     place,
                     ..site
@@ -247,13 +247,13 @@ impl Search<'_> {
         }
     }
 
-    fn visit_struct(&mut self, literal: u32, mut site: Site) {
+    fn visit_struct(&mut self, literal: u32, mut site: CodeSite) {
         site.scope = self.places.enter(site.scope, site.place);
         let literal = self.code.structs.get(literal as usize);
         for declared in literal.iter().flat_map(|literal| &literal.declarations) {
             match *declared {
                 Declared::Field(ref field) => {
-                    self.add_member(Key::Field(field.label), field.slot, site)
+                    self.add_member(MemberKey::Field(field.label), field.slot, site)
                 }
                 Declared::Dynamic { label, slot, .. }
                 | Declared::Pattern {
@@ -261,10 +261,10 @@ impl Search<'_> {
                     slot,
                 } => {
                     self.add_operand(label, site);
-                    self.add_member(Key::Other, slot, site);
+                    self.add_member(MemberKey::Other, slot, site);
                     if self.follows_references {
                         for label in self.places.labels(site.place) {
-                            self.add_member(Key::Field(label), slot, site);
+                            self.add_member(MemberKey::Field(label), slot, site);
                         }
                     }
                 }
@@ -274,19 +274,19 @@ impl Search<'_> {
         }
     }
 
-    fn visit_list(&mut self, literal: u32, site: Site) {
-        let place = self.places.member(site.place, Key::Element);
-        let inside = Site { place, ..site };
+    fn visit_list(&mut self, literal: u32, site: CodeSite) {
+        let place = self.places.member(site.place, MemberKey::Element);
+        let inside = CodeSite { place, ..site };
         for element in self.code.lists.get(literal as usize).into_iter().flatten() {
             match *element {
-                Element::Value(slot) => self.add_member(Key::Element, slot, site),
+                Element::Value(slot) => self.add_member(MemberKey::Element, slot, site),
                 Element::Comprehension(id) => self.visit_comprehension(id, inside),
                 Element::Rest(value) => self.open.extend(value.map(|value| (value, inside))),
             }
         }
     }
 
-    fn visit_comprehension(&mut self, id: u32, mut site: Site) {
+    fn visit_comprehension(&mut self, id: u32, mut site: CodeSite) {
         let Some(comprehension) = self.code.comprehensions.get(id as usize) else {
             return;
         };
@@ -307,7 +307,7 @@ impl Search<'_> {
 
     /// If a function may return any kind of value, queues the members of its first argument as if
     /// the call referred to them.
-    fn follow_arguments(&mut self, call: ExprId, operands: Operands, site: Site) {
+    fn follow_arguments(&mut self, call: ExprId, operands: Operands, site: CodeSite) {
         let code = self.code;
         let kinds = match code.expr(code.operand(operands, 0)) {
             Expr::Core(Core::And | Core::Or) => Some(Kinds::TOP),
@@ -316,13 +316,13 @@ impl Search<'_> {
         };
         if kinds == Some(Kinds::TOP) {
             let first = self.places.resolve(code.operand(operands, 1), site.scope);
-            let members = self.places.place(Origin::Each(first));
+            let members = self.places.place(PlaceOrigin::Each(first));
             self.follow(call, members, site);
         }
     }
 
     /// Queues the code that a reference copies to its place.
-    fn follow(&mut self, reference: ExprId, target: Place, site: Site) {
+    fn follow(&mut self, reference: ExprId, target: PlaceId, site: CodeSite) {
         let link = |at: Option<usize>| self.trails.get(at?);
         let trail = std::iter::successors(link(site.trail), |(_, before)| link(*before));
         let mut length = 0;
@@ -350,17 +350,19 @@ impl Search<'_> {
             for part in self.places.declarations(target).parts() {
                 match *part {
                     _ if !self.places.spend(1) => return,
-                    Shape::Code(expr, scope) if self.own.contains(&self.code.span(expr).file) => {
+                    ValueShape::Code(expr, scope)
+                        if self.own.contains(&self.code.span(expr).file) =>
+                    {
                         self.open.push((
                             expr,
-                            Site {
+                            CodeSite {
                                 scope,
                                 trail,
                                 ..site
                             },
                         ))
                     }
-                    Shape::Copy(other) => targets.push(other),
+                    ValueShape::Copy(other) => targets.push(other),
                     _ => {}
                 }
             }
@@ -368,17 +370,17 @@ impl Search<'_> {
     }
 
     /// Whether a place has a declaration that no earlier unfolding has met.
-    fn has_new_data(&mut self, place: Place) -> bool {
+    fn has_new_data(&mut self, place: PlaceId) -> bool {
         let declarations = self.places.declarations(place);
         declarations.parts().any(|part| {
             self.places.spend(1)
-                && matches!(part, Shape::Code(expr, _) if self.unfolded.insert(*expr))
+                && matches!(part, ValueShape::Code(expr, _) if self.unfolded.insert(*expr))
         })
     }
 
     /// If `test` compares something with `_|_`, judges each selection in its operand. A selection
     /// is cleared for good once any variant may have the field, and is a suspect until then.
-    fn judge(&mut self, test: ExprId, scope: Scope) {
+    fn judge(&mut self, test: ExprId, scope: ScopeId) {
         let mut next = tested(self.code, self.code.expr(test)).map(|operand| (operand, scope));
         for _ in 0..LONGEST_PATH {
             let Some((expr, scope)) = next else { break };

@@ -8,11 +8,11 @@ use pravo_cue::{Label, Map};
 
 /// A field, an element or an operand, with all its variants.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Place(pub usize);
+pub(super) struct PlaceId(pub usize);
 
 /// A frame of the compiled program.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) struct Scope(pub usize);
+pub(super) struct ScopeId(pub usize);
 
 /// What one variant of a value says about a name.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -100,32 +100,32 @@ pub(super) enum Closing {
 
 /// How a value is put together from literals, without evaluating it.
 #[derive(Clone)]
-pub(super) enum Shape {
+pub(super) enum ValueShape {
     /// The same verdict for every name, and at every depth.
     Always(Verdict),
     /// A scalar or an error.
     NoMembers,
     Group(Rc<Group>),
-    Closed(Closing, Rc<Shape>),
+    Closed(Closing, Rc<ValueShape>),
     /// An expression. Expanding a shape replaces it.
-    Code(ExprId, Scope),
+    Code(ExprId, ScopeId),
     /// Whatever another place has. Expanding a shape replaces it.
-    Copy(Place),
+    Copy(PlaceId),
     /// The fields of a struct literal, without what it embeds.
-    Struct(u32, Scope),
-    List(u32, Scope),
+    Struct(u32, ScopeId),
+    List(u32, ScopeId),
     /// A list that a function has made from the values at a place.
-    ListOf(Place),
+    ListOf(PlaceId),
 }
 
 pub(super) struct Group {
     pub how: Combination,
-    pub parts: Vec<Shape>,
+    pub parts: Vec<ValueShape>,
     /// For many parts, those that declare each label. `None` has those that may affect any.
-    pub index: OnceCell<Map<Option<Label>, Vec<Shape>>>,
+    pub index: OnceCell<Map<Option<Label>, Vec<ValueShape>>>,
 }
 
-impl Shape {
+impl ValueShape {
     /// Combines parts into one shape. Absent parts are dropped, but a choice keeps one of them as
     /// an alternative. A single part stands for itself.
     pub(super) fn group(how: Combination, parts: impl IntoIterator<Item = Self>) -> Self {

@@ -9,7 +9,7 @@ use pravo_cue::data::Located;
 use pravo_cue::syntax::ast::{Declaration, Expression, Field};
 use pravo_diag::{Diagnostic, FileId, SourceMap, Span};
 
-use super::hooks::{self, Hooks, Verdict};
+use super::hooks::{self, HookVerdict, Hooks};
 use super::masking::{mask_all, mask_secrets};
 use super::objects::{Object, objects};
 use super::{CODE, documents, secrets, span};
@@ -19,12 +19,12 @@ use crate::{literals, synthetic};
 /// The objects that the `@embed(type=kubernetes)` attributes of one field request.
 #[derive(Default)]
 pub(crate) struct Bundle {
-    kinds: BTreeMap<String, BTreeMap<String, Member>>,
+    kinds: BTreeMap<String, BTreeMap<String, BundleMember>>,
     refused_hooks: Vec<(String, Span)>,
     errors: Vec<Diagnostic>,
 }
 
-struct Member {
+struct BundleMember {
     /// For comparison with a later document of the same identity.
     value: Value,
     manifest: Expression,
@@ -78,12 +78,12 @@ impl Bundle {
         if let Some(hook) = hook {
             let events = hook.value().as_str().unwrap_or_default();
             match hooks.decide(events) {
-                Verdict::Refuse => {
+                HookVerdict::Refuse => {
                     self.refused_hooks.push((name(), span(file, hook.range())));
                     return;
                 }
-                Verdict::Skip => return,
-                Verdict::Apply => {}
+                HookVerdict::Skip => return,
+                HookVerdict::Apply => {}
             }
         }
 
@@ -94,7 +94,7 @@ impl Bundle {
             .entry(object.key.clone())
         {
             Entry::Vacant(entry) => {
-                entry.insert(Member {
+                entry.insert(BundleMember {
                     value: object.manifest.value().clone(),
                     manifest: manifest(object, hook, file),
                     at: object.at,
@@ -130,7 +130,7 @@ impl Bundle {
             return Err(self.errors);
         }
 
-        let named = |members: BTreeMap<String, Member>| {
+        let named = |members: BTreeMap<String, BundleMember>| {
             synthetic::structure(
                 members
                     .into_iter()

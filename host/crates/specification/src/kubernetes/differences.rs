@@ -45,11 +45,12 @@ pub(crate) fn differences<'f>(
         .filter(|embedded| embedded.is_yaml || decodes_text);
     let mut warnings: Vec<Diagnostic> = embedded
         .clone()
-        .filter_map(|embedded| if_blank(embedded, sources))
+        .filter_map(|embedded| empty_file_warning(embedded, sources))
         .collect();
-    warnings.extend(embedded.flat_map(|embedded| in_text(&embedded.text, embedded.file)));
+    warnings
+        .extend(embedded.flat_map(|embedded| differences_in_text(&embedded.text, embedded.file)));
     if decodes_text {
-        warnings.extend(files.flat_map(|file| in_strings(file.span.file, sources)));
+        warnings.extend(files.flat_map(|file| differences_in_strings(file.span.file, sources)));
     }
 
     let omitted = warnings.len().saturating_sub(MOST);
@@ -64,7 +65,7 @@ pub(crate) fn differences<'f>(
 
 /// Warns about an empty YAML file that is embedded as text. kubectl refuses a file without objects,
 /// but for CUE it is an empty stream. A failed `helm template > file` leaves such a file.
-fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> {
+fn empty_file_warning(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> {
     let path = sources.get(embedded.file)?.path();
     (!embedded.is_yaml
         && embedded.text.trim().is_empty()
@@ -77,7 +78,7 @@ fn if_blank(embedded: &EmbeddedText, sources: &SourceMap) -> Option<Diagnostic> 
 }
 
 /// Decodes a text both as CUE and as kubectl does, and warns where its manifests differ.
-fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
+fn differences_in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
     if !text.contains("apiVersion") {
         return Vec::new();
     }
@@ -92,7 +93,7 @@ fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
         return Vec::new();
     }
 
-    let mut comparison = Comparison {
+    let mut comparison = YamlComparison {
         file,
         warnings: Vec::new(),
     };
@@ -122,7 +123,7 @@ fn in_text(text: &str, file: FileId) -> Vec<Diagnostic> {
 
 /// The warnings about the multi-line strings of a CUE file. They point to the start of the string,
 /// and give the line within it.
-fn in_strings(file: FileId, sources: &SourceMap) -> Vec<Diagnostic> {
+fn differences_in_strings(file: FileId, sources: &SourceMap) -> Vec<Diagnostic> {
     const QUOTES: &str = "\"\"\"";
     let source = sources.get(file).map_or("", |source| source.text());
     let starts = source.match_indices(QUOTES).map(|(at, _)| at);
@@ -137,7 +138,10 @@ fn in_strings(file: FileId, sources: &SourceMap) -> Vec<Diagnostic> {
         });
     let mut warnings = Vec::new();
     for (start, text) in strings {
-        for warning in in_text(&format!("{text}\n"), file).into_iter().take(MOST) {
+        for warning in differences_in_text(&format!("{text}\n"), file)
+            .into_iter()
+            .take(MOST)
+        {
             let before = warning
                 .labels
                 .first()
@@ -161,12 +165,12 @@ fn in_strings(file: FileId, sources: &SourceMap) -> Vec<Diagnostic> {
 
 /// Compares CUE's reading (`ours`) with kubectl's (`theirs`). Messages name types only, because a
 /// value may belong to a Secret.
-struct Comparison {
+struct YamlComparison {
     file: FileId,
     warnings: Vec<Diagnostic>,
 }
 
-impl Comparison {
+impl YamlComparison {
     /// Warns about each difference between the two readings of a value. Recursion is bounded by the
     /// decoder's bound on depth.
     fn values(&mut self, ours: Located<'_>, theirs: Located<'_>) {

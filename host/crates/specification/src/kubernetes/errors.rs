@@ -5,7 +5,7 @@ use pravo_cue::Node;
 use pravo_diag::{Diagnostic, Label, Span, nearest};
 use pravo_model::{Address, Segment};
 
-use super::Positions;
+use super::BundlePositions;
 use crate::evaluator::RootEvaluator;
 use crate::nodes;
 use crate::package::EMBEDDED_MARK;
@@ -34,7 +34,7 @@ pub(crate) fn explain_if_in_bundle(error: &mut Diagnostic, evaluator: &RootEvalu
         return;
     };
 
-    let explainer = Explainer {
+    let explainer = BundleErrorExplainer {
         evaluator,
         positions,
         segments,
@@ -47,16 +47,16 @@ pub(crate) fn explain_if_in_bundle(error: &mut Diagnostic, evaluator: &RootEvalu
     explainer.show_object(error);
 }
 
-struct Explainer<'e> {
+struct BundleErrorExplainer<'e> {
     evaluator: &'e RootEvaluator,
-    positions: Positions<'e>,
+    positions: BundlePositions<'e>,
     /// The path of the error below the bundle: one of its fields, a kind, a name, and so on.
     segments: &'e [Segment],
     /// The bundle, and the nodes along that path.
     nodes: &'e [Node],
 }
 
-impl Explainer<'_> {
+impl BundleErrorExplainer<'_> {
     /// If the error is about a kind or an object that the bundle does not have, says so and
     /// suggests a similar name.
     fn missing_object(&self, error: &mut Diagnostic) {

@@ -26,7 +26,7 @@ pub(crate) enum Hooks {
 }
 
 /// What happens to one hook.
-pub(super) enum Verdict {
+pub(super) enum HookVerdict {
     Refuse,
     Skip,
     Apply,
@@ -44,14 +44,18 @@ impl Hooks {
     }
 
     /// Decides about a hook, given the value of its annotation.
-    pub(super) fn decide(self, events: &str) -> Verdict {
+    pub(super) fn decide(self, events: &str) -> HookVerdict {
         let mut events = events
             .split(',')
             .map(|event| event.trim().to_ascii_lowercase());
         match self {
-            Self::Refuse if !events.all(|event| TESTS.contains(&event.as_str())) => Verdict::Refuse,
-            Self::Apply if events.any(|event| INSTALLS.contains(&event.as_str())) => Verdict::Apply,
-            _ => Verdict::Skip,
+            Self::Refuse if !events.all(|event| TESTS.contains(&event.as_str())) => {
+                HookVerdict::Refuse
+            }
+            Self::Apply if events.any(|event| INSTALLS.contains(&event.as_str())) => {
+                HookVerdict::Apply
+            }
+            _ => HookVerdict::Skip,
         }
     }
 }

@@ -31,7 +31,7 @@ pub(crate) use differences::{EmbeddedText, differences};
 pub(crate) use errors::explain_if_in_bundle;
 pub(crate) use hooks::Hooks;
 pub(crate) use masking::without_secrets;
-pub(crate) use positions::Positions;
+pub(crate) use positions::BundlePositions;
 
 const CODE: &str = "specification.bundle";
 

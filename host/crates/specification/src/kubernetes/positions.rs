@@ -8,13 +8,13 @@ use pravo_diag::{FileId, Span};
 use crate::nodes;
 
 /// Positions in an evaluation that has bundles.
-pub(crate) struct Positions<'e> {
+pub(crate) struct BundlePositions<'e> {
     pub(crate) session: &'e Session,
     /// The source of `pravo.dev/bundle`.
     pub(crate) package: FileId,
 }
 
-impl Positions<'_> {
+impl BundlePositions<'_> {
     /// The positions in the YAML or the patch of the values that the bundle package has passed to a
     /// node. A resource or a patched manifest is located at its `kind`.
     pub(crate) fn of(&self, node: Node) -> Vec<Span> {

@@ -161,14 +161,14 @@ pub(crate) fn hide_if_quoting_secret(error: &mut Diagnostic, sources: &SourceMap
         .unwrap_or(&error.summary);
     if sources
         .secrets()
-        .any(|secret| quotes(reason, secret) || quotes(&error.detail, secret))
+        .any(|secret| quotes_secret(reason, secret) || quotes_secret(&error.detail, secret))
     {
         hide_reason(error);
     }
 }
 
 /// Whether a message contains a secret, as it is or with CUE's escapes.
-fn quotes(message: &str, secret: &str) -> bool {
+fn quotes_secret(message: &str, secret: &str) -> bool {
     let quoted = quote(secret);
     let escaped = quoted.get(1..quoted.len() - 1).unwrap_or_default();
     match secret.len() {

@@ -25,16 +25,16 @@ impl Condition {
 const MAXIMUM_DEPTH: usize = 32;
 
 pub(super) fn parse_condition(text: &str) -> Option<Condition> {
-    let (condition, rest) = any(text, 0)?;
+    let (condition, rest) = parse_any(text, 0)?;
     rest.trim().is_empty().then_some(condition)
 }
 
 /// Parses operands that are joined by `||`, and returns the rest of the text.
-fn any(text: &str, depth: usize) -> Option<(Condition, &str)> {
-    let (first, mut rest) = all(text, depth)?;
+fn parse_any(text: &str, depth: usize) -> Option<(Condition, &str)> {
+    let (first, mut rest) = parse_all(text, depth)?;
     let mut parts = vec![first];
     while let Some(after) = rest.trim_start().strip_prefix("||") {
-        let (part, left) = all(after, depth)?;
+        let (part, left) = parse_all(after, depth)?;
         parts.push(part);
         rest = left;
     }
@@ -42,11 +42,11 @@ fn any(text: &str, depth: usize) -> Option<(Condition, &str)> {
 }
 
 /// Parses operands that are joined by `&&`, and returns the rest of the text.
-fn all(text: &str, depth: usize) -> Option<(Condition, &str)> {
-    let (first, mut rest) = operand(text, depth)?;
+fn parse_all(text: &str, depth: usize) -> Option<(Condition, &str)> {
+    let (first, mut rest) = parse_operand(text, depth)?;
     let mut parts = vec![first];
     while let Some(after) = rest.trim_start().strip_prefix("&&") {
-        let (part, left) = operand(after, depth)?;
+        let (part, left) = parse_operand(after, depth)?;
         parts.push(part);
         rest = left;
     }
@@ -54,17 +54,17 @@ fn all(text: &str, depth: usize) -> Option<(Condition, &str)> {
 }
 
 /// Parses a name, a negation or a condition in parentheses, and returns the rest of the text.
-fn operand(text: &str, depth: usize) -> Option<(Condition, &str)> {
+fn parse_operand(text: &str, depth: usize) -> Option<(Condition, &str)> {
     if depth > MAXIMUM_DEPTH {
         return None;
     }
     let text = text.trim_start();
     if let Some(rest) = text.strip_prefix('!') {
-        let (inner, rest) = operand(rest, depth + 1)?;
+        let (inner, rest) = parse_operand(rest, depth + 1)?;
         return Some((Condition::Not(Box::new(inner)), rest));
     }
     if let Some(rest) = text.strip_prefix('(') {
-        let (inner, rest) = any(rest, depth + 1)?;
+        let (inner, rest) = parse_any(rest, depth + 1)?;
         return Some((inner, rest.trim_start().strip_prefix(')')?));
     }
     let end = text

@@ -67,10 +67,10 @@ pub(super) fn expressions(
     let mut trial = sources.clone();
     let file = trial.add(shown, &*text);
     let values = data::expressions(format, bytes, file)
-        .map_err(|error| vec![broken(&error, shown, &text, sources)])?;
+        .map_err(|error| vec![decode_error(&error, shown, &text, sources)])?;
 
     if matches!(format, Format::Json | Format::JsonLines)
-        && let Some(written) = written(&trial, file, values.len())
+        && let Some(written) = parse_json_as_cue(&trial, file, values.len())
     {
         *sources = trial;
         return Ok(written);
@@ -90,7 +90,7 @@ pub(super) fn is_missing_document(value: &Expression) -> bool {
 }
 
 /// Parses JSON directly as CUE. Returns `None` unless that yields exactly `count` values.
-fn written(sources: &SourceMap, file: FileId, count: usize) -> Option<Vec<Expression>> {
+fn parse_json_as_cue(sources: &SourceMap, file: FileId, count: usize) -> Option<Vec<Expression>> {
     let parsed = syntax::parse_file(sources, file, &Options::default());
     let value = |declaration| match declaration {
         Declaration::Embedding(embedding) => Some(embedding.value),
@@ -112,7 +112,12 @@ fn refusal(why: &str, shown: &Path) -> Diagnostic {
 }
 
 /// The error for an invalid data file, with its position.
-fn broken(error: &DecodeError, shown: &Path, text: &str, sources: &mut SourceMap) -> Diagnostic {
+fn decode_error(
+    error: &DecodeError,
+    shown: &Path,
+    text: &str,
+    sources: &mut SourceMap,
+) -> Diagnostic {
     let file = sources.add(shown, text);
     refusal(&error.message, shown).at(decode_error_span(error, text, file), "")
 }

@@ -30,18 +30,18 @@ pub trait ModuleStore: Debug + Send + Sync + RefUnwindSafe {
 
 /// A module whose archive is mounted.
 #[derive(Debug)]
-pub(super) struct Mounted {
+pub(super) struct MountedModule {
     pub(super) module: Module,
     pub(super) syntax: File,
     pub(super) file: ModuleFile,
 }
 
 /// A module from a registry that has an imported package.
-pub(super) struct Supplier {
+pub(super) struct PackageSupplier {
     /// The module as the import names it. With `replaceWith`, the release belongs to another one.
     pub(super) id: ModuleId,
     pub(super) release: Release,
-    pub(super) mounted: Arc<Mounted>,
+    pub(super) mounted: Arc<MountedModule>,
     pub(super) directory: PathBuf,
 }
 
@@ -56,15 +56,15 @@ pub(super) struct MainModuleFiles {
 
 /// What a reader knows about the dependencies of the main module.
 #[derive(Clone, Debug)]
-pub(super) struct Graph {
+pub(super) struct DependencyGraph {
     store: Option<Arc<dyn ModuleStore>>,
     /// `module.cue` and `local-module.cue`. Errors in their `deps` are reported only when those are
     /// needed.
     pub(super) files: Result<MainModuleFiles, Diagnostic>,
-    mounted: BTreeMap<Release, Arc<Mounted>>,
+    mounted: BTreeMap<Release, Arc<MountedModule>>,
 }
 
-impl Default for Graph {
+impl Default for DependencyGraph {
     fn default() -> Self {
         Self {
             store: None,
@@ -181,7 +181,7 @@ impl Reader {
 impl Reader {
     /// Opens the archive of a release, adds it to the file tree and reads its module file. The
     /// result is cached.
-    fn mount(&mut self, release: &Release) -> Read<Arc<Mounted>> {
+    fn mount(&mut self, release: &Release) -> Read<Arc<MountedModule>> {
         if let Some(mounted) = self.graph.mounted.get(release) {
             return Ok(Arc::clone(mounted));
         }
@@ -215,7 +215,7 @@ impl Reader {
             self.graph
                 .mounted
                 .entry(release.clone())
-                .or_insert(Arc::new(Mounted {
+                .or_insert(Arc::new(MountedModule {
                     module,
                     syntax,
                     file,
@@ -247,7 +247,7 @@ impl Reader {
         &mut self,
         dependencies: &Dependencies,
         import: ImportPath<'_>,
-    ) -> Read<Vec<Supplier>> {
+    ) -> Read<Vec<PackageSupplier>> {
         let mut suppliers = Vec::new();
         for (id, directory) in candidates(dependencies, import) {
             let Some(release) = release_of(dependencies, &id)? else {
@@ -256,7 +256,7 @@ impl Reader {
             let mounted = self.mount(&release)?;
             let directory = mounted.module.directory.join(directory);
             if self.has_cue_files(&directory) {
-                suppliers.push(Supplier {
+                suppliers.push(PackageSupplier {
                     id,
                     release,
                     mounted,

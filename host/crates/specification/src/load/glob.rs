@@ -122,27 +122,27 @@ fn with_subdirectories(
 #[derive(Debug, PartialEq)]
 enum Token {
     /// `*`
-    Any,
+    AnyString,
     /// `?`
-    One,
+    AnyCharacter,
     /// `[a-z]`, `[^a-z]`
     Class {
         negated: bool,
         ranges: Vec<(char, char)>,
     },
     /// A literal character.
-    Sign(char),
+    Literal(char),
 }
 
 impl Token {
     fn matches(&self, c: char) -> bool {
         match self {
-            Self::Any => false,
-            Self::One => true,
+            Self::AnyString => false,
+            Self::AnyCharacter => true,
             Self::Class { negated, ranges } => {
                 ranges.iter().any(|(low, high)| (*low..=*high).contains(&c)) != *negated
             }
-            Self::Sign(sign) => *sign == c,
+            Self::Literal(sign) => *sign == c,
         }
     }
 }
@@ -153,11 +153,11 @@ fn tokens(pattern: &str) -> Option<Vec<Token>> {
     let mut out = Vec::new();
     while let Some(c) = signs.next() {
         out.push(match c {
-            '*' => Token::Any,
-            '?' => Token::One,
-            '\\' => Token::Sign(signs.next()?),
+            '*' => Token::AnyString,
+            '?' => Token::AnyCharacter,
+            '\\' => Token::Literal(signs.next()?),
             '[' => class(&mut signs)?,
-            c => Token::Sign(c),
+            c => Token::Literal(c),
         });
     }
     Some(out)
@@ -203,7 +203,7 @@ pub fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
     let mut star = None;
     while let Some(c) = name.get(from) {
         match pattern.get(at) {
-            Some(Token::Any) => {
+            Some(Token::AnyString) => {
                 star = Some((at + 1, from));
                 at += 1;
             }
@@ -221,7 +221,10 @@ pub fn matches_name(pattern: &str, name: &str) -> Result<bool, String> {
             },
         }
     }
-    Ok(pattern.iter().skip(at).all(|token| *token == Token::Any))
+    Ok(pattern
+        .iter()
+        .skip(at)
+        .all(|token| *token == Token::AnyString))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use std::path::{Path, PathBuf};
 use pravo_cue::syntax::ast::File;
 use pravo_diag::{Diagnostic, Span};
 
-use super::dependencies::{Supplier, candidates};
+use super::dependencies::{PackageSupplier, candidates};
 use super::language::check_language;
 use super::module::Replacement;
 use super::tags::takes_part_without_tags;
@@ -16,21 +16,21 @@ use super::{
 };
 
 /// A directory with files of an imported package.
-pub(super) struct Location {
+pub(super) struct PackageDirectory {
     directory: PathBuf,
     /// The highest directory whose files may belong to the package.
     top: PathBuf,
 }
 
-pub(super) enum Origin {
+pub(super) enum PackageOrigin {
     Main,
     Vendored,
     Replacement(Box<Replacement>),
-    Registry(Supplier),
+    Registry(PackageSupplier),
 }
 
-pub(super) enum Located {
-    Found(Origin, Vec<Location>),
+pub(super) enum PackageLookup {
+    Found(PackageOrigin, Vec<PackageDirectory>),
     /// The reason why no module has the package.
     Missing(String),
 }
@@ -61,13 +61,13 @@ impl Reader {
         }
 
         let (origin, locations) = match self.locate(import, at)? {
-            Located::Found(origin, locations) => (origin, locations),
-            Located::Missing(why) => return Err(not_found(&why)),
+            PackageLookup::Found(origin, locations) => (origin, locations),
+            PackageLookup::Missing(why) => return Err(not_found(&why)),
         };
         let module_file = match &origin {
-            Origin::Main | Origin::Vendored => None,
-            Origin::Replacement(replacement) => Some(&replacement.file),
-            Origin::Registry(Supplier { mounted, .. }) => {
+            PackageOrigin::Main | PackageOrigin::Vendored => None,
+            PackageOrigin::Replacement(replacement) => Some(&replacement.file),
+            PackageOrigin::Registry(PackageSupplier { mounted, .. }) => {
                 let version = check_language(&mounted.syntax)?;
                 self.languages
                     .insert(mounted.module.directory.clone(), version);
@@ -88,9 +88,9 @@ impl Reader {
 
     /// Finds the module and the directories of an imported package. Packages on disk take
     /// precedence over the listed dependencies, and those over the dependencies of dependencies.
-    pub(super) fn locate(&mut self, import: ImportPath<'_>, at: Span) -> Read<Located> {
+    pub(super) fn locate(&mut self, import: ImportPath<'_>, at: Span) -> Read<PackageLookup> {
         let Some(main) = self.module.clone() else {
-            return Ok(Located::Missing(
+            return Ok(PackageLookup::Missing(
                 "there is no cue.mod/module.cue in this directory or any parent".to_owned(),
             ));
         };
@@ -141,13 +141,16 @@ impl Reader {
                 ]))
             }
             (Some(supplier), None) => {
-                let location = Location {
+                let location = PackageDirectory {
                     directory: supplier.directory.clone(),
                     top: supplier.mounted.module.directory.clone(),
                 };
-                Ok(Located::Found(Origin::Registry(supplier), vec![location]))
+                Ok(PackageLookup::Found(
+                    PackageOrigin::Registry(supplier),
+                    vec![location],
+                ))
             }
-            (None, _) => Ok(Located::Missing(why_missing(&main, &listed, import))),
+            (None, _) => Ok(PackageLookup::Missing(why_missing(&main, &listed, import))),
         }
     }
 
@@ -157,7 +160,7 @@ impl Reader {
         main: &Module,
         listed: &Dependencies,
         import: ImportPath<'_>,
-    ) -> Option<Located> {
+    ) -> Option<PackageLookup> {
         let candidates: Vec<_> = candidates(listed, import).map(|(id, _)| id).collect();
         let is_meant = |module: &Module, major| {
             !candidates
@@ -171,11 +174,11 @@ impl Reader {
         let replacements = replacements.map(|replacement| {
             (
                 &replacement.module,
-                Origin::Replacement(Box::new(replacement.clone())),
+                PackageOrigin::Replacement(Box::new(replacement.clone())),
             )
         });
         let may_be_in_main = import.version.is_none() || is_meant(main, None);
-        let own = may_be_in_main.then_some((main, Origin::Main));
+        let own = may_be_in_main.then_some((main, PackageOrigin::Main));
 
         // If several modules have the package, the one with the longest path wins.
         let has_package = |module: &Module, directory: &Path| {
@@ -192,9 +195,9 @@ impl Reader {
             .filter(|(module, _, directory)| has_package(module, directory))
             .max_by_key(|(module, ..)| module.path.len());
         if let Some((module, origin, directory)) = found {
-            return Some(Located::Found(
+            return Some(PackageLookup::Found(
                 origin,
-                vec![Location {
+                vec![PackageDirectory {
                     directory,
                     top: module.directory.clone(),
                 }],
@@ -205,15 +208,15 @@ impl Reader {
         vendored
             .iter()
             .any(|location| self.has_cue_files(&location.directory))
-            .then_some(Located::Found(Origin::Vendored, vendored))
+            .then_some(PackageLookup::Found(PackageOrigin::Vendored, vendored))
     }
 
     /// The directories of a path in `gen`, `pkg` and `usr`, which are one package.
-    pub(super) fn vendored(&self, path: &str) -> Vec<Location> {
+    pub(super) fn vendored(&self, path: &str) -> Vec<PackageDirectory> {
         let tops = self.module.iter().flat_map(|main| {
             ["gen", "pkg", "usr"].map(|kind| main.directory.join("cue.mod").join(kind))
         });
-        tops.map(|top| Location {
+        tops.map(|top| PackageDirectory {
             directory: top.join(path),
             top,
         })
@@ -246,7 +249,7 @@ impl Reader {
     /// package named `last`, or else the only one.
     fn files_at(
         &mut self,
-        locations: &[Location],
+        locations: &[PackageDirectory],
         qualifier: Option<&str>,
         last: &str,
     ) -> Read<(String, Vec<File>)> {
@@ -268,7 +271,7 @@ impl Reader {
         }
         files.retain(|file| is_of(file, &name));
         if !files.is_empty() {
-            for Location { directory, top } in locations.iter().rev() {
+            for PackageDirectory { directory, top } in locations.iter().rev() {
                 files.splice(..0, self.files_above(directory, top, &name)?);
             }
         }

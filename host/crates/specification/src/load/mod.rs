@@ -52,7 +52,7 @@ use crate::Rejected;
 use crate::kubernetes::{self, EmbeddedText};
 pub use data::Encoding;
 pub(crate) use data::decode_error_span;
-use dependencies::Graph;
+use dependencies::DependencyGraph;
 #[doc(hidden)]
 pub use dependencies::{ModuleStore, release_of};
 use directory::{are_only_policies, one_package, set_policies_aside, without_clause};
@@ -75,8 +75,8 @@ pub use overlay::Overlay;
 pub(crate) use sensitive::{has_marks, sensitive_mark};
 #[doc(hidden)]
 pub use survey::Survey;
-use tags::Injector;
 pub(crate) use tags::Request as TagRequest;
+use tags::TagInjector;
 pub use tags::{TagDefaults, TagUsage, Tags};
 use tree::FileTree;
 #[doc(hidden)]
@@ -116,8 +116,8 @@ pub struct Reader {
     module: Option<Module>,
     /// The modules that `replaceWith` maps to local directories.
     replacements: Vec<Replacement>,
-    graph: Graph,
-    injector: Injector,
+    graph: DependencyGraph,
+    injector: TagInjector,
     /// The position of the tags in `inputs`.
     tag_inputs: Range<usize>,
     shares_tags: bool,
@@ -165,8 +165,8 @@ impl Reader {
             inputs: Vec::new(),
             module: None,
             replacements: Vec::new(),
-            graph: Graph::default(),
-            injector: Injector::new(tags),
+            graph: DependencyGraph::default(),
+            injector: TagInjector::new(tags),
             tag_inputs: 0..0,
             shares_tags: false,
             is_for_cue_command: false,
@@ -483,7 +483,7 @@ impl Reader {
     pub fn named(&mut self, paths: &[PathBuf]) -> Read<Package> {
         let mut files = Vec::new();
         for path in paths {
-            files.push(self.alone(path)?);
+            files.push(self.read_listed_file(path)?);
         }
 
         let left_out = files
@@ -601,7 +601,7 @@ impl Reader {
     /// # Errors
     /// Fails if the file cannot be read or parsed.
     pub fn single(&mut self, path: &Path) -> Read<Package> {
-        let file = self.alone(path)?;
+        let file = self.read_listed_file(path)?;
         let name = file
             .package()
             .map(|package| package.name.clone())
@@ -614,7 +614,7 @@ impl Reader {
     }
 
     /// Parses an explicitly listed file, or the content that was supplied for it.
-    fn alone(&mut self, path: &Path) -> Read<File> {
+    fn read_listed_file(&mut self, path: &Path) -> Read<File> {
         if let Some((shown, text)) = self.given.iter().find(|(given, _)| given == path).cloned() {
             self.note(&shown, text.as_bytes());
             return self.parse(shown, text);

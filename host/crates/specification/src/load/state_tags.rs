@@ -19,7 +19,7 @@ use crate::literals;
 type Path = Vec<Option<String>>;
 
 /// Something that contributes to the value at a path.
-struct Part<'a> {
+struct Contribution<'a> {
     path: Path,
     reads: Vec<Path>,
     /// The `@tag` of its field and the `@if` of its file.
@@ -29,7 +29,7 @@ struct Part<'a> {
 /// Finds the tags that `$settings.state` may depend on. Returns one set of names for each choice: a
 /// `@tag` with its shorthands, or all names in the relevant `@if` conditions.
 pub(super) fn state_tags<'a>(files: impl Iterator<Item = &'a File>) -> BTreeSet<BTreeSet<String>> {
-    let mut collector = Collector::default();
+    let mut collector = ReadCollector::default();
     for file in files {
         collector.conditions = file
             .leading_attributes()
@@ -90,8 +90,8 @@ fn overlap(one: &Path, other: &Path) -> bool {
 
 /// Collects, for each path in the files, what the value there reads and which tags affect it.
 #[derive(Default)]
-struct Collector<'a> {
-    parts: Vec<Part<'a>>,
+struct ReadCollector<'a> {
+    parts: Vec<Contribution<'a>>,
     path: Path,
     /// Whether fields belong to an operand, such as the argument of a call, and not to the value at
     /// `path`.
@@ -101,7 +101,7 @@ struct Collector<'a> {
     conditions: Vec<&'a Attribute>,
 }
 
-impl<'a> Collector<'a> {
+impl<'a> ReadCollector<'a> {
     /// Records that the value at the current path has these `reads` and this `tag`, together with
     /// the enclosing guards and the conditions of the file.
     fn add(&mut self, reads: Vec<Path>, tag: Option<&'a Attribute>) {
@@ -113,7 +113,7 @@ impl<'a> Collector<'a> {
             .chain(tag)
             .collect::<Vec<_>>();
         if !reads.is_empty() || !attributes.is_empty() {
-            self.parts.push(Part {
+            self.parts.push(Contribution {
                 path: self.path.clone(),
                 reads,
                 attributes,

@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use pravo_diag::Span;
 
-use super::import::{Located, Origin};
+use super::import::{PackageLookup, PackageOrigin};
 use super::{ImportPath, ModuleId, Read, Reader, Release, unreadable};
 use crate::imports::{imports_of, is_built_in};
 
@@ -31,21 +31,21 @@ impl Reader {
             }
             let import = ImportPath::new(&path);
             match self.locate(import, at)? {
-                Located::Found(Origin::Main, _)
+                PackageLookup::Found(PackageOrigin::Main, _)
                     if import.version.is_none() || import.major() == own_major =>
                 {
                     continue;
                 }
                 // The main module stands in for its other major versions only until they are
                 // listed.
-                Located::Missing(_) | Located::Found(Origin::Main, _) => {
+                PackageLookup::Missing(_) | PackageLookup::Found(PackageOrigin::Main, _) => {
                     survey.missing.insert(path, at);
                     continue;
                 }
-                Located::Found(Origin::Registry(supplier), _) => {
+                PackageLookup::Found(PackageOrigin::Registry(supplier), _) => {
                     survey.used.extend([(supplier.id, supplier.release)])
                 }
-                Located::Found(..) => {}
+                PackageLookup::Found(..) => {}
             }
             open.extend(imports_of(&self.import(&path, at)?.files));
         }

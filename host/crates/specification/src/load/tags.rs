@@ -153,7 +153,7 @@ impl TagUsage {
 
 /// Injects tag values into the fields that request them.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Injector {
+pub(super) struct TagInjector {
     /// Defaults are added here when they are used.
     pub(super) tags: Tags,
     pub(super) defaults: TagDefaults,
@@ -171,10 +171,10 @@ pub(super) struct Injector {
 
 /// Whether a file is included if no tag is set.
 pub(super) fn takes_part_without_tags(file: &File) -> bool {
-    Injector::new(Tags::default()).takes_part(file)
+    TagInjector::new(Tags::default()).takes_part(file)
 }
 
-impl Injector {
+impl TagInjector {
     pub(super) fn new(tags: Tags) -> Self {
         Self {
             tags,

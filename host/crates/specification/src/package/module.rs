@@ -7,7 +7,7 @@ use pravo_terraform::hcl::types::{Constraint, Type};
 use super::package_name;
 use super::provider::{FROM_FIELD, allow};
 use super::writer::{Writer, label};
-use crate::terraform::{Called, PROJECT_PACKAGE, Project, definition_holder};
+use crate::terraform::{CalledModule, PROJECT_PACKAGE, Project, definition_holder};
 
 /// The attribute of a called module's struct. Its argument is the module's index in the root.
 pub(crate) const CALLED_MARK: &str = "@called(";
@@ -21,7 +21,7 @@ pub(crate) const DATA_REFRESH: &str = "data_refresh";
 
 /// Generates the package at `import_path`, with a `#Module` for each of the modules that are called
 /// through it.
-pub(crate) fn module_package(import_path: &str, called: &[Called]) -> String {
+pub(crate) fn module_package(import_path: &str, called: &[CalledModule]) -> String {
     let mut writer = start(import_path);
     let own = called
         .iter()

@@ -3,8 +3,8 @@
 use pravo_cue::syntax::ast::{Expression, File};
 use pravo_diag::{Diagnostic, nearest};
 
-use super::roles::{self, Word};
-use crate::advice::site::Site;
+use super::roles::{self, ActionWord};
+use crate::advice::site::SourceSite;
 use crate::load::Package;
 use crate::package::builtin;
 
@@ -38,7 +38,7 @@ pub(super) fn check(policy: &Package, imported: &[Package]) -> Vec<Diagnostic> {
         .collect();
     let words = roles::action_words(&files);
     let is_wrong =
-        |word: &&Word| !word.text.is_empty() && !ACTIONS.iter().any(|one| word.matches(one));
+        |word: &&ActionWord| !word.text.is_empty() && !ACTIONS.iter().any(|one| word.matches(one));
     words
         .iter()
         .filter(is_wrong)
@@ -47,7 +47,7 @@ pub(super) fn check(policy: &Package, imported: &[Package]) -> Vec<Diagnostic> {
 }
 
 /// The error or warning for a `word` that is not an action. `words` has all words of the policy.
-fn unknown_action(word: &Word, words: &[Word], files: &[File]) -> Diagnostic {
+fn unknown_action(word: &ActionWord, words: &[ActionWord], files: &[File]) -> Diagnostic {
     let summary = format!("{:?} is not an action, so no change ever has it", word.text);
     let (is_harmless, advice) = match meant(&word.text) {
         Some(meant) if is_next_to(word, meant, words, files) => (true, "remove it; the".to_owned()),
@@ -77,8 +77,8 @@ fn meant(word: &str) -> Option<&'static str> {
 }
 
 /// Whether the condition or list that contains `word` also names `action`.
-fn is_next_to(word: &Word, action: &str, words: &[Word], files: &[File]) -> bool {
-    let whole = Site::new(files, word.span).and_then(|site| {
+fn is_next_to(word: &ActionWord, action: &str, words: &[ActionWord], files: &[File]) -> bool {
+    let whole = SourceSite::new(files, word.span).and_then(|site| {
         site.nodes
             .into_iter()
             .map_while(|node| node.expression())

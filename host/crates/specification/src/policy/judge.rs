@@ -52,7 +52,7 @@ impl Judge<'_> {
             // The policy names a resource or an output that the plan does not list.
             if let Some(parent) = session
                 .parent(node)
-                .filter(|parent| self.is_index(*parent) && !self.is_planned(node))
+                .filter(|parent| self.is_change_list(*parent) && !self.is_planned(node))
             {
                 let is_required = !self.is_unchanged(parent, &self.label(node))
                     || nodes::is_final_error(session, node);
@@ -110,7 +110,7 @@ impl Judge<'_> {
     }
 
     /// Whether a node is one of the structs that list only what changes.
-    fn is_index(&self, node: Node) -> bool {
+    fn is_change_list(&self, node: Node) -> bool {
         ["resources", "published"]
             .iter()
             .any(|name| self.part_of_plan(name) == Some(node))
@@ -180,7 +180,7 @@ impl Judge<'_> {
 
         if errors.is_empty()
             && !session.is_unknown(node)
-            && (self.is_planned(node) || self.is_index(node) || !is_in_helper)
+            && (self.is_planned(node) || self.is_change_list(node) || !is_in_helper)
         {
             let required = session
                 .arcs(nodes::resolve_default(session, node))
@@ -215,7 +215,7 @@ impl Judge<'_> {
         let session = &self.evaluator.session;
         nodes::ancestors(session, node)
             .nth(2)
-            .is_some_and(|index| self.is_index(index))
+            .is_some_and(|index| self.is_change_list(index))
             && session.label(node).kind() == LabelKind::Regular
             && !self.is_planned(node)
             && !session.is_given(node)

@@ -12,7 +12,7 @@ use pravo_cue::syntax::ast::{
 };
 use pravo_diag::Span;
 
-use crate::advice::site::{Resolver, Site};
+use crate::advice::site::{SourceSite, SyntaxResolver};
 use crate::advice::syntax::{Node, identifier, label, last_name, selector};
 use crate::literals;
 use crate::package::POLICY;
@@ -21,14 +21,14 @@ use crate::package::POLICY;
 const MOST_STEPS: usize = 64;
 
 /// A string that an action is compared with.
-pub(super) struct Word {
+pub(super) struct ActionWord {
     pub(super) text: String,
     pub(super) span: Span,
     /// Whether it is an alternative in a regular expression.
     is_pattern: bool,
 }
 
-impl Word {
+impl ActionWord {
     pub(super) fn matches(&self, action: &str) -> bool {
         self.text == action || self.is_pattern && action.contains(&self.text)
     }
@@ -36,7 +36,7 @@ impl Word {
 
 /// The part of a plan that an expression stands for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Role {
+enum PlanRole {
     Plan,
     Changes,
     Change,
@@ -46,7 +46,7 @@ enum Role {
     Pattern,
 }
 
-impl Role {
+impl PlanRole {
     /// The role of a field or an element.
     fn member(self, name: Option<&str>) -> Option<Self> {
         match (self, name) {
@@ -69,7 +69,7 @@ impl Role {
 }
 
 /// What a reference leads to.
-enum Target<'a> {
+enum ReferenceTarget<'a> {
     Field(&'a Field),
     Let(&'a Expression),
     /// The variable of a loop over this.
@@ -77,18 +77,18 @@ enum Target<'a> {
 }
 
 /// The search for the roles of expressions, which runs until no new role is found.
-struct Roles<'a> {
+struct RoleSearch<'a> {
     files: &'a [File],
-    fields: HashMap<*const Field, Role>,
+    fields: HashMap<*const Field, PlanRole>,
     /// The expressions that are unified or compared with a part of the plan.
-    seen: HashSet<(*const Expression, Role)>,
-    open: Vec<(&'a Expression, Role)>,
-    words: BTreeMap<(u32, u32, String), Word>,
+    seen: HashSet<(*const Expression, PlanRole)>,
+    open: Vec<(&'a Expression, PlanRole)>,
+    words: BTreeMap<(u32, u32, String), ActionWord>,
 }
 
 /// The words that the files compare actions with, in the order of the source.
-pub(super) fn action_words(files: &[File]) -> Vec<Word> {
-    let mut roles = Roles {
+pub(super) fn action_words(files: &[File]) -> Vec<ActionWord> {
+    let mut roles = RoleSearch {
         files,
         fields: HashMap::new(),
         seen: HashSet::new(),
@@ -100,7 +100,7 @@ pub(super) fn action_words(files: &[File]) -> Vec<Word> {
         .filter_map(Node::field)
         .filter(|field| label(field) == Some("plan"))
     {
-        roles.assign(field, Role::Plan);
+        roles.assign(field, PlanRole::Plan);
     }
 
     let mentions_plan = |file: &Node<'_>| {
@@ -122,15 +122,15 @@ pub(super) fn action_words(files: &[File]) -> Vec<Word> {
     roles.words.into_values().collect()
 }
 
-impl<'a> Roles<'a> {
+impl<'a> RoleSearch<'a> {
     /// Gives a role to a field and to its value.
-    fn assign(&mut self, field: &'a Field, role: Role) {
+    fn assign(&mut self, field: &'a Field, role: PlanRole) {
         self.fields.entry(field).or_insert(role);
         self.expect(&field.value, Some(role));
     }
 
     /// Queues an expression to pass its `role` on, unless it has had that role before.
-    fn expect(&mut self, expression: &'a Expression, role: Option<Role>) {
+    fn expect(&mut self, expression: &'a Expression, role: Option<PlanRole>) {
         if let Some(role) = role
             && self.seen.insert((expression, role))
         {
@@ -140,7 +140,7 @@ impl<'a> Roles<'a> {
 
     /// Records a word that an action is compared with.
     fn note(&mut self, text: &str, span: Span, is_pattern: bool) {
-        let word = Word {
+        let word = ActionWord {
             text: text.to_owned(),
             span,
             is_pattern,
@@ -165,12 +165,12 @@ impl<'a> Roles<'a> {
                     self.expect(&binary.right, self.role(&binary.left));
                     self.expect(&binary.left, self.role(&binary.right));
                 }
-                Match | NotMatch if self.role(&binary.left) == Some(Role::Action) => {
-                    self.expect(&binary.right, Some(Role::Pattern));
+                Match | NotMatch if self.role(&binary.left) == Some(PlanRole::Action) => {
+                    self.expect(&binary.right, Some(PlanRole::Pattern));
                 }
                 Unification => {
                     self.expect(expression, self.role(expression));
-                    self.relate_fields(Resolver::new(self.files).members(expression));
+                    self.relate_fields(SyntaxResolver::new(self.files).members(expression));
                 }
                 _ => {}
             },
@@ -180,12 +180,12 @@ impl<'a> Roles<'a> {
             }
             Expression::Call(call) if searches_list(call) => {
                 if let [list, .., element] = call.arguments.as_slice() {
-                    self.expect(list, self.role(element).and_then(Role::several));
+                    self.expect(list, self.role(element).and_then(PlanRole::several));
                     self.expect(element, self.role(list).and_then(|role| role.member(None)));
                 }
             }
-            Expression::Index(index) if self.role(&index.index) == Some(Role::Action) => {
-                for field in Resolver::new(self.files).members(&index.operand) {
+            Expression::Index(index) if self.role(&index.index) == Some(PlanRole::Action) => {
+                for field in SyntaxResolver::new(self.files).members(&index.operand) {
                     if let Some(name) =
                         literals::name(&field.label).filter(|name| !name.starts_with(['_', '#']))
                     {
@@ -211,15 +211,15 @@ impl<'a> Roles<'a> {
     }
 
     /// Passes the role of an expression on to its parts, and to what it refers to.
-    fn spread(&mut self, expression: &'a Expression, role: Role) {
+    fn spread(&mut self, expression: &'a Expression, role: PlanRole) {
         let expression = expression.without_closedness();
         let node = Node::Expression(expression);
         let of_operands = match expression {
             Expression::Literal(literal) => {
                 let text = literals::decode(&literal.text).unwrap_or_default();
                 match role {
-                    Role::Action => self.note(&text, literal.span, false),
-                    Role::Pattern => {
+                    PlanRole::Action => self.note(&text, literal.span, false),
+                    PlanRole::Pattern => {
                         alternatives(&text).for_each(|one| self.note(one, literal.span, true))
                     }
                     _ => {}
@@ -243,12 +243,11 @@ impl<'a> Roles<'a> {
                 for target in self.targets(expression) {
                     match target {
                         // The default of a tag may stand for no action on purpose.
-                        Target::Field(field)
+                        ReferenceTarget::Field(field)
                             if field.attributes.iter().any(|one| one.name() == "tag") => {}
-                        Target::Field(Field { value, .. }) | Target::Let(value) => {
-                            self.expect(value, Some(role))
-                        }
-                        Target::ElementOf(source) => self.expect(source, role.several()),
+                        ReferenceTarget::Field(Field { value, .. })
+                        | ReferenceTarget::Let(value) => self.expect(value, Some(role)),
+                        ReferenceTarget::ElementOf(source) => self.expect(source, role.several()),
                     }
                 }
                 None
@@ -267,7 +266,7 @@ impl<'a> Roles<'a> {
                 UnaryOperator::Default | UnaryOperator::Equal | UnaryOperator::NotEqual => {
                     Some(role)
                 }
-                UnaryOperator::Match | UnaryOperator::NotMatch => Some(Role::Pattern),
+                UnaryOperator::Match | UnaryOperator::NotMatch => Some(PlanRole::Pattern),
                 _ => None,
             },
             Expression::Binary(binary) => matches!(
@@ -288,22 +287,26 @@ impl<'a> Roles<'a> {
     }
 
     /// The part of the plan that an expression yields.
-    fn role(&self, expression: &'a Expression) -> Option<Role> {
+    fn role(&self, expression: &'a Expression) -> Option<PlanRole> {
         let mut steps_left = MOST_STEPS;
         self.role_within(expression, &mut steps_left)
     }
 
     /// Like [`Self::role`]. Each expression that is examined uses up one of the `steps`.
-    fn role_within(&self, expression: &'a Expression, steps: &mut usize) -> Option<Role> {
+    fn role_within(&self, expression: &'a Expression, steps: &mut usize) -> Option<PlanRole> {
         *steps = steps.checked_sub(1)?;
         let expression = expression.without_closedness();
         let mut role = |inner| self.role_within(inner, steps);
         if let Some((operand, name)) = selector(expression) {
-            if Resolver::new(self.files).import_path(operand).as_deref() == Some(POLICY) {
+            if SyntaxResolver::new(self.files)
+                .import_path(operand)
+                .as_deref()
+                == Some(POLICY)
+            {
                 return match name {
-                    "#Plan" => Some(Role::Plan),
-                    "#Change" | "#Published" => Some(Role::Change),
-                    "#Action" => Some(Role::Action),
+                    "#Plan" => Some(PlanRole::Plan),
+                    "#Change" | "#Published" => Some(PlanRole::Change),
+                    "#Action" => Some(PlanRole::Action),
                     _ => None,
                 };
             }
@@ -320,13 +323,13 @@ impl<'a> Roles<'a> {
                 .targets(expression)
                 .into_iter()
                 .find_map(|target| match target {
-                    Target::Field(field) => self
+                    ReferenceTarget::Field(field) => self
                         .fields
                         .get(&from_ref(field))
                         .copied()
                         .or_else(|| role(&field.value)),
-                    Target::Let(value) => role(value),
-                    Target::ElementOf(source) => role(source)?.member(None),
+                    ReferenceTarget::Let(value) => role(value),
+                    ReferenceTarget::ElementOf(source) => role(source)?.member(None),
                 }),
             Expression::Index(index) => {
                 role(&index.operand)?.member(literals::text(&index.index).ok().as_deref())
@@ -348,7 +351,7 @@ impl<'a> Roles<'a> {
                 all => all
                     .iter()
                     .filter_map(|one| role(one.expression()?))
-                    .find(|one| *one == Role::Change),
+                    .find(|one| *one == PlanRole::Change),
             },
             _ => None,
         }
@@ -356,9 +359,9 @@ impl<'a> Roles<'a> {
 
     /// What a reference leads to: a `let`, an alias or a loop variable, or else the declarations of
     /// a field.
-    fn targets(&self, reference: &'a Expression) -> Vec<Target<'a>> {
+    fn targets(&self, reference: &'a Expression) -> Vec<ReferenceTarget<'a>> {
         let variable = identifier(reference).and_then(|name| {
-            Site::new(self.files, reference.span())?
+            SourceSite::new(self.files, reference.span())?
                 .nodes
                 .into_iter()
                 .take_while(|scope| scope.fields().all(|field| label(field) != Some(name)))
@@ -367,33 +370,37 @@ impl<'a> Roles<'a> {
         if let Some(variable) = variable {
             return vec![variable];
         }
-        let fields = Resolver::new(self.files).targets(reference);
-        fields.into_iter().map(Target::Field).collect()
+        let fields = SyntaxResolver::new(self.files).targets(reference);
+        fields.into_iter().map(ReferenceTarget::Field).collect()
     }
 }
 
 /// The `let`, alias or loop variable that a scope declares under a name.
-fn variable<'a>(scope: Node<'a>, name: &str, used: Span) -> Option<Target<'a>> {
+fn variable<'a>(scope: Node<'a>, name: &str, used: Span) -> Option<ReferenceTarget<'a>> {
     let clauses = match scope {
         Node::Comprehension(one) => &one.clauses,
         Node::Expression(Expression::Comprehension(one)) => &one.clauses,
         Node::Field(field) => {
             let is_alias = matches!(&field.value, Expression::Alias(one) if one.name.name == name);
-            return (is_alias || has_alias(field, name)).then_some(Target::Field(field));
+            return (is_alias || has_alias(field, name)).then_some(ReferenceTarget::Field(field));
         }
         _ => {
             return scope.declarations().iter().find_map(|one| match one {
-                Declaration::Let(one) if one.name.name == name => Some(Target::Let(&one.value)),
-                Declaration::Field(field) if has_alias(field, name) => Some(Target::Field(field)),
+                Declaration::Let(one) if one.name.name == name => {
+                    Some(ReferenceTarget::Let(&one.value))
+                }
+                Declaration::Field(field) if has_alias(field, name) => {
+                    Some(ReferenceTarget::Field(field))
+                }
                 _ => None,
             });
         }
     };
     clauses.iter().rev().find_map(|clause| match clause {
         Clause::For(one) if one.value.name == name && one.span.end <= used.start => {
-            Some(Target::ElementOf(&one.source))
+            Some(ReferenceTarget::ElementOf(&one.source))
         }
-        Clause::Let(one) if one.name.name == name => Some(Target::Let(&one.value)),
+        Clause::Let(one) if one.name.name == name => Some(ReferenceTarget::Let(&one.value)),
         _ => None,
     })
 }

@@ -72,11 +72,11 @@ pub struct Root {
     /// Takes the place of `$settings.parallelism`.
     parallelism: Option<usize>,
     /// The evaluation that produced the settings. The first conversation continues it.
-    started: Mutex<Option<Started>>,
+    started: Mutex<Option<StartedEvaluation>>,
 }
 
 /// An evaluation that has progressed as far as the settings.
-struct Started {
+struct StartedEvaluation {
     evaluator: RootEvaluator,
     sources: SourceMap,
     settings: RootSettings,
@@ -505,7 +505,7 @@ impl Root {
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
             .take();
-        let Started {
+        let StartedEvaluation {
             evaluator,
             sources,
             settings,
@@ -553,7 +553,7 @@ impl Root {
         &self,
         schemas: Schemas<'_>,
         expression: Option<&str>,
-    ) -> Result<Started, Rejected> {
+    ) -> Result<StartedEvaluation, Rejected> {
         let mut sources = self.reader.sources().clone();
         let result = self.packages(&mut sources, schemas).and_then(|packages| {
             let expression = expression
@@ -574,7 +574,7 @@ impl Root {
                 .map(|()| (settings, evaluator))
         });
         match result {
-            Ok((settings, evaluator)) => Ok(Started {
+            Ok((settings, evaluator)) => Ok(StartedEvaluation {
                 evaluator,
                 sources,
                 settings,

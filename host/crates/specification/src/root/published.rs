@@ -152,7 +152,7 @@ impl Published {
                 });
             if node.is_none_or(|node| evaluator.session.shape(node) != Shape::Waiting) {
                 errors.push(
-                    has_own_value(&path.join("."))
+                    own_value_error(&path.join("."))
                         .at_known(node.and_then(|node| evaluator.span(node))),
                 );
             }
@@ -267,7 +267,7 @@ fn set_aside(declarations: &mut [Declaration], path: &[&str], number: usize) {
 
 /// The error for a value that is no longer published, and whose declaration could not be set aside.
 /// A struct is never unknown as a whole, so its defaults would be mistaken for the real values.
-fn has_own_value(path: &str) -> Diagnostic {
+fn own_value_error(path: &str) -> Diagnostic {
     Diagnostic::error(
         "specification.roots",
         format!("{path} is no longer published, and its declaration cannot be ignored"),

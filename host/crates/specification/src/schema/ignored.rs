@@ -12,7 +12,7 @@ pub(crate) struct Ignored(Vec<Vec<Segment>>);
 
 /// The position of a path relative to an entry.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Position {
+enum RelativePosition {
     Above,
     AtOrBelow,
     Beside,
@@ -39,14 +39,14 @@ impl Ignored {
     pub(crate) fn touches(&self, path: &Path) -> bool {
         self.0
             .iter()
-            .any(|entry| position(entry, path.steps()) != Position::Beside)
+            .any(|entry| position(entry, path.steps()) != RelativePosition::Beside)
     }
 
     /// Whether a path is at or below an ignored one.
     fn covers(&self, path: &[PathStep]) -> bool {
         self.0
             .iter()
-            .any(|entry| position(entry, path) == Position::AtOrBelow)
+            .any(|entry| position(entry, path) == RelativePosition::AtOrBelow)
     }
 
     /// Whether the object differs from the body in an ignored value at a path. Both values are
@@ -112,10 +112,10 @@ impl Ignored {
 
 /// Compares a `path` with an `entry` of `ignore_changes`. Selecting a field of a list selects it in
 /// each element, and a block that CUE writes as a struct may be addressed as element 0 of a list.
-fn position(entry: &[Segment], path: &[PathStep]) -> Position {
+fn position(entry: &[Segment], path: &[PathStep]) -> RelativePosition {
     match (entry, path) {
-        ([], _) => Position::AtOrBelow,
-        (_, []) => Position::Above,
+        ([], _) => RelativePosition::AtOrBelow,
+        (_, []) => RelativePosition::Above,
         ([Segment::Field(wanted), entry @ ..], [PathStep::Attribute(name), path @ ..])
             if wanted == name.as_str() =>
         {
@@ -128,7 +128,7 @@ fn position(entry: &[Segment], path: &[PathStep]) -> Position {
         }
         ([Segment::Field(_), ..], [PathStep::Index(_), path @ ..]) => position(entry, path),
         ([Segment::Index(0), entry @ ..], [PathStep::Attribute(_), ..]) => position(entry, path),
-        _ => Position::Beside,
+        _ => RelativePosition::Beside,
     }
 }
 

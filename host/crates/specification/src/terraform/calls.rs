@@ -13,21 +13,21 @@ use pravo_terraform::tree::{Request, Tree};
 
 use crate::imports::{Imports, without_qualifier};
 use crate::load::{Package, Reader};
-use crate::requirements::{Declared, Use, uses};
+use crate::requirements::{DeclaredAtPath, DefinitionUse, uses};
 use crate::{literals, synthetic};
 
 /// The prefix of the import paths of Terraform's modules.
 pub(crate) const MODULES: &str = "pravo.dev/modules/";
 
 #[derive(Clone)]
-pub(crate) struct Called {
-    pub(crate) selection: Selection,
+pub(crate) struct CalledModule {
+    pub(crate) selection: ModuleSelection,
     pub(crate) tree: Arc<Tree>,
 }
 
 /// What selects a module, as it is written.
 #[derive(Clone, PartialEq, Eq)]
-pub(crate) struct Selection {
+pub(crate) struct ModuleSelection {
     pub(crate) package: String,
     pub(crate) source: Option<String>,
     pub(crate) version: Option<String>,
@@ -35,7 +35,7 @@ pub(crate) struct Selection {
 
 /// The first use of a module.
 struct Call {
-    selection: Selection,
+    selection: ModuleSelection,
     key: String,
     span: Span,
 }
@@ -52,7 +52,7 @@ pub(super) fn read(
     root: &mut Package,
     imports: &mut Imports,
     warnings: &mut Vec<Diagnostic>,
-) -> Result<Vec<Called>, Vec<Diagnostic>> {
+) -> Result<Vec<CalledModule>, Vec<Diagnostic>> {
     let imported: BTreeMap<&str, Span> = imports
         .paths
         .iter()
@@ -65,7 +65,7 @@ pub(super) fn read(
 
     let mut calls = Vec::new();
     for package in std::iter::once(root).chain(imports.packages.values_mut()) {
-        let redirected = find(&package.files, &mut calls).map_err(|error| vec![error])?;
+        let redirected = find_calls(&package.files, &mut calls).map_err(|error| vec![error])?;
         if !redirected.is_empty() {
             Arc::make_mut(&mut package.files)
                 .iter_mut()
@@ -76,9 +76,9 @@ pub(super) fn read(
     // A package that is imported without a use of its `#Module` still needs a module.
     for (package, span) in imported {
         if calls.iter().all(|call| call.selection.package != package) {
-            add(
+            add_call(
                 &mut calls,
-                Selection {
+                ModuleSelection {
                     package: package.to_owned(),
                     source: None,
                     version: None,
@@ -93,7 +93,7 @@ pub(super) fn read(
     let mut errors = Vec::new();
     for call in calls {
         match call.read(reader, warnings) {
-            Ok(tree) => called.push(Called {
+            Ok(tree) => called.push(CalledModule {
                 selection: call.selection,
                 tree,
             }),
@@ -109,15 +109,15 @@ pub(super) fn read(
 
 /// Adds the calls in the files of a package. Returns the uses of `#Module` that are not for the
 /// first module of their package.
-fn find(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, Diagnostic> {
+fn find_calls(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, Diagnostic> {
     let mut redirected = HashMap::new();
     for (path, declared) in uses(files, MODULES, "#Module") {
         for used in &declared.uses {
             let source = literal(&declared, used, "$source")?;
             let version = literal(&declared, used, "$version")?;
-            let index = add(
+            let index = add_call(
                 calls,
-                Selection {
+                ModuleSelection {
                     package: used.package.clone(),
                     source,
                     version,
@@ -138,7 +138,11 @@ fn find(files: &[File], calls: &mut Vec<Call>) -> Result<HashMap<Span, usize>, D
 }
 
 /// The value of a field that applies whenever the use does.
-fn literal(declared: &Declared<'_>, used: &Use, name: &str) -> Result<Option<String>, Diagnostic> {
+fn literal(
+    declared: &DeclaredAtPath<'_>,
+    used: &DefinitionUse,
+    name: &str,
+) -> Result<Option<String>, Diagnostic> {
     let mut applying = declared
         .fields
         .iter()
@@ -152,7 +156,12 @@ fn literal(declared: &Declared<'_>, used: &Use, name: &str) -> Result<Option<Str
 /// Adds a call unless `calls` already has the same selection, and returns its index. The key of a
 /// module comes from the path of its first use, so `vpc: …` has the key of Terraform's `module
 /// "vpc"`.
-fn add(calls: &mut Vec<Call>, selection: Selection, path: &[String], span: Span) -> usize {
+fn add_call(
+    calls: &mut Vec<Call>,
+    selection: ModuleSelection,
+    path: &[String],
+    span: Span,
+) -> usize {
     if let Some(index) = calls.iter().position(|call| call.selection == selection) {
         return index;
     }
@@ -189,7 +198,7 @@ impl Call {
         reader: &mut Reader,
         warnings: &mut Vec<Diagnostic>,
     ) -> Result<Arc<Tree>, Vec<Diagnostic>> {
-        let Selection {
+        let ModuleSelection {
             package,
             source,
             version,

@@ -21,16 +21,16 @@ pub(crate) fn default_slot(package: &str) -> Slot {
 
 /// The literals of the entries.
 #[derive(Clone, Default)]
-pub(crate) struct Grants(BTreeMap<Slot, Entry>);
+pub(crate) struct Grants(BTreeMap<Slot, GrantEntry>);
 
 /// One entry of `$terraform.$allow`, with all the literals that are written for it.
 #[derive(Clone)]
-pub(crate) struct Entry {
+pub(crate) struct GrantEntry {
     pub(crate) name: String,
     pub(super) literals: Vec<Written<Grant>>,
 }
 
-impl Entry {
+impl GrantEntry {
     fn grants(&self) -> impl Iterator<Item = &Grant> {
         self.literals.iter().map(|literal| &literal.value)
     }
@@ -75,7 +75,7 @@ impl Grants {
                 .at(literal.span, "")
                 .with_help(suggestion(&name, grantees.keys().map(String::as_str)))
             })?;
-            let entry = entries.entry(slot.clone()).or_insert_with(|| Entry {
+            let entry = entries.entry(slot.clone()).or_insert_with(|| GrantEntry {
                 name: name.clone(),
                 literals: Vec::new(),
             });
@@ -90,7 +90,7 @@ impl Grants {
         Ok(Self(entries))
     }
 
-    pub(crate) fn entries(&self) -> &BTreeMap<Slot, Entry> {
+    pub(crate) fn entries(&self) -> &BTreeMap<Slot, GrantEntry> {
         &self.0
     }
 
@@ -100,7 +100,7 @@ impl Grants {
     pub(crate) fn gateway(&self, package: &str, of_root: Gateway) -> Gateway {
         self.0
             .get(&default_slot(package))
-            .and_then(Entry::gateway)
+            .and_then(GrantEntry::gateway)
             .unwrap_or(of_root)
     }
 }

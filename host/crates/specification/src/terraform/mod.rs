@@ -20,7 +20,7 @@ use pravo_terraform::memory::Memory;
 use pravo_terraform::mount::console::Entry;
 use pravo_terraform::tree::Tree;
 
-pub(crate) use self::calls::{Called, MODULES, definition_holder};
+pub(crate) use self::calls::{CalledModule, MODULES, definition_holder};
 pub(crate) use self::grants::default_slot;
 pub(crate) use self::project::{PROJECT, PROJECT_PACKAGE, Project, implied_package};
 pub(crate) use self::providers::slots;
@@ -33,7 +33,7 @@ use crate::requirements::Requirements;
 pub(crate) struct Terraform {
     pub(crate) project: Option<Project>,
     /// One for each combination of import path, `$source` and `$version`.
-    pub(crate) called: Vec<Called>,
+    pub(crate) called: Vec<CalledModule>,
     pub(crate) warnings: Vec<Diagnostic>,
     /// The values of the project's variables that come from outside the specification.
     pub(crate) variables: BTreeMap<Name, (Value, Option<Span>)>,
@@ -106,7 +106,7 @@ impl Terraform {
 
 pub(crate) fn trees<'t>(
     project: Option<&'t Project>,
-    called: &'t [Called],
+    called: &'t [CalledModule],
 ) -> impl Iterator<Item = &'t Arc<Tree>> {
     project
         .map(|project| &project.tree)
@@ -119,7 +119,7 @@ pub(crate) fn trees<'t>(
 fn files(
     reader: &Reader,
     project: Option<&Project>,
-    called: &[Called],
+    called: &[CalledModule],
     home: Option<&Path>,
     secret: Vec<PathBuf>,
 ) -> Arc<Files> {

@@ -7,7 +7,7 @@ use pravo_terraform::config::{BUILTIN_PROVIDER, ProviderName, RequiredProvider};
 use pravo_terraform::mount::Slot;
 use pravo_terraform::tree::Tree;
 
-use super::{Called, Project, default_slot};
+use super::{CalledModule, Project, default_slot};
 use crate::names::suggestion;
 use crate::requirements::{PROVIDERS, ProviderRequirement, Requirements, Written};
 
@@ -53,7 +53,7 @@ pub(crate) fn slots(tree: &Tree, is_project: bool) -> BTreeMap<String, Slot> {
 pub(super) fn require(
     requirements: &mut Requirements,
     project: Option<&Project>,
-    called: &[Called],
+    called: &[CalledModule],
 ) -> Result<(), Vec<Diagnostic>> {
     let trees: Vec<&Tree> = project
         .map(|project| &*project.tree)

@@ -43,7 +43,7 @@ pub struct Mismatch {
 
 /// One place in the result.
 #[derive(Clone, Copy)]
-struct Place<'a> {
+struct ResultPlace<'a> {
     path: &'a Path,
     actual: &'a Value,
     /// The node in `text::EXPECTED`. There is none below a disjunction that only the values decide.
@@ -90,7 +90,7 @@ impl<'a> Matcher<'a> {
         expected: Node,
         unified: Node,
     ) -> Evaluated<Vec<Mismatch>> {
-        self.check(Place {
+        self.check(ResultPlace {
             path: &Path::root(),
             actual: found,
             expected: Some(expected),
@@ -107,7 +107,7 @@ impl<'a> Matcher<'a> {
 
     /// Checks the value at a place. The mismatches within a sensitive value are replaced with a
     /// single one that reveals nothing.
-    fn check(&mut self, place: Place<'_>) -> Evaluated {
+    fn check(&mut self, place: ResultPlace<'_>) -> Evaluated {
         let before = self.mismatches.len();
         let spans = self.spans(place.unified);
         self.applied
@@ -146,7 +146,7 @@ impl<'a> Matcher<'a> {
 
     /// Checks the value at a place according to its shape, and adds a mismatch if it fails the
     /// expectation.
-    fn check_value(&mut self, place: Place<'_>) -> Evaluated {
+    fn check_value(&mut self, place: ResultPlace<'_>) -> Evaluated {
         let session = &self.evaluator.session;
         // A field that only the result has can fail for no other reason.
         if nodes::is_final_error(session, place.unified) && self.spans(place.unified).is_empty() {
@@ -193,7 +193,7 @@ impl<'a> Matcher<'a> {
     }
 
     /// Checks an unknown value. It matches `_` and, unless it is undecided, `#Unknown`.
-    fn check_unknown(&mut self, place: Place<'_>) {
+    fn check_unknown(&mut self, place: ResultPlace<'_>) {
         let session = &self.evaluator.session;
         let is_top = matches!(
             session.shape(place.unified),
@@ -230,7 +230,7 @@ impl<'a> Matcher<'a> {
 
     /// Checks each expected field against the actual `entries`. Missing fields, hidden fields, and
     /// optional fields or patterns that check nothing are mismatches too.
-    fn check_fields(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
+    fn check_fields(&mut self, place: ResultPlace<'_>, entries: &Entries) -> Evaluated {
         for arc in self.evaluator.session.arcs(place.unified) {
             if arc.class != FieldClass::Regular
                 || !matches!(arc.presence, Presence::Member | Presence::Required)
@@ -243,7 +243,7 @@ impl<'a> Matcher<'a> {
                 .expected
                 .and_then(|node| nodes::field(&self.evaluator.session, node, &name));
             let actual = entries.get(name.as_str());
-            let below = Place {
+            let below = ResultPlace {
                 path: &path,
                 actual: actual.unwrap_or(&Value::Null),
                 expected,
@@ -288,7 +288,7 @@ impl<'a> Matcher<'a> {
 
     /// Notes the optional fields of the expectation that cannot exist, since a misspelt optional
     /// field would always pass.
-    fn check_optional(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
+    fn check_optional(&mut self, place: ResultPlace<'_>, entries: &Entries) -> Evaluated {
         let result = self.result;
         let is_by_address = matches!(place.path.steps(), [PathStep::Attribute(name)] if matches!(name.as_str(), "actions" | "resources"));
         let optional = self
@@ -341,7 +341,7 @@ impl<'a> Matcher<'a> {
 
     /// Adds a mismatch for each pattern that matches no field. A pattern that applies to some field
     /// has left its position among that field's conjuncts.
-    fn check_patterns(&mut self, place: Place<'_>, entries: &Entries) -> Evaluated {
+    fn check_patterns(&mut self, place: ResultPlace<'_>, entries: &Entries) -> Evaluated {
         let patterns = self
             .evaluator
             .session
@@ -379,7 +379,7 @@ impl<'a> Matcher<'a> {
 
     /// Checks each element of a list. A constraint on the elements of an empty list is a mismatch,
     /// since it checks nothing.
-    fn check_elements(&mut self, place: Place<'_>, elements: &[Value]) -> Evaluated {
+    fn check_elements(&mut self, place: ResultPlace<'_>, elements: &[Value]) -> Evaluated {
         let constrains_elements = |text: &str| {
             text.strip_prefix('[')
                 .and_then(|rest| rest.trim_start().strip_prefix("..."))
@@ -405,7 +405,7 @@ impl<'a> Matcher<'a> {
                 .and_then(|list| self.evaluator.child(list, &segment));
             let unified = self.evaluator.child(place.unified, &segment);
             match unified {
-                Some(unified) => self.check(Place {
+                Some(unified) => self.check(ResultPlace {
                     path: &place.path.then(PathStep::Index(index)),
                     actual,
                     expected,
@@ -419,7 +419,7 @@ impl<'a> Matcher<'a> {
 
     /// Checks a value against the alternatives of a disjunction, of which one must match. Several
     /// alternatives remain if they differ in fields that the result lacks.
-    fn check_choices(&mut self, place: Place<'_>, choices: &[(Choice, bool)]) -> Evaluated {
+    fn check_choices(&mut self, place: ResultPlace<'_>, choices: &[(Choice, bool)]) -> Evaluated {
         let before = self.mismatches.len();
         for (choice, _) in choices {
             let Choice::Node(unified) = *choice else {
@@ -427,7 +427,7 @@ impl<'a> Matcher<'a> {
             };
             match place.actual {
                 Value::Map(entries) => self.check_fields(
-                    Place {
+                    ResultPlace {
                         expected: None,
                         unified,
                         ..place
@@ -435,7 +435,7 @@ impl<'a> Matcher<'a> {
                     entries,
                 )?,
                 actual => self.check_elements(
-                    Place {
+                    ResultPlace {
                         expected: None,
                         unified,
                         ..place
@@ -454,7 +454,7 @@ impl<'a> Matcher<'a> {
 
     /// Adds a mismatch that shows the expected and the actual value. If the expectation itself has
     /// a mistake, its error replaces `help`.
-    fn differs(&mut self, place: Place<'_>, help: &str) {
+    fn differs(&mut self, place: ResultPlace<'_>, help: &str) {
         let session = &self.evaluator.session;
         // A mistake in the expectation itself, such as a reference to a field that does not exist.
         let is_mistake = session.shape(place.unified) == Shape::Bottom
@@ -470,7 +470,7 @@ impl<'a> Matcher<'a> {
         self.mismatch(place, self.expected(place), &help);
     }
 
-    fn mismatch(&mut self, place: Place<'_>, expected: String, help: &str) {
+    fn mismatch(&mut self, place: ResultPlace<'_>, expected: String, help: &str) {
         let actual = show(place.actual, place.path, &self.result.found.sensitive);
         self.mismatches.push(Mismatch {
             path: place.path.clone(),
@@ -482,7 +482,7 @@ impl<'a> Matcher<'a> {
     }
 
     /// Whether the value at a place has sensitive parts, or its expectation is derived from one.
-    fn may_quote_secret(&self, place: Place<'_>) -> bool {
+    fn may_quote_secret(&self, place: ResultPlace<'_>) -> bool {
         let session = &self.evaluator.session;
         let mut is_marked = false;
         for node in place.expected.into_iter().chain([place.unified]) {
@@ -500,7 +500,7 @@ impl<'a> Matcher<'a> {
     }
 
     /// The expected value if it is concrete, and its source otherwise.
-    fn expected(&self, place: Place<'_>) -> String {
+    fn expected(&self, place: ResultPlace<'_>) -> String {
         if self.may_quote_secret(place) {
             return SENSITIVE.to_owned();
         }
@@ -542,7 +542,7 @@ impl<'a> Matcher<'a> {
         )
     }
 
-    fn span(&self, place: Place<'_>) -> Option<Span> {
+    fn span(&self, place: ResultPlace<'_>) -> Option<Span> {
         nodes::ancestors(&self.evaluator.session, place.unified)
             .find_map(|node| self.spans(node).first().copied())
     }

@@ -7,9 +7,9 @@ use pravo_model::Address;
 use pravo_model::front_end::Event;
 
 #[derive(Default)]
-pub(super) struct Claims(HashMap<Address, Span>);
+pub(super) struct AddressClaims(HashMap<Address, Span>);
 
-impl Claims {
+impl AddressClaims {
     /// Claims the address of a body or an instance. Fails if the address has been claimed before.
     pub(super) fn add(&mut self, event: &Event) -> Result<(), Diagnostic> {
         let (address, span) = match event {

@@ -11,7 +11,7 @@ use pravo_terraform::hcl::value::{Marks, Name, Value, normalized};
 use pravo_terraform::mount::{Trace, Traced};
 use pravo_terraform::values::{MarkedPaths, from_model, to_model};
 
-use super::Parts;
+use super::ConversationParts;
 use super::start::evaluated;
 use crate::conversation::context::Context;
 use crate::conversation::reference_lists::NotReady;
@@ -24,7 +24,7 @@ use crate::tree::{Data, Tree};
 /// ready. `outputs` has the outputs of mounts that CUE has read.
 pub(super) fn read(
     cx: &mut Context,
-    parts: Parts<'_>,
+    parts: ConversationParts<'_>,
     outputs: &HashMap<(MountId, Name), Value>,
     mount: MountId,
     input: Node,
@@ -40,7 +40,7 @@ pub(super) fn read(
     scan.add_reads(session, all);
     let around = session.trace(all).marks;
 
-    let Some(value) = (Converter { cx, outputs }).value(&tree, 0) else {
+    let Some(value) = (InputConverter { cx, outputs }).value(&tree, 0) else {
         let summary = format!(
             "{} is nested deeper than {VALUE_DEPTH} levels",
             session.path(input)
@@ -69,12 +69,12 @@ pub(super) fn read(
     })
 }
 
-struct Converter<'a> {
+struct InputConverter<'a> {
     cx: &'a Context,
     outputs: &'a HashMap<(MountId, Name), Value>,
 }
 
-impl Converter<'_> {
+impl InputConverter<'_> {
     /// Converts a tree to a value of HCL with its marks. Returns `None` if the value is too deep.
     fn value(&self, tree: &Tree, depth: usize) -> Option<Value> {
         if depth >= VALUE_DEPTH {

@@ -24,14 +24,14 @@ use pravo_terraform::hcl::value::{Name, Value};
 use pravo_terraform::mount::{Mount, Numbers, Removal, Slot, Trace, Traced, Turn};
 use pravo_terraform::values::{MarkedPaths, to_model};
 
-use self::claims::Claims;
+use self::claims::AddressClaims;
 pub(super) use self::explain::advise;
-use self::start::Starter;
+use self::start::MountStarter;
 pub(super) use self::start::register;
 use super::context::Context;
 use super::ignored::IgnoredAttributes;
-use super::parked::Parked;
-use super::questions::Questions;
+use super::parked::ParkedItems;
+use super::questions::QuestionRouter;
 use super::reference_lists::{DependsOn, NotReady};
 use super::registry::MountId;
 use super::walk::Walk;
@@ -41,9 +41,9 @@ use crate::terraform::Terraform;
 
 /// What the other parts of a conversation know.
 #[derive(Clone, Copy)]
-pub(super) struct Parts<'a> {
+pub(super) struct ConversationParts<'a> {
     pub(super) walk: &'a Walk,
-    pub(super) questions: &'a Questions,
+    pub(super) questions: &'a QuestionRouter,
     pub(super) ignored: &'a IgnoredAttributes,
     pub(super) requirements: &'a Requirements,
 }
@@ -52,12 +52,12 @@ pub(super) struct Parts<'a> {
 pub(super) struct Mounts {
     /// How many of the registered mounts have been queued.
     seen: usize,
-    unstarted: Parked<MountId>,
+    unstarted: ParkedItems<MountId>,
     /// `None` for a module about which too little is known, which only a mere look at the
     /// specification allows.
     started: BTreeMap<MountId, Option<Mount>>,
     /// The fields of `$inputs` that have not been handed over.
-    inputs: Parked<(MountId, Node)>,
+    inputs: ParkedItems<(MountId, Node)>,
     /// The provider instances that have not been handed over.
     providers: Vec<(MountId, Slot, InstanceId)>,
     /// The mounts that may have something to do.
@@ -72,12 +72,12 @@ pub(super) struct Mounts {
     invalid: Vec<Address>,
     depends_on: DependsOn,
     numbers: Numbers,
-    claims: Claims,
+    claims: AddressClaims,
 }
 
 impl Mounts {
     /// Starts the mounts that can be started, and hands over what has been evaluated.
-    pub(super) fn feed(&mut self, cx: &mut Context, parts: Parts<'_>) {
+    pub(super) fn feed(&mut self, cx: &mut Context, parts: ConversationParts<'_>) {
         let Some(terraform) = cx.terraform.clone() else {
             return;
         };
@@ -128,10 +128,10 @@ impl Mounts {
         &mut self,
         cx: &mut Context,
         terraform: &Arc<Terraform>,
-        parts: Parts<'_>,
+        parts: ConversationParts<'_>,
         id: MountId,
     ) -> Vec<Node> {
-        let starter = Starter {
+        let starter = MountStarter {
             cx: &mut *cx,
             terraform,
             parts,
@@ -177,7 +177,7 @@ impl Mounts {
     pub(super) fn advance(
         &mut self,
         cx: &mut Context,
-        questions: &mut Questions,
+        questions: &mut QuestionRouter,
         answered: &mut Vec<CueQuestionId>,
     ) -> bool {
         for id in cx.registry.take_newly_awaited_mounts() {
@@ -236,7 +236,7 @@ impl Mounts {
     fn deliver(
         &mut self,
         cx: &mut Context,
-        questions: &mut Questions,
+        questions: &mut QuestionRouter,
         id: MountId,
         answered: &mut Vec<CueQuestionId>,
     ) -> bool {
@@ -345,7 +345,7 @@ impl Mounts {
 /// Parks an item that is not ready, or reports its errors if it is invalid.
 fn set_aside<T: Copy + Eq + std::hash::Hash>(
     cx: &mut Context,
-    parked: &mut Parked<T>,
+    parked: &mut ParkedItems<T>,
     item: T,
     reason: NotReady,
 ) {
@@ -360,7 +360,7 @@ fn set_aside<T: Copy + Eq + std::hash::Hash>(
 /// so a mark anywhere in an output applies to all of it.
 fn answer_with(
     cx: &mut Context,
-    questions: &mut Questions,
+    questions: &mut QuestionRouter,
     question: CueQuestionId,
     output: &Traced,
 ) {

@@ -12,7 +12,7 @@ use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_terraform::mount::Slot;
 use pravo_terraform::tree::Tree as ModuleTree;
 
-use super::start::Starter;
+use super::start::MountStarter;
 use crate::conversation::instances::{self, json};
 use crate::conversation::reference_lists::NotReady;
 use crate::conversation::registry::MAXIMUM_ALIASES;
@@ -24,7 +24,7 @@ use crate::tree::Tree;
 
 const CODE: &str = "specification.providers";
 
-impl Starter<'_> {
+impl MountStarter<'_> {
     /// The instances in `$providers`. `None` if they are unknown and the purpose allows that.
     pub(super) fn providers(
         &mut self,

@@ -13,19 +13,19 @@ use pravo_terraform::config::Module;
 use pravo_terraform::hcl::value::Name;
 use pravo_terraform::mount::{Mount, Setup, Slot, Trace, Traced, foreign_targets};
 
-use super::Parts;
+use super::ConversationParts;
 use crate::conversation::body::{check_address_marks, unknown_attributes};
 use crate::conversation::context::Context;
 use crate::conversation::groups::GroupId;
 use crate::conversation::lookup;
 use crate::conversation::reference_lists::{DependsOn, NotReady};
 use crate::conversation::registry::{MountId, RegisteredMount};
-use crate::conversation::scan::Scan;
+use crate::conversation::scan::ValueScan;
 use crate::evaluator::{NO_SPAN, RootEvaluator};
 use crate::meta::MetaReader;
 use crate::nodes::{self, Readiness};
 use crate::package::CALLED_MARK;
-use crate::terraform::{Called, PROJECT, Project, Terraform};
+use crate::terraform::{CalledModule, PROJECT, Project, Terraform};
 use crate::tree::{Data, Tree, missing_fields};
 
 /// Registers the struct of a module or of the project.
@@ -84,7 +84,7 @@ pub(super) fn called(evaluator: &RootEvaluator, node: Node) -> BTreeSet<usize> {
 /// A mount that has started, with the inputs and provider instances that are still to be handed
 /// over to it.
 #[derive(Default)]
-pub(super) struct Started {
+pub(super) struct StartedMount {
     pub(super) mount: Option<Mount>,
     pub(super) inputs: Vec<Node>,
     pub(super) providers: Vec<(Slot, InstanceId)>,
@@ -98,17 +98,17 @@ struct ExternalVariable {
 }
 
 /// Reads the meta fields of one mount, and starts it.
-pub(super) struct Starter<'a> {
+pub(super) struct MountStarter<'a> {
     pub(super) cx: &'a mut Context,
     pub(super) terraform: &'a Terraform,
-    pub(super) parts: Parts<'a>,
+    pub(super) parts: ConversationParts<'a>,
     pub(super) id: MountId,
 }
 
-impl Starter<'_> {
+impl MountStarter<'_> {
     /// Checks the fields of the mount and creates it. The result has no mount if its fields are
     /// unknown and the purpose allows that.
-    pub(super) fn start(mut self, depends_on: &mut DependsOn) -> Result<Started, NotReady> {
+    pub(super) fn start(mut self, depends_on: &mut DependsOn) -> Result<StartedMount, NotReady> {
         let RegisteredMount {
             node,
             called,
@@ -124,20 +124,20 @@ impl Starter<'_> {
             .clone();
 
         let Some(fields) = self.members(node)? else {
-            return Ok(Started::default());
+            return Ok(StartedMount::default());
         };
         check_address_marks(&self.cx.evaluator, node, "module", span).map_err(NotReady::Invalid)?;
         self.check_fields(&fields)?;
         self.check_literals()?;
         let (Some(inputs), Some(providers)) = (self.members_of("$inputs")?, self.providers(&tree)?)
         else {
-            return Ok(Started::default());
+            return Ok(StartedMount::default());
         };
 
         let variables = self.variables(&tree.module, &inputs)?;
         let grants = self.grants()?;
         let data_refresh = self.data_refresh()?;
-        let from = self.from()?;
+        let from = self.previous_addresses()?;
         let workspace = self.workspace()?;
         let is_in_cue = |target: &Address| {
             if called.is_some() {
@@ -158,7 +158,7 @@ impl Starter<'_> {
             purpose,
             ..
         } = self.cx;
-        let presence = Scan::of_node(&evaluator.session, node);
+        let presence = ValueScan::of_node(&evaluator.session, node);
         let setup = Setup {
             tree,
             address,
@@ -203,7 +203,7 @@ impl Starter<'_> {
             mount.set_input(&name, value, span);
         }
 
-        Ok(Started {
+        Ok(StartedMount {
             mount: Some(mount),
             inputs: inputs.into_iter().map(|(_, node)| node).collect(),
             providers,
@@ -254,7 +254,7 @@ impl Starter<'_> {
         }
     }
 
-    /// Like [`Starter::members`], for a meta field that may be absent.
+    /// Like [`MountStarter::members`], for a meta field that may be absent.
     pub(super) fn members_of(
         &mut self,
         field: &str,
@@ -322,7 +322,7 @@ impl Starter<'_> {
     }
 
     /// Refuses a `$source` or `$version` that differs from the literal that selected the module.
-    fn check_module_literals(&self, called: &Called) -> Result<(), NotReady> {
+    fn check_module_literals(&self, called: &CalledModule) -> Result<(), NotReady> {
         let node = self.registered().node;
         for (field, literal) in [
             ("$source", &called.selection.source),
@@ -512,7 +512,7 @@ impl Starter<'_> {
     }
 
     /// The moves of the mount, by its own `$from` or that of a group around it.
-    fn from(&self) -> Result<Vec<Move>, NotReady> {
+    fn previous_addresses(&self) -> Result<Vec<Move>, NotReady> {
         let RegisteredMount {
             address,
             group: Some(group),
@@ -538,14 +538,17 @@ impl Starter<'_> {
 }
 
 /// The value that the specification gives to a field of a mount, once it is evaluated and concrete.
-pub(super) fn evaluated(evaluator: &RootEvaluator, node: Node) -> Result<(Tree, Scan), NotReady> {
+pub(super) fn evaluated(
+    evaluator: &RootEvaluator,
+    node: Node,
+) -> Result<(Tree, ValueScan), NotReady> {
     match Readiness::of(&evaluator.session, node) {
         Readiness::Waiting(questions) => return Err(NotReady::waiting_for(&questions)),
         Readiness::Failed { .. } => return Err(NotReady::Invalid(evaluator.errors(node))),
         Readiness::Ready => {}
     }
     let tree = Tree::configured(&evaluator.session, node);
-    let scan = Scan::of(&evaluator.session, &tree);
+    let scan = ValueScan::of(&evaluator.session, &tree);
     let errors = scan.errors(evaluator, evaluator.session.path(node));
     if errors.is_empty() {
         Ok((tree, scan))

@@ -6,14 +6,14 @@ use std::rc::Rc;
 use pravo_cue::program::{Declared, Element, Expr, Slot};
 use pravo_cue::{Label, Map};
 
-use super::{ANYTHING, Fields, Key, Places};
+use super::{ANYTHING, Fields, MemberKey, PlaceTable};
 use crate::dead_tests::shapes::Combination::{Either, Embedded, Unified};
-use crate::dead_tests::shapes::{Closing, Group, Place, Scope, Shape, Verdict, Verdicts};
+use crate::dead_tests::shapes::{Closing, Group, PlaceId, ScopeId, ValueShape, Verdict, Verdicts};
 
 /// The number of parts from which a group is indexed.
 const INDEXED: usize = 16;
 
-impl<'p> Places<'p> {
+impl<'p> PlaceTable<'p> {
     /// The declarations of a struct literal by label, from the cache if possible.
     fn fields(&mut self, literal: u32) -> Rc<Fields<'p>> {
         let found = self.code.structs.get(literal as usize);
@@ -39,12 +39,12 @@ impl<'p> Places<'p> {
     }
 
     /// The labels that a shape declares, and `None` if it may affect others too.
-    fn mentions(&mut self, shape: &Shape) -> BTreeSet<Option<Label>> {
+    fn mentions(&mut self, shape: &ValueShape) -> BTreeSet<Option<Label>> {
         let mut labels = BTreeSet::new();
         for part in shape.parts() {
             match part {
                 _ if !self.spend(1) => return BTreeSet::from([None]),
-                Shape::Struct(literal, _) => {
+                ValueShape::Struct(literal, _) => {
                     let fields = self.fields(*literal);
                     self.spend(fields.len());
                     labels.extend(fields.keys().copied());
@@ -52,7 +52,7 @@ impl<'p> Places<'p> {
                         labels.insert(None);
                     }
                 }
-                Shape::Group(_) | Shape::Always(Verdict::Absent) => {}
+                ValueShape::Group(_) | ValueShape::Always(Verdict::Absent) => {}
                 _ => labels.extend([None]),
             }
         }
@@ -60,7 +60,7 @@ impl<'p> Places<'p> {
     }
 
     /// The regular fields that any variant declares.
-    pub(in crate::dead_tests) fn labels(&mut self, place: Place) -> Vec<Label> {
+    pub(in crate::dead_tests) fn labels(&mut self, place: PlaceId) -> Vec<Label> {
         let shape = self.shape(place);
         let labels = self.mentions(&shape).into_iter().flatten();
         labels.filter(|label| label.is_regular()).collect()
@@ -68,9 +68,9 @@ impl<'p> Places<'p> {
 
     /// The parts of a group that may declare the member `key`. Large groups are indexed by label on
     /// first use.
-    fn relevant(&mut self, group: &Group, key: Key) -> Vec<Shape> {
+    fn relevant(&mut self, group: &Group, key: MemberKey) -> Vec<ValueShape> {
         let label = match key {
-            Key::Field(label) if group.how != Either && group.parts.len() >= INDEXED => label,
+            MemberKey::Field(label) if group.how != Either && group.parts.len() >= INDEXED => label,
             _ => return group.parts.clone(),
         };
         let index = group.index.get_or_init(|| {
@@ -93,14 +93,19 @@ impl<'p> Places<'p> {
 
     /// The declarations that the place `parent` has for its member `key`, whose own place is
     /// `member`.
-    pub(super) fn declarations_in(&mut self, parent: Place, key: Key, member: Place) -> Shape {
+    pub(super) fn declarations_in(
+        &mut self,
+        parent: PlaceId,
+        key: MemberKey,
+        member: PlaceId,
+    ) -> ValueShape {
         let shape = self.shape(parent);
         let found = self.select(&shape, key, member);
         match key {
-            Key::Field(label) if label.is_definition() => found.closed(Closing::Definition),
+            MemberKey::Field(label) if label.is_definition() => found.closed(Closing::Definition),
             // Other roots may publish more than they do now.
-            Key::Field(label) if self.code.interner.name(label).0 == "$roots" => {
-                Shape::group(Embedded, [found, ANYTHING])
+            MemberKey::Field(label) if self.code.interner.name(label).0 == "$roots" => {
+                ValueShape::group(Embedded, [found, ANYTHING])
             }
             _ => found,
         }
@@ -108,66 +113,78 @@ impl<'p> Places<'p> {
 
     /// Collects what an expanded shape declares for its member `key`, whose own place is `member`.
     /// The result is combined and closed in the same way as `shape`.
-    fn select(&mut self, shape: &Shape, key: Key, member: Place) -> Shape {
-        let is_data = !matches!(key, Key::Field(label) if !label.is_regular());
+    fn select(&mut self, shape: &ValueShape, key: MemberKey, member: PlaceId) -> ValueShape {
+        let is_data = !matches!(key, MemberKey::Field(label) if !label.is_regular());
 
         match shape {
             _ if !self.spend(1) => ANYTHING,
-            Shape::Group(group) => {
+            ValueShape::Group(group) => {
                 let parts = self.relevant(group, key);
-                Shape::group(
+                ValueShape::group(
                     group.how,
                     parts.iter().map(|part| self.select(part, key, member)),
                 )
             }
-            Shape::Closed(how, inner) => match (self.select(inner, key, member), how) {
+            ValueShape::Closed(how, inner) => match (self.select(inner, key, member), how) {
                 (found, Closing::Definition | Closing::Inherited) if is_data => {
                     found.closed(Closing::Inherited)
                 }
                 (found, Closing::Copied) if is_data => found.closed(Closing::Copied),
                 (found, _) => found,
             },
-            Shape::Struct(..) if key == Key::Element => Shape::Always(Verdict::Absent),
-            Shape::Struct(literal, scope) => self.select_field(*literal, *scope, key, member),
-            Shape::List(literal, scope) if key == Key::Element => {
+            ValueShape::Struct(..) if key == MemberKey::Element => {
+                ValueShape::Always(Verdict::Absent)
+            }
+            ValueShape::Struct(literal, scope) => self.select_field(*literal, *scope, key, member),
+            ValueShape::List(literal, scope) if key == MemberKey::Element => {
                 let elements = self.code.lists.get(*literal as usize).into_iter().flatten();
                 let elements = elements.map(|element| match *element {
                     Element::Value(slot) => self.value(slot, *scope, member),
                     Element::Comprehension(id) => self.yielded(id, *scope),
-                    Element::Rest(Some(value)) => Shape::Code(value, *scope),
-                    Element::Rest(None) => Shape::Always(Verdict::Top),
+                    Element::Rest(Some(value)) => ValueShape::Code(value, *scope),
+                    Element::Rest(None) => ValueShape::Always(Verdict::Top),
                 });
-                Shape::group(Either, elements)
+                ValueShape::group(Either, elements)
             }
-            Shape::ListOf(elements) if key == Key::Element => Shape::Copy(*elements),
+            ValueShape::ListOf(elements) if key == MemberKey::Element => {
+                ValueShape::Copy(*elements)
+            }
             // Any value can have hidden fields and definitions.
-            Shape::List(..) | Shape::ListOf(_) | Shape::NoMembers if !is_data => {
-                Shape::Always(Verdict::Absent)
+            ValueShape::List(..) | ValueShape::ListOf(_) | ValueShape::NoMembers if !is_data => {
+                ValueShape::Always(Verdict::Absent)
             }
-            Shape::List(..) | Shape::ListOf(_) | Shape::NoMembers => Shape::NoMembers,
-            Shape::Always(_) => shape.clone(),
-            Shape::Code(..) | Shape::Copy(_) => ANYTHING,
+            ValueShape::List(..) | ValueShape::ListOf(_) | ValueShape::NoMembers => {
+                ValueShape::NoMembers
+            }
+            ValueShape::Always(_) => shape.clone(),
+            ValueShape::Code(..) | ValueShape::Copy(_) => ANYTHING,
         }
     }
 
-    fn value(&mut self, slot: Slot, scope: Scope, member: Place) -> Shape {
+    fn value(&mut self, slot: Slot, scope: ScopeId, member: PlaceId) -> ValueShape {
         self.spend(1);
-        Shape::Code(slot.value, self.enter_slot(scope, slot, member))
+        ValueShape::Code(slot.value, self.enter_slot(scope, slot, member))
     }
 
     /// Unifies what one struct literal declares for a member: the fields of that name, and the
     /// patterns, computed labels and `...` that may apply to it.
-    fn select_field(&mut self, literal: u32, scope: Scope, key: Key, member: Place) -> Shape {
+    fn select_field(
+        &mut self,
+        literal: u32,
+        scope: ScopeId,
+        key: MemberKey,
+        member: PlaceId,
+    ) -> ValueShape {
         let fields = self.fields(literal);
         let (named, is_regular) = match key {
-            Key::Field(label) => (fields.get(&Some(label)), label.is_regular()),
+            MemberKey::Field(label) => (fields.get(&Some(label)), label.is_regular()),
             _ => (None, true),
         };
         let general = if is_regular { fields.get(&None) } else { None };
 
         let mut parts = Vec::new();
         if self.has_ellipsis(literal) {
-            parts.push(Shape::Always(Verdict::Top));
+            parts.push(ValueShape::Always(Verdict::Top));
         }
         for declared in named.into_iter().chain(general).flatten() {
             parts.push(match declared {
@@ -183,11 +200,11 @@ impl<'p> Places<'p> {
                 Declared::Embedding(_) | Declared::Comprehension(_) => continue,
             });
         }
-        Shape::group(Unified, parts)
+        ValueShape::group(Unified, parts)
     }
 
     /// What the variants at a place say about a name.
-    pub(in crate::dead_tests) fn verdicts(&mut self, place: Place, label: Label) -> Verdicts {
+    pub(in crate::dead_tests) fn verdicts(&mut self, place: PlaceId, label: Label) -> Verdicts {
         if let Some(known) = self.verdicts.get(&(place, label)) {
             return *known;
         }
@@ -198,24 +215,26 @@ impl<'p> Places<'p> {
     }
 
     /// What the variants of an expanded shape say about a name.
-    fn judge(&mut self, shape: &Shape, label: Label) -> Verdicts {
+    fn judge(&mut self, shape: &ValueShape, label: Label) -> Verdicts {
         Verdicts::of([match shape {
             _ if !self.spend(1) => Verdict::May,
-            Shape::Group(group) => {
+            ValueShape::Group(group) => {
                 let parts = group.parts.iter().map(|part| self.judge(part, label));
                 return parts
                     .reduce(|all, one| all.combine(group.how, one))
                     .unwrap_or_default();
             }
-            Shape::Closed(how, inner) => return self.judge(inner, label).closed(*how),
-            Shape::Struct(literal, _) => match self.fields(*literal) {
+            ValueShape::Closed(how, inner) => return self.judge(inner, label).closed(*how),
+            ValueShape::Struct(literal, _) => match self.fields(*literal) {
                 fields if fields.contains_key(&Some(label)) => Verdict::Declares,
                 fields if fields.contains_key(&None) || self.has_ellipsis(*literal) => Verdict::May,
                 _ => Verdict::Silent,
             },
-            Shape::List(..) | Shape::ListOf(_) | Shape::NoMembers => return Verdicts::default(),
-            Shape::Always(verdict) => *verdict,
-            Shape::Code(..) | Shape::Copy(_) => Verdict::May,
+            ValueShape::List(..) | ValueShape::ListOf(_) | ValueShape::NoMembers => {
+                return Verdicts::default();
+            }
+            ValueShape::Always(verdict) => *verdict,
+            ValueShape::Code(..) | ValueShape::Copy(_) => Verdict::May,
         }])
     }
 }

@@ -12,7 +12,7 @@ use pravo_cue::program::{Code, Declared, Expr, ExprId, Imported, LoweredClause, 
 use pravo_cue::{Label, Map, Set};
 use pravo_diag::FileId;
 
-use super::shapes::{Combination, Place, Scope, Shape, Verdict, Verdicts};
+use super::shapes::{Combination, PlaceId, ScopeId, ValueShape, Verdict, Verdicts};
 
 /// How deep the code is followed, which bounds the stack.
 const DEPTH: usize = 96;
@@ -23,27 +23,27 @@ const BASE_STEPS: usize = 1_000_000;
 /// The further steps that a program may take for each of its expressions.
 const STEPS_PER_EXPRESSION: usize = 100;
 
-const ANYTHING: Shape = Shape::Always(Verdict::May);
+const ANYTHING: ValueShape = ValueShape::Always(Verdict::May);
 
 /// Selects a member of a struct or list.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Key {
+pub(super) enum MemberKey {
     Field(Label),
     /// The fields whose labels are not written.
     Other,
     Element,
 }
 
-/// What a [`Place`] stands for.
+/// What a [`PlaceId`] stands for.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-pub(super) enum Origin {
+pub(super) enum PlaceOrigin {
     Package(u32),
     /// A package without what its files embed, for the references in those embeddings.
     Files(u32),
-    Member(Place, Key),
+    Member(PlaceId, MemberKey),
     /// Any field or element.
-    Each(Place),
-    Operand(ExprId, Scope),
+    Each(PlaceId),
+    Operand(ExprId, ScopeId),
     Unknown,
 }
 
@@ -51,28 +51,28 @@ pub(super) enum Origin {
 type Fields<'p> = Map<Option<Label>, Vec<&'p Declared>>;
 
 /// Interns places and scopes, and caches their shapes.
-pub(super) struct Places<'p> {
+pub(super) struct PlaceTable<'p> {
     program: &'p Program,
     code: &'p Code,
     /// The files that pravo has not generated.
     written: &'p Set<FileId>,
-    origins: Vec<Origin>,
-    places: Map<Origin, Place>,
-    frames: Vec<(Scope, Place)>,
-    scopes: Map<(Scope, Place), Scope>,
-    declarations: Map<Place, Shape>,
+    origins: Vec<PlaceOrigin>,
+    places: Map<PlaceOrigin, PlaceId>,
+    frames: Vec<(ScopeId, PlaceId)>,
+    scopes: Map<(ScopeId, PlaceId), ScopeId>,
+    declarations: Map<PlaceId, ValueShape>,
     /// `None` while a place is being expanded.
-    shapes: Map<Place, Option<Shape>>,
-    verdicts: Map<(Place, Label), Verdicts>,
+    shapes: Map<PlaceId, Option<ValueShape>>,
+    verdicts: Map<(PlaceId, Label), Verdicts>,
     fields: Map<u32, Rc<Fields<'p>>>,
     /// The references that are being followed, each with the place that they are copied to.
-    copying: Set<(Place, Place)>,
+    copying: Set<(PlaceId, PlaceId)>,
     depth: usize,
     steps_left: usize,
 }
 
-impl<'p> Places<'p> {
-    pub(super) const OUTSIDE: Scope = Scope(usize::MAX);
+impl<'p> PlaceTable<'p> {
+    pub(super) const OUTSIDE: ScopeId = ScopeId(usize::MAX);
 
     pub(super) fn new(program: &'p Program, written: &'p Set<FileId>) -> Self {
         Self {
@@ -111,43 +111,43 @@ impl<'p> Places<'p> {
     }
 
     /// The place for an origin, which is created on first use.
-    pub(super) fn place(&mut self, origin: Origin) -> Place {
+    pub(super) fn place(&mut self, origin: PlaceOrigin) -> PlaceId {
         *self.places.entry(origin).or_insert_with(|| {
             self.origins.push(origin);
-            Place(self.origins.len() - 1)
+            PlaceId(self.origins.len() - 1)
         })
     }
 
-    fn origin(&self, place: Place) -> Origin {
-        *self.origins.get(place.0).unwrap_or(&Origin::Unknown)
+    fn origin(&self, place: PlaceId) -> PlaceOrigin {
+        *self.origins.get(place.0).unwrap_or(&PlaceOrigin::Unknown)
     }
 
     /// The place of a member of `parent`. While a package is being expanded, its members are taken
     /// from its files alone, so that its embeddings can refer to them.
-    pub(super) fn member(&mut self, parent: Place, key: Key) -> Place {
+    pub(super) fn member(&mut self, parent: PlaceId, key: MemberKey) -> PlaceId {
         let parent = match (self.origin(parent), self.shapes.get(&parent)) {
-            (Origin::Package(package), Some(None)) => self.place(Origin::Files(package)),
+            (PlaceOrigin::Package(package), Some(None)) => self.place(PlaceOrigin::Files(package)),
             _ => parent,
         };
-        self.place(Origin::Member(parent, key))
+        self.place(PlaceOrigin::Member(parent, key))
     }
 
     /// The scope inside `outer` whose innermost frame is `place`.
-    pub(super) fn enter(&mut self, outer: Scope, place: Place) -> Scope {
+    pub(super) fn enter(&mut self, outer: ScopeId, place: PlaceId) -> ScopeId {
         *self.scopes.entry((outer, place)).or_insert_with(|| {
             self.frames.push((outer, place));
-            Scope(self.frames.len() - 1)
+            ScopeId(self.frames.len() - 1)
         })
     }
 
     /// The scope that is `up` frames further out.
-    pub(super) fn outer(&self, scope: Scope, up: u32) -> Scope {
-        let outer = |scope: Scope| self.frames.get(scope.0).map(|(outer, _)| *outer);
+    pub(super) fn outer(&self, scope: ScopeId, up: u32) -> ScopeId {
+        let outer = |scope: ScopeId| self.frames.get(scope.0).map(|(outer, _)| *outer);
         (0..up).fold(scope, |scope, _| outer(scope).unwrap_or(Self::OUTSIDE))
     }
 
     /// The scope of a field's value, or of an element.
-    pub(super) fn enter_slot(&mut self, scope: Scope, slot: Slot, member: Place) -> Scope {
+    pub(super) fn enter_slot(&mut self, scope: ScopeId, slot: Slot, member: PlaceId) -> ScopeId {
         if slot.framed {
             self.enter(scope, member)
         } else {
@@ -156,11 +156,11 @@ impl<'p> Places<'p> {
     }
 
     /// The scope that follows a clause.
-    pub(super) fn enter_clause(&mut self, scope: Scope, clause: LoweredClause) -> Scope {
+    pub(super) fn enter_clause(&mut self, scope: ScopeId, clause: LoweredClause) -> ScopeId {
         let variable = match clause {
-            LoweredClause::For { source } => Origin::Each(self.resolve(source, scope)),
+            LoweredClause::For { source } => PlaceOrigin::Each(self.resolve(source, scope)),
             LoweredClause::Let(value) | LoweredClause::TryLet(value) => {
-                Origin::Operand(value, scope)
+                PlaceOrigin::Operand(value, scope)
             }
             LoweredClause::If(_) | LoweredClause::Try(_) => return scope,
         };
@@ -170,7 +170,7 @@ impl<'p> Places<'p> {
 
     /// If `expr` has an alias for its own value, returns a scope in which the alias means `place`,
     /// where the value is copied to. Otherwise returns `scope`.
-    pub(super) fn rebind(&mut self, expr: ExprId, scope: Scope, place: Place) -> Scope {
+    pub(super) fn rebind(&mut self, expr: ExprId, scope: ScopeId, place: PlaceId) -> ScopeId {
         match self.code.carried.binary_search(&expr) {
             Ok(_) => self.enter(self.outer(scope, 1), place),
             Err(_) => scope,
@@ -178,18 +178,18 @@ impl<'p> Places<'p> {
     }
 
     /// The place that an expression refers to, or else one of its own.
-    pub(super) fn resolve(&mut self, expr: ExprId, scope: Scope) -> Place {
+    pub(super) fn resolve(&mut self, expr: ExprId, scope: ScopeId) -> PlaceId {
         let target = self.nested(|this| this.target(expr, scope)).flatten();
-        target.unwrap_or_else(|| self.place(Origin::Unknown))
+        target.unwrap_or_else(|| self.place(PlaceOrigin::Unknown))
     }
 
     /// Like [`Self::resolve`], but returns `None` if the target cannot be told.
-    fn target(&mut self, expr: ExprId, scope: Scope) -> Option<Place> {
+    fn target(&mut self, expr: ExprId, scope: ScopeId) -> Option<PlaceId> {
         if let Some((base, label)) = selection(self.code, expr) {
             let base = self.resolve(base, scope);
             return Some(match label {
-                Some(label) => self.member(base, Key::Field(label)),
-                None => self.place(Origin::Each(base)),
+                Some(label) => self.member(base, MemberKey::Field(label)),
+                None => self.place(PlaceOrigin::Each(base)),
             });
         }
         let frame = |up| Some(self.frames.get(self.outer(scope, up).0)?.1);
@@ -197,45 +197,49 @@ impl<'p> Places<'p> {
             Expr::This { up } => return frame(up),
             Expr::Field { up, label } => {
                 let parent = frame(up)?;
-                return Some(self.member(parent, Key::Field(label)));
+                return Some(self.member(parent, MemberKey::Field(label)));
             }
-            Expr::Let { up, id } => Origin::Operand(
+            Expr::Let { up, id } => PlaceOrigin::Operand(
                 self.code.lets.get(id as usize)?.value,
                 self.outer(scope, up),
             ),
             Expr::Import(index) => match self.code.imports.get(index as usize)? {
-                Imported::Package(package) => Origin::Package(*package),
+                Imported::Package(package) => PlaceOrigin::Package(*package),
                 Imported::Missing => return None,
             },
-            _ => Origin::Operand(expr, scope),
+            _ => PlaceOrigin::Operand(expr, scope),
         };
         Some(self.place(origin))
     }
 
     /// The expression that a reference to a `let` stands for.
-    pub(super) fn binding(&mut self, reference: ExprId, scope: Scope) -> Option<(ExprId, Scope)> {
+    pub(super) fn binding(
+        &mut self,
+        reference: ExprId,
+        scope: ScopeId,
+    ) -> Option<(ExprId, ScopeId)> {
         let place = self.resolve(reference, scope);
         match self.origin(place) {
-            Origin::Operand(value, scope) if value != reference => Some((value, scope)),
+            PlaceOrigin::Operand(value, scope) if value != reference => Some((value, scope)),
             _ => None,
         }
     }
 
     /// The unexpanded declarations of a place, from the cache if possible.
-    pub(super) fn declarations(&mut self, place: Place) -> Shape {
+    pub(super) fn declarations(&mut self, place: PlaceId) -> ValueShape {
         if let Some(known) = self.declarations.get(&place) {
             return known.clone();
         }
         let found = self.nested(|this| match this.origin(place) {
-            Origin::Member(parent, key) => this.declarations_in(parent, key, place),
-            Origin::Each(parent) => {
-                let fields = this.labels(parent).into_iter().map(Key::Field);
-                let keys = fields.chain([Key::Other, Key::Element]);
-                let members = keys.map(|key| Shape::Copy(this.member(parent, key)));
-                Shape::group(Combination::Either, members)
+            PlaceOrigin::Member(parent, key) => this.declarations_in(parent, key, place),
+            PlaceOrigin::Each(parent) => {
+                let fields = this.labels(parent).into_iter().map(MemberKey::Field);
+                let keys = fields.chain([MemberKey::Other, MemberKey::Element]);
+                let members = keys.map(|key| ValueShape::Copy(this.member(parent, key)));
+                ValueShape::group(Combination::Either, members)
             }
-            Origin::Operand(expr, scope) => Shape::Code(expr, scope),
-            Origin::Package(_) | Origin::Files(_) | Origin::Unknown => ANYTHING,
+            PlaceOrigin::Operand(expr, scope) => ValueShape::Code(expr, scope),
+            PlaceOrigin::Package(_) | PlaceOrigin::Files(_) | PlaceOrigin::Unknown => ANYTHING,
         });
         let found = found.unwrap_or(ANYTHING);
         self.declarations.insert(place, found.clone());
@@ -244,13 +248,15 @@ impl<'p> Places<'p> {
 
     /// The expanded shape of a place, from the cache if possible. A place that is still being
     /// expanded may be anything.
-    fn shape(&mut self, place: Place) -> Shape {
+    fn shape(&mut self, place: PlaceId) -> ValueShape {
         if let Some(known) = self.shapes.get(&place) {
             return known.clone().unwrap_or(ANYTHING);
         }
         self.shapes.insert(place, None);
         let shape = match self.origin(place) {
-            Origin::Package(package) | Origin::Files(package) => self.expand_files(package, place),
+            PlaceOrigin::Package(package) | PlaceOrigin::Files(package) => {
+                self.expand_files(package, place)
+            }
             _ => {
                 let declarations = self.declarations(place);
                 self.expand(&declarations, place, false)

@@ -15,7 +15,7 @@ use pravo_cue::syntax::ast::{Attribute, Expression, Field, File};
 use pravo_diag::{Diagnostic, Span, reason};
 
 pub(super) use self::empty::{EmptyEmbed, WrittenEmbed};
-use self::request::{Files, Request};
+use self::request::{EmbedRequest, FileSelection};
 use super::{Encoding, Read, Reader, data, glob};
 use crate::kubernetes::{self, Bundle, EmbeddedText};
 use crate::package::BUNDLE;
@@ -67,16 +67,16 @@ struct Embedder<'r> {
 }
 
 /// Why an attribute failed.
-enum Failure {
+enum EmbedFailure {
     /// The error points to the attribute.
-    Request(String),
+    EmbedRequest(String),
     /// The errors point into the file.
     Content(Vec<Diagnostic>),
 }
 
-impl From<String> for Failure {
+impl From<String> for EmbedFailure {
     fn from(why: String) -> Self {
-        Self::Request(why)
+        Self::EmbedRequest(why)
     }
 }
 
@@ -94,10 +94,10 @@ impl Embedder<'_> {
         for attribute in &attributes {
             let errors = match self.attribute(field, attribute, &mut bundle) {
                 Ok(()) => continue,
-                Err(Failure::Request(why)) => {
+                Err(EmbedFailure::EmbedRequest(why)) => {
                     vec![Diagnostic::error("cue.embed", why).at(attribute.span, "")]
                 }
-                Err(Failure::Content(errors)) => errors
+                Err(EmbedFailure::Content(errors)) => errors
                     .into_iter()
                     .map(|error| error.at(attribute.span, "embedded here"))
                     .collect(),
@@ -129,13 +129,13 @@ impl Embedder<'_> {
         field: &mut Field,
         attribute: &Attribute,
         bundle: &mut Option<(Bundle, Span)>,
-    ) -> Result<(), Failure> {
+    ) -> Result<(), EmbedFailure> {
         if self.reader.module.is_none() {
             let why = "files can only be embedded within a module, but there is no \
                        cue.mod/module.cue in this directory or any parent";
             return Err(why.to_owned().into());
         }
-        let request = Request::parse(attribute.body())?;
+        let request = EmbedRequest::parse(attribute.body())?;
         if request.is_bundle() {
             let (bundle, _) = bundle.get_or_insert_with(|| (Bundle::default(), attribute.span));
             self.add_to_bundle(&request, bundle)?;
@@ -143,7 +143,7 @@ impl Embedder<'_> {
         }
 
         let kind = request.kind.as_deref();
-        let value = if request.files == Files::One {
+        let value = if request.files == FileSelection::One {
             self.value(&request.path, kind, attribute.span)?
         } else {
             let members = self.names(&request)?.into_iter().map(|name| {
@@ -158,17 +158,17 @@ impl Embedder<'_> {
 
     /// The names of the files that a request stands for. Fails if there are none, unless the
     /// request allows that.
-    fn names(&self, request: &Request) -> Result<Vec<String>, String> {
-        let Request {
+    fn names(&self, request: &EmbedRequest) -> Result<Vec<String>, String> {
+        let EmbedRequest {
             path, may_be_empty, ..
         } = request;
         let (names, why_none) = match request.files {
-            Files::One => return Ok(vec![path.clone()]),
-            Files::Glob => (
+            FileSelection::One => return Ok(vec![path.clone()]),
+            FileSelection::Glob => (
                 glob::matches(&self.reader.tree, self.directory, path)?,
                 format!("no file matches {path:?}"),
             ),
-            Files::Directory => {
+            FileSelection::Directory => {
                 self.reader
                     .tree
                     .check(&self.directory.join(path))
@@ -222,7 +222,7 @@ impl Embedder<'_> {
 
     /// Adds the files of a request to a bundle. Empty files are refused, because a failed `helm
     /// template > file` leaves one, and applying that would delete everything.
-    fn add_to_bundle(&mut self, request: &Request, bundle: &mut Bundle) -> Result<(), String> {
+    fn add_to_bundle(&mut self, request: &EmbedRequest, bundle: &mut Bundle) -> Result<(), String> {
         let empty = |name: &str| {
             format!("{name:?} contains no objects: check that the command that wrote it succeeded")
         };
@@ -244,7 +244,12 @@ impl Embedder<'_> {
     }
 
     /// The value of one file, for the attribute at `at`.
-    fn value(&mut self, name: &str, kind: Option<&str>, at: Span) -> Result<Expression, Failure> {
+    fn value(
+        &mut self,
+        name: &str,
+        kind: Option<&str>,
+        at: Span,
+    ) -> Result<Expression, EmbedFailure> {
         let encoding = encoding(name, kind)?;
         let (shown, bytes) = self.read(name)?;
         if encoding == Encoding::Data(Format::Toml) && bytes.trim_ascii().is_empty() {
@@ -254,7 +259,7 @@ impl Embedder<'_> {
 
         let mut values = self
             .decode(&shown, encoding, bytes)
-            .map_err(Failure::Content)?;
+            .map_err(EmbedFailure::Content)?;
         if values.iter().any(data::is_missing_document) {
             let empty = EmptyEmbed::file(name, at, "{} or []");
             self.reader.empty_embeds.push(empty);
@@ -262,7 +267,7 @@ impl Embedder<'_> {
         match (values.pop(), values.len()) {
             (None, _) => Err(format!("{name:?} contains no value").into()),
             (Some(value), 0) => Ok(value),
-            (Some(_), others) => Err(Failure::Request(format!(
+            (Some(_), others) => Err(EmbedFailure::EmbedRequest(format!(
                 "{name:?} contains {} values, but only one can be embedded: embed it with \
                  type=text, and decode that with yaml.UnmarshalStream or json.UnmarshalStream",
                 others + 1

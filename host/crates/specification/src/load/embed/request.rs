@@ -5,9 +5,9 @@ use crate::load::attribute::arguments;
 
 /// What an attribute asks for.
 #[derive(Debug, PartialEq, Eq)]
-pub(super) struct Request {
+pub(super) struct EmbedRequest {
     pub(super) path: String,
-    pub(super) files: Files,
+    pub(super) files: FileSelection,
     pub(super) kind: Option<String>,
     pub(super) may_be_empty: bool,
     pub(super) hooks: Hooks,
@@ -15,7 +15,7 @@ pub(super) struct Request {
 
 /// What a path names.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Files {
+pub(super) enum FileSelection {
     One,
     Glob,
     Directory,
@@ -23,7 +23,7 @@ pub(super) enum Files {
 
 const BUNDLE_TYPE: &str = "kubernetes";
 
-impl Request {
+impl EmbedRequest {
     /// Parses and checks the arguments of an `@embed` attribute. If an argument is repeated, the
     /// last one counts.
     pub(super) fn parse(body: &str) -> Result<Self, String> {
@@ -51,11 +51,12 @@ impl Request {
 
         let directory = if is_bundle { path("dir") } else { None };
         let (path, files) = match (path("file"), path("glob"), directory) {
-            (Some(file), None, None) if !may_be_empty => (file, Files::One),
-            (None, Some(glob), None) => (glob, Files::Glob),
-            (None, None, Some(directory)) => {
-                (directory.trim_end_matches('/').to_owned(), Files::Directory)
-            }
+            (Some(file), None, None) if !may_be_empty => (file, FileSelection::One),
+            (None, Some(glob), None) => (glob, FileSelection::Glob),
+            (None, None, Some(directory)) => (
+                directory.trim_end_matches('/').to_owned(),
+                FileSelection::Directory,
+            ),
             (Some(_), None, None) => {
                 return Err("allowEmptyGlob can only be used with glob=".to_owned());
             }
@@ -67,14 +68,14 @@ impl Request {
                 return Err("@embed takes dir= instead of file= or glob=, not with them".to_owned());
             }
         };
-        plain_path(&path)?;
+        check_plain_path(&path)?;
 
         let extension = path
             .rsplit('/')
             .next()
             .and_then(|name| name.rsplit_once('.'))
             .map(|(_, extension)| extension);
-        if files == Files::Glob
+        if files == FileSelection::Glob
             && kind.is_none()
             && extension.is_none_or(|extension| extension.contains(['*', '?', '[', '\\']))
         {
@@ -104,7 +105,7 @@ impl Request {
 }
 
 /// Checks that a path is relative, normalized, and does not leave the directory.
-fn plain_path(path: &str) -> Result<(), String> {
+fn check_plain_path(path: &str) -> Result<(), String> {
     if path.starts_with('/') {
         return Err(
             "the path of an embedded file must be relative, and must be in this file's directory \
@@ -133,19 +134,23 @@ mod tests {
     #[test]
     fn requests_are_checked() {
         let parse = |body: &str| {
-            Request::parse(body).map(|request| (request.path, request.files, request.kind))
+            EmbedRequest::parse(body).map(|request| (request.path, request.files, request.kind))
         };
         assert_eq!(
             parse("file=a.json"),
-            Ok(("a.json".into(), Files::One, None))
+            Ok(("a.json".into(), FileSelection::One, None))
         );
         assert_eq!(
             parse("glob=\"x/*.json\", type=text"),
-            Ok(("x/*.json".into(), Files::Glob, Some("text".into())))
+            Ok(("x/*.json".into(), FileSelection::Glob, Some("text".into())))
         );
         assert_eq!(
             parse("dir=x/,type=kubernetes"),
-            Ok(("x".into(), Files::Directory, Some("kubernetes".into())))
+            Ok((
+                "x".into(),
+                FileSelection::Directory,
+                Some("kubernetes".into())
+            ))
         );
         for wrong in [
             "",
