@@ -81,7 +81,7 @@ pub(super) fn prepare(
 }
 
 /// Checks that the packages are those of a provider, and returns its main package.
-fn check<'p>(
+fn check_provider_packages<'p>(
     packages: &'p [GoPackage],
     settings: &GoSettings,
 ) -> Result<&'p GoPackage, Diagnostic> {
