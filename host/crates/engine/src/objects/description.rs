@@ -73,7 +73,8 @@ impl Description {
         value: &Value,
         place: Place,
     ) -> Self {
-        let (schema, features) = (subject.schema(), subject.features());
+        let schema = subject.schema();
+        let features = subject.features();
         let name = match side {
             Side::Declared => None,
             _ if schema.identity.is_empty() => apparent_name(value).map(ObjectName::Apparent),
@@ -84,7 +85,11 @@ impl Description {
             .as_ref()
             .and_then(|name| value.attribute(name).as_str());
         let is_in_service = subject.is_in_service();
-        let id = value.attribute("id").as_str().filter(|_| is_in_service);
+        let id = if is_in_service {
+            value.attribute("id").as_str()
+        } else {
+            None
+        };
         Self {
             address: address.clone(),
             side,

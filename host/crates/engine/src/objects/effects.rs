@@ -20,19 +20,25 @@ pub(crate) fn touched_by_update(index: &Index, object: &Description) -> Vec<Addr
 }
 
 pub(crate) fn touched_by_deletions(index: &Index, deleted: &[Description]) -> BTreeSet<Address> {
-    let mut found = BTreeSet::from_iter(losses::find(index, deleted, |_| true).into_keys());
-    let lost = found
+    let lost_addresses = losses::find(index, deleted, |_| true).into_keys();
+    let mut touched: BTreeSet<Address> = lost_addresses.collect();
+
+    let altered: Vec<Address> = touched
         .iter()
-        .filter_map(|address| index.get(address, Side::Prior));
-    let altered = lost.flat_map(|lost| index.altered_by(lost));
-    found.extend(Vec::from_iter(altered.map(|object| object.address.clone())));
+        .filter_map(|address| index.get(address, Side::Prior))
+        .flat_map(|lost| index.altered_by(lost))
+        .map(|object| object.address.clone())
+        .collect();
+    touched.extend(altered);
+
     for old in deleted {
+        let mut others: Vec<&Description> = index.overlapping(old).collect();
         // An equal ID proves nothing, but if it is the same object, no later plan would notice.
-        let same_id = index.with_id_of(old).filter(|_| !old.is_identified());
-        let others = index.overlapping(old).chain(same_id);
-        let others =
-            others.filter(|other| other.side != Side::Deposed && other.address != old.address);
-        found.extend(others.map(|other| other.address.clone()));
+        if !old.is_identified() {
+            others.extend(index.with_id_of(old));
+        }
+        others.retain(|other| other.side != Side::Deposed && other.address != old.address);
+        touched.extend(others.iter().map(|other| other.address.clone()));
     }
-    found
+    touched
 }

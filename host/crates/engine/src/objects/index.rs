@@ -69,27 +69,28 @@ impl Index {
     pub(crate) fn add(&mut self, object: Description) {
         let position = self.objects.len();
         let family = &object.family;
-        let name = object.name.clone();
-        let configured = object.configured.clone().filter(|_| name.is_none());
-        let keys = [
-            Some(Key::Address(object.address.clone())),
-            object
-                .primary_identity()
-                .map(|_| Key::Family(family.clone())),
-            name.clone().map(|name| Key::Name(family.clone(), name)),
-            name.map(|name| Key::NameInProvider(object.binding.package.clone(), name)),
-            object
-                .contents
-                .clone()
-                .map(|pattern| Key::Contents(family.clone(), pattern)),
-            configured.map(|name| {
-                Key::Unidentified(
-                    Arc::clone(&family.type_name),
-                    (!object.is_partly_named()).then_some(name),
-                )
-            }),
-        ];
-        for key in keys.into_iter().flatten() {
+
+        let mut keys = vec![Key::Address(object.address.clone())];
+        if object.primary_identity().is_some() {
+            keys.push(Key::Family(family.clone()));
+        }
+        if let Some(name) = &object.name {
+            keys.push(Key::Name(family.clone(), name.clone()));
+            keys.push(Key::NameInProvider(
+                object.binding.package.clone(),
+                name.clone(),
+            ));
+        } else if let Some(configured) = &object.configured {
+            let complete_name = (!object.is_partly_named()).then(|| configured.clone());
+            keys.push(Key::Unidentified(
+                Arc::clone(&family.type_name),
+                complete_name,
+            ));
+        }
+        if let Some(pattern) = &object.contents {
+            keys.push(Key::Contents(family.clone(), pattern.clone()));
+        }
+        for key in keys {
             let positions = self.positions.entry((object.side, key));
             positions.or_default().push(position);
         }
@@ -116,7 +117,7 @@ impl Index {
                 .push(position);
         }
         let type_name = || Arc::clone(&object.family.type_name);
-        let mut shared = Vec::from_iter(object.place.hosts().map(Shared::Host));
+        let mut shared: Vec<_> = object.place.hosts().map(Shared::Host).collect();
         for relation in [Relation::GlobalId, Relation::Inside, Relation::Overlaps] {
             shared.extend(declared(object, relation, relation));
         }
@@ -165,9 +166,14 @@ impl Index {
         object: &Description,
         side: Side,
     ) -> impl Iterator<Item = &'i Description> + use<'i> {
-        let has_identity = object.identity().is_some();
-        self.namesakes(object, side)
-            .take_while(move |_| has_identity)
+        let name = match &object.name {
+            Some(identity @ ObjectName::Identity(_)) => Some(identity.clone()),
+            Some(ObjectName::Apparent(_)) | None => None,
+        };
+        self.find(
+            side,
+            name.map(|name| Key::Name(object.family.clone(), name)),
+        )
     }
 
     /// The objects of its family that have its name, which may be only a guess.
@@ -249,13 +255,16 @@ impl Index {
     /// The objects that are declared to be directly inside this one.
     pub(crate) fn contents<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
         let by_key = declared(object, Relation::Identity, Relation::Inside);
-        let mut inside = Vec::from_iter(by_key.flat_map(|key| self.sharing(key)));
+        let mut inside: Vec<_> = by_key.flat_map(|key| self.sharing(key)).collect();
         for prefix in object.keys.get(Relation::Contains) {
             let keys = self.identities.range(prefix.to_owned()..);
             let below = keys.take_while(|(key, _)| key.starts_with(prefix));
             inside.extend(below.flat_map(|(_, positions)| self.at(Some(positions))));
         }
-        let mut found = Vec::from_iter(inside.into_iter().map(|other| (other, Tie::Inside)));
+        let mut found: Vec<_> = inside
+            .into_iter()
+            .map(|other| (other, Tie::Inside))
+            .collect();
         if let Some(pattern) = &object.contents {
             let of_type = self.sharing(Shared::Type(Arc::clone(&object.family.type_name)));
             let listed = of_type
@@ -317,24 +326,16 @@ impl Index {
         side: Side,
     ) -> impl Iterator<Item = &'i Description> {
         object.configured.iter().flat_map(move |name| {
-            let with = |name| {
-                self.find(
-                    side,
-                    Some(Key::Unidentified(
-                        Arc::clone(&object.family.type_name),
-                        name,
-                    )),
-                )
+            let with_name = |name| {
+                let type_name = Arc::clone(&object.family.type_name);
+                self.find(side, Some(Key::Unidentified(type_name, name)))
             };
-            let agrees = move |other: &&Description| {
-                other
-                    .configured
-                    .iter()
-                    .flatten()
-                    .zip(name)
-                    .all(|(part, own)| part.is_none() || part == own)
-            };
-            with(Some(name.clone())).chain(with(None).filter(agrees))
+            let fully_named = with_name(Some(name.clone()));
+            let partly_named = with_name(None).filter(move |other| {
+                let mut parts = other.configured.iter().flatten().zip(name);
+                parts.all(|(part, own)| part.is_none() || part == own)
+            });
+            fully_named.chain(partly_named)
         })
     }
 

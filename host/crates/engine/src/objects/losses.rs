@@ -22,26 +22,30 @@ pub(crate) fn find<'i>(
     stays: impl Fn(&Description) -> bool,
 ) -> BTreeMap<Address, Loss> {
     let mut losses = BTreeMap::<Address, Loss>::new();
-    let mut opened = HashSet::new();
+    let mut searched = HashSet::new();
     for root in deleted.into_iter().filter(|root| !root.keys.is_kept()) {
-        let mut going = index.deleted_as(root);
-        going.extend(index.contents(root));
-        while let Some((object, tie)) = going.pop() {
+        let mut to_visit = index.deleted_as(root);
+        to_visit.extend(index.contents(root));
+        while let Some((object, tie)) = to_visit.pop() {
             if !stays(object) {
                 continue;
             }
-            if opened.insert(std::ptr::from_ref(object)) && object.address != root.address {
-                // Only a direct tie can refuse a plan by itself.
-                let inner = index.contents(object).into_iter();
-                going.extend(inner.map(|(inner, tie)| (inner, tie.min(Tie::Inside))));
+
+            let is_first_visit = searched.insert(std::ptr::from_ref(object));
+            if object.address == root.address {
+                continue;
             }
+            if is_first_visit {
+                // Only a direct tie can refuse a plan by itself, so indirect ties are weakened.
+                let inner = index.contents(object).into_iter();
+                to_visit.extend(inner.map(|(inner, tie)| (inner, tie.min(Tie::Inside))));
+            }
+
             // A deposed object is no loss, although what is inside it may be.
-            let counts = object.side != Side::Deposed && object.address != root.address;
-            if counts
-                && losses
-                    .get(&object.address)
-                    .is_none_or(|known| known.tie < tie)
-            {
+            let is_strongest = losses
+                .get(&object.address)
+                .is_none_or(|known| known.tie < tie);
+            if object.side != Side::Deposed && is_strongest {
                 let cause = root.address.clone();
                 losses.insert(object.address.clone(), Loss { cause, tie });
             }

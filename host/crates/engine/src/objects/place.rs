@@ -145,7 +145,8 @@ impl Place {
     /// settings differently, so they need a server or an account in common.
     pub(crate) fn may_share_service(&self, other: &Self) -> bool {
         let is_same_provider = self.package == other.package;
-        let (one, other) = (self.location_next_to(other), other.location_next_to(self));
+        let one = self.location_next_to(other);
+        let other = other.location_next_to(self);
         let Some((one, other)) = one.as_deref().zip(other.as_deref()) else {
             return is_same_provider;
         };

@@ -51,9 +51,11 @@ impl ConfirmedAddresses {
 
     /// The annotation that stores them, unless the state has the same ones.
     pub(crate) fn update(&self, state: &dyn StateView) -> Result<Option<Annotation>, StateError> {
-        let value = serde_json::to_vec(self)
-            .ok()
-            .filter(|_| !self.by_instance.is_empty());
+        let value = if self.by_instance.is_empty() {
+            None
+        } else {
+            serde_json::to_vec(self).ok()
+        };
         AnnotationKey::ConfirmedAddresses.update(state, value)
     }
 }

@@ -198,9 +198,12 @@ impl KnownAttributes {
                     .collect(),
             );
         }
-        let stored = serde_json::to_vec(&packages)
-            .ok()
-            .filter(|_| !packages.is_empty());
+
+        let stored = if packages.is_empty() {
+            None
+        } else {
+            serde_json::to_vec(&packages).ok()
+        };
         (stored != self.stored).then(|| AnnotationKey::KnownAttributes.set(stored))
     }
 }

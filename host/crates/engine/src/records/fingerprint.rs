@@ -55,7 +55,9 @@ pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerpri
     {
         writer.text(&mark.to_string());
     }
-    input.files.iter().for_each(|files| writer.bytes(files));
+    if let Some(files) = &input.files {
+        writer.bytes(files);
+    }
     Some(Fingerprint(short_hash(key, buffer)))
 }
 
@@ -232,9 +234,9 @@ impl Writer<'_> {
             return self.object(shape, value);
         }
         let mut value = value.clone();
-        ephemeral
-            .iter()
-            .for_each(|path| clear(&mut value, path.steps()));
+        for path in ephemeral {
+            clear(&mut value, path.steps());
+        }
         self.object(shape, &value)
     }
 

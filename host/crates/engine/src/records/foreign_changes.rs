@@ -64,10 +64,12 @@ impl ForeignChanges {
     ) -> Result<Option<Annotation>, StateError> {
         let mut left = Self::read(state)?;
         left.retain(|one| !checked.contains(one));
-        KEY.update(
-            state,
-            serde_json::to_vec(&left).ok().filter(|_| !left.is_empty()),
-        )
+        let encoded = if left.is_empty() {
+            None
+        } else {
+            serde_json::to_vec(&left).ok()
+        };
+        KEY.update(state, encoded)
     }
 }
 

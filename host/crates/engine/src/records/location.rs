@@ -86,11 +86,14 @@ impl Site {
         hidden: &[Path],
     ) -> Self {
         let mut location = providers.location(binding, config);
-        if let Some(location) = location.as_mut().filter(|_| !hidden.is_empty()) {
+        if !hidden.is_empty()
+            && let Some(location) = &mut location
+        {
+            // A setting is secret if it turns out differently without the hidden values.
             let mut public = config.clone();
-            hidden
-                .iter()
-                .for_each(|path| clear(&mut public, path.steps()));
+            for path in hidden {
+                clear(&mut public, path.steps());
+            }
             let public = providers.location(binding, &public).unwrap_or_default();
             conceal_others(&mut location.address, &public.address);
             conceal_others(&mut location.login, &public.login);
@@ -167,12 +170,16 @@ impl Site {
             lines = detail_differences(recorded, current);
         }
         // A copy has the account of the original, so `--also-at` cannot go by that alone.
-        if let Some(line) = authority_difference(recorded, current).filter(|_| self.is_detour) {
+        if self.is_detour
+            && let Some(line) = authority_difference(recorded, current)
+        {
             return Err(Mismatch::Different(line));
         }
         match (&recorded.account, &current.account, &self.probe) {
             (Some(then), Some(now), _) => {
-                lines.extend((then != now).then(|| format!("account: {then:?} -> {now:?}")))
+                if then != now {
+                    lines.push(format!("account: {then:?} -> {now:?}"));
+                }
             }
             (Some(_), None, Probe::Failed(reason)) if lines.is_empty() => {
                 return Err(Mismatch::UnknownAccount(reason.clone()));
@@ -415,31 +422,32 @@ fn conceal(value: &str) -> String {
 
 /// Conceals the settings that do not have the same value in `public`.
 fn conceal_others(settings: &mut BTreeMap<String, String>, public: &BTreeMap<String, String>) {
-    settings
-        .iter_mut()
-        .filter(|(name, value)| public.get(*name) != Some(value))
-        .for_each(|(_, value)| *value = conceal(value));
+    for (name, value) in settings {
+        if public.get(name) != Some(value) {
+            *value = conceal(value);
+        }
+    }
 }
 
 /// The settings that differ, or else the granted hosts that were replaced. Only adding grants, or
 /// only narrowing them, moves nothing.
 fn server_differences(recorded: &Servers, current: &Servers) -> Vec<String> {
-    let beyond = |one: &Servers, other: &Servers| {
-        let hosts = one
-            .granted
-            .iter()
-            .filter(|host| !other.granted.iter().any(|grant| grant.includes(host)));
-        hosts.map(Host::to_string).collect::<Vec<_>>().join(", ")
-    };
-    let (mut lines, removed, added) = (
-        differences(&recorded.settings, &current.settings, None),
-        beyond(recorded, current),
-        beyond(current, recorded),
-    );
+    let mut lines = differences(&recorded.settings, &current.settings, None);
+    let removed = hosts_beyond(recorded, current);
+    let added = hosts_beyond(current, recorded);
     if lines.is_empty() && !removed.is_empty() && !added.is_empty() {
         lines.push(format!("allowed hosts: {removed:?} -> {added:?}"));
     }
     lines
+}
+
+/// The hosts that `servers` grants and `other` does not, separated by commas.
+fn hosts_beyond(servers: &Servers, other: &Servers) -> String {
+    let hosts = servers
+        .granted
+        .iter()
+        .filter(|host| !other.granted.iter().any(|grant| grant.includes(host)));
+    hosts.map(Host::to_string).collect::<Vec<_>>().join(", ")
 }
 
 fn differences(

@@ -40,25 +40,30 @@ pub(crate) fn marks_after_read(
 
 /// The attributes of an upgraded object that hold the strings of marks which no longer fit it.
 fn renamed(object: &Object, upgraded: &Value) -> Vec<Path> {
-    let lost = Vec::from_iter(
-        object
-            .sensitive
-            .iter()
-            .filter(|mark| upgraded.get(mark).is_none()),
-    );
-    let Some(attributes) = upgraded.as_map().filter(|_| !lost.is_empty()) else {
+    let lost: Vec<_> = object
+        .sensitive
+        .iter()
+        .filter(|mark| upgraded.get(mark).is_none())
+        .collect();
+    if lost.is_empty() {
+        return Vec::new();
+    }
+    let Some(attributes) = upgraded.as_map() else {
         return Vec::new();
     };
     let stored = json::parse(&object.attributes).unwrap_or_default();
-    let mut open = Vec::from_iter(lost.into_iter().filter_map(|mark| {
-        mark.steps()
-            .iter()
-            .try_fold(&stored, |value, step| match step {
-                PathStep::Attribute(name) | PathStep::Key(name) => value.get(name.as_str()),
-                PathStep::Index(index) => value.get(usize::try_from(*index).ok()?),
-                PathStep::Element(_) => Some(value),
-            })
-    }));
+    let mut open: Vec<_> = lost
+        .into_iter()
+        .filter_map(|mark| {
+            mark.steps()
+                .iter()
+                .try_fold(&stored, |value, step| match step {
+                    PathStep::Attribute(name) | PathStep::Key(name) => value.get(name.as_str()),
+                    PathStep::Index(index) => value.get(usize::try_from(*index).ok()?),
+                    PathStep::Element(_) => Some(value),
+                })
+        })
+        .collect();
     let mut secrets = HashSet::new();
     while let Some(value) = open.pop() {
         match value {

@@ -112,27 +112,26 @@ impl StoredOutputs {
         };
         let marks = encoded.sensitive.iter();
         let marked: HashSet<_> = marks.map(|mark| mark.steps().first()).collect();
-        let output = |(name, value): (Name, Value)| {
+        let is_all_sensitive = marked.contains(&None);
+
+        let mut outputs = BTreeMap::new();
+        for (name, value) in values {
             let ty = match encoded.types.get(&name) {
                 Some(text) => json::decode_type_bytes(text.as_bytes()).ok()?,
                 None => Type::Dynamic,
             };
-            let sensitive = marked.contains(&None)
-                || marked.contains(&Some(&PathStep::Attribute(name.clone())));
-            Some((
+            let sensitive =
+                is_all_sensitive || marked.contains(&Some(&PathStep::Attribute(name.clone())));
+            outputs.insert(
                 name,
                 StoredOutput {
                     value,
                     ty,
                     sensitive,
                 },
-            ))
-        };
-        values
-            .into_iter()
-            .map(output)
-            .collect::<Option<_>>()
-            .map(Self)
+            );
+        }
+        Some(Self(outputs))
     }
 }
 

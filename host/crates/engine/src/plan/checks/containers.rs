@@ -62,7 +62,7 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
             }
         }
         if !lost.is_empty() {
-            let lost = Vec::from_iter(lost);
+            let lost: Vec<_> = lost.into_iter().collect();
             findings
                 .errors
                 .push(refusal(&container.address, successor, &lost, language));

@@ -39,19 +39,15 @@ pub(crate) fn check(
             && old.subject.storage() == Storage::Service
             && !dispatcher.to_replace.contains(&object.address)
     });
-    [
-        shared_files(draft),
-        duplicates(draft),
-        deleted_imports(draft),
-        replaced
-            .map(|(_, import)| replaced_import(import))
-            .collect(),
-        interrupted
-            .iter()
-            .flat_map(|begun| begun_elsewhere(draft, begun))
-            .collect(),
-    ]
-    .concat()
+
+    let mut findings = shared_files(draft);
+    findings.extend(duplicates(draft));
+    findings.extend(deleted_imports(draft));
+    findings.extend(replaced.map(|(_, import)| replaced_import(import)));
+    for begun in interrupted {
+        findings.extend(begun_elsewhere(draft, begun));
+    }
+    findings
 }
 
 /// The objects of exclusive types that are new at their addresses.
@@ -76,17 +72,24 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
             .find(&object.address)
             .is_some_and(|id| matches!(graph.node(id).outcome, Some(NodeOutcome::Recorded)))
     };
-    let refusal = |(new, visited): (&Description, &Visited)| {
+
+    let mut errors = Vec::new();
+    for (new, visited) in arriving(draft) {
         let same = |side| objects.with_identity_of(new, side);
+        // A resource that keeps its object has a better claim than one that gets it now.
         let planned = graph
             .changes(same(Side::Planned))
             .min_by_key(|(_, other)| arrives(other));
         let owner = same(Side::Prior)
             .find(is_unchanged)
-            .or(planned.map(|(owner, _)| owner))?;
-        (owner.address != new.address).then(|| duplicate(&owner.address, visited))
-    };
-    arriving(draft).filter_map(refusal).collect()
+            .or(planned.map(|(owner, _)| owner));
+        if let Some(owner) = owner
+            && owner.address != new.address
+        {
+            errors.push(duplicate(&owner.address, visited));
+        }
+    }
+    errors
 }
 
 /// Files that two changes write. Their types are not exclusive, so this is only a warning.
@@ -148,7 +151,12 @@ pub(crate) fn check_left_out(draft: &Draft<'_>) -> Option<Diagnostic> {
 /// Objects that the plan imports at one address and deletes at another.
 fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
-    let refusal = |(object, importer): (&Description, &Visited)| {
+    let imports = graph
+        .changes(objects.all(Side::Prior))
+        .filter(|(_, visited)| visited.import.is_some());
+
+    let mut errors = Vec::new();
+    for (object, importer) in imports {
         let declared = objects.same(object).into_iter().map(|(other, _)| other);
         // An import names its object by the ID, so here an equal ID is a fact.
         let same = objects
@@ -156,24 +164,17 @@ fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
             .chain(declared)
             .chain(objects.with_id_of(object))
             .filter(|other| other.side == Side::Prior && other.address != object.address);
-        let deleter = graph
-            .changes(same)
-            .map(|(_, old)| old)
-            .find(|old| old.deletes());
-        deleter.map(|deleter| deleted_import(importer, deleter))
-    };
-    let imports = graph
-        .changes(objects.all(Side::Prior))
-        .filter(|(_, visited)| visited.import.is_some());
-    imports.filter_map(refusal).collect()
+        if let Some((_, deleter)) = graph.changes(same).find(|(_, old)| old.deletes()) {
+            errors.push(deleted_import(importer, deleter));
+        }
+    }
+    errors
 }
 
 fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
-    let (old, new, language) = (
-        deleter.subject.address(),
-        importer.subject.address(),
-        importer.subject.language,
-    );
+    let old = deleter.subject.address();
+    let new = importer.subject.address();
+    let language = importer.subject.language;
     let help = if deleter.subject.type_name == importer.subject.type_name {
         format!(
             "to keep it under the new address, write {} in place of {}",
@@ -206,14 +207,17 @@ pub(crate) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
         .filter_map(|(_, node)| node.visited())
         .any(|visited| can_adopt(&visited.subject));
     // Nobody expects to adopt a random name along with other objects.
-    let types = BTreeSet::from_iter(
-        created
-            .map(|new| &new.subject)
-            .filter(|subject| !can_adopt(subject))
-            .filter(|subject| !has_effect || subject.storage() != Storage::State)
-            .map(|subject| &*subject.type_name),
-    );
-    let names = (!types.is_empty()).then(|| Vec::from_iter(types).join(", "))?;
+    let types: BTreeSet<_> = created
+        .map(|new| &new.subject)
+        .filter(|subject| !can_adopt(subject))
+        .filter(|subject| !has_effect || subject.storage() != Storage::State)
+        .map(|subject| &*subject.type_name)
+        .collect();
+    if types.is_empty() {
+        return None;
+    }
+
+    let names = types.into_iter().collect::<Vec<_>>().join(", ");
     let summary = format!("--adopt cannot find existing objects of {names}, so they are created");
     Some(
         Diagnostic::warning("plan.adopt", summary)
@@ -267,7 +271,9 @@ fn replaced_import(visited: &Visited) -> Diagnostic {
         .replace_paths
         .iter()
         .filter_map(|path| path.steps().first());
-    let attributes = Vec::from_iter(attributes.map(|step| Path(vec![step.clone()]).to_string()));
+    let attributes: Vec<_> = attributes
+        .map(|step| Path(vec![step.clone()]).to_string())
+        .collect();
     let cause = if attributes.is_empty() {
         "replace_triggered_by".to_owned()
     } else {

@@ -78,8 +78,12 @@ fn is_second_record(draft: &Draft<'_>, removed: &Address, kept: &Address) -> boo
 }
 
 fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
-    let addresses = Vec::from_iter(lost.iter().map(|(address, _)| (*address).clone()));
-    let names = (!lost.is_empty()).then(|| some_of(&addresses))?;
+    if lost.is_empty() {
+        return None;
+    }
+
+    let addresses: Vec<Address> = lost.iter().map(|(address, _)| (*address).clone()).collect();
+    let names = some_of(&addresses);
     let lines = lost.iter().take(MOST_LISTED);
     let lines = lines.map(|(address, cause)| format!("{address} will be deleted with {cause}."));
     Some(
@@ -87,7 +91,7 @@ fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
             "plan.cascade",
             format!("the deletions in this plan also delete {names}"),
         )
-        .with_detail(Vec::from_iter(lines).join("\n"))
+        .with_detail(lines.collect::<Vec<_>>().join("\n"))
         .with_help("pravo creates them again in a further round, but any data in them is lost"),
     )
 }
@@ -104,41 +108,32 @@ pub(crate) fn check_protected_referrers(
             && node.head.is_some()
             && !draft.report.losses.contains_key(&node.address)
     };
-    let is_in_doubt = |node: &Node, cause: &Address| {
-        let object = |address| draft.objects.get(address, Side::Prior);
-        let Some((old, change)) = object(cause).zip(draft.graph.change(cause)) else {
-            return false;
-        };
-        // The update points it to the new object before the old one is deleted.
-        let moves_on = change.action == Action::CreateThenDelete && node.action() == Action::Update;
-        let is_declared = old.has_declarations()
-            && object(&node.address).is_some_and(Description::has_declarations);
-        change.deletes() && old.is_in_service && !moves_on && !is_declared
-    };
-    let by_code = referrers
-        .of_deletions
-        .iter()
-        .map(|id| draft.graph.node(*id));
-    let by_code = by_code.filter(|node| is_at_stake(node)).filter_map(|node| {
-        Some((
-            node,
-            node.references
+
+    let mut by_cause = BTreeMap::<&Address, Vec<Address>>::new();
+    for id in &referrers.of_deletions {
+        let node = draft.graph.node(*id);
+        if is_at_stake(node)
+            && let Some(cause) = node
+                .references
                 .iter()
-                .find(|cause| is_in_doubt(node, cause))?,
-        ))
-    });
-    let by_value = referrers
-        .by_value
-        .iter()
-        .map(|(id, cause)| (draft.graph.node(*id), cause));
-    let by_value = by_value.filter(|(node, cause)| is_at_stake(node) && is_in_doubt(node, cause));
-    let mut by_cause = BTreeMap::<_, Vec<_>>::new();
-    for (node, cause) in by_code.chain(by_value) {
-        by_cause
-            .entry(cause)
-            .or_default()
-            .push(node.address.clone());
+                .find(|cause| may_be_lost_with(draft, node, cause))
+        {
+            by_cause
+                .entry(cause)
+                .or_default()
+                .push(node.address.clone());
+        }
     }
+    for (id, cause) in &referrers.by_value {
+        let node = draft.graph.node(*id);
+        if is_at_stake(node) && may_be_lost_with(draft, node, cause) {
+            by_cause
+                .entry(cause)
+                .or_default()
+                .push(node.address.clone());
+        }
+    }
+
     let warning = |(cause, mut addresses): (&Address, Vec<Address>)| {
         addresses.sort();
         let summary = format!(
@@ -153,6 +148,21 @@ pub(crate) fn check_protected_referrers(
             ))
     };
     by_cause.into_iter().map(warning).collect()
+}
+
+/// Whether the plan deletes the object at `cause`, which `referrer` refers to, and the declarations
+/// of their types cannot tell whether the referrer's object survives that.
+fn may_be_lost_with(draft: &Draft<'_>, referrer: &Node, cause: &Address) -> bool {
+    let object = |address| draft.objects.get(address, Side::Prior);
+    let Some((old, change)) = object(cause).zip(draft.graph.change(cause)) else {
+        return false;
+    };
+
+    // The update points the referrer to the new object before the old one is deleted.
+    let moves_on = change.action == Action::CreateThenDelete && referrer.action() == Action::Update;
+    let is_declared = old.has_declarations()
+        && object(&referrer.address).is_some_and(Description::has_declarations);
+    change.deletes() && old.is_in_service && !moves_on && !is_declared
 }
 
 pub(crate) fn protected(address: &Address, Loss { cause, tie }: &Loss) -> Diagnostic {

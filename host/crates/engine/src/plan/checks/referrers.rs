@@ -31,7 +31,9 @@ pub(crate) struct Referrers {
 impl Referrers {
     pub(crate) fn into_stored(self, graph: &Graph) -> plan::Referrers {
         let addresses = |ids: Vec<NodeId>| {
-            BTreeSet::from_iter(ids.into_iter().map(|id| graph.node(id).address.clone()))
+            ids.into_iter()
+                .map(|id| graph.node(id).address.clone())
+                .collect::<BTreeSet<_>>()
         };
         plan::Referrers {
             of_updates: addresses(self.of_updates),

@@ -31,7 +31,9 @@ pub(crate) fn find(
         let Some(change) = node.visited().filter(|one| one.subject.is_in_service()) else {
             continue;
         };
-        created.extend((change.action == Action::Create).then_some(node));
+        if change.action == Action::Create {
+            created.push(node);
+        }
         let is_unknown = *unknown_providers
             .entry(change.subject.package())
             .or_insert_with(|| {
@@ -77,7 +79,9 @@ pub(crate) fn find(
                 is_suspect = record.is_some_and(|record| record.type_name == *type_name);
             }
         }
-        suspects.extend(is_suspect.then(|| node.address.clone()));
+        if is_suspect {
+            suspects.insert(node.address.clone());
+        }
     }
     Ok(suspects)
 }

@@ -240,6 +240,48 @@ impl From<StoredChange> for ResourceChange {
     }
 }
 
+impl From<Drift> for StoredDrift {
+    fn from(drift: Drift) -> Self {
+        let Drift {
+            address,
+            kind,
+            type_name,
+            before,
+            after,
+            sensitive,
+        } = drift;
+        Self {
+            address,
+            kind,
+            type_name,
+            before,
+            after,
+            sensitive,
+        }
+    }
+}
+
+impl From<StoredDrift> for Drift {
+    fn from(drift: StoredDrift) -> Self {
+        let StoredDrift {
+            address,
+            kind,
+            type_name,
+            before,
+            after,
+            sensitive,
+        } = drift;
+        Self {
+            address,
+            kind,
+            type_name,
+            before,
+            after,
+            sensitive,
+        }
+    }
+}
+
 impl Plan {
     /// Encodes a plan file. It may contain secrets, so the caller must make it unreadable to others
     /// (mode 0600).
@@ -254,24 +296,9 @@ impl Plan {
     #[doc(hidden)]
     pub fn into_bytes(self) -> Result<Vec<u8>, PlanFileError> {
         let document = self.document;
-        let drift = document.drift.into_iter().map(
-            |Drift {
-                 address,
-                 kind,
-                 type_name,
-                 before,
-                 after,
-                 sensitive,
-             }| StoredDrift {
-                address,
-                kind,
-                type_name,
-                before,
-                after,
-                sensitive,
-            },
-        );
-        let (mut junctions, mut content) = (Junctions::default(), self.content);
+        let drift = document.drift.into_iter().map(StoredDrift::from);
+        let mut junctions = Junctions::default();
+        let mut content = self.content;
         let shared = junctions.take(&mut content);
         let file = File {
             changes: document
@@ -348,27 +375,11 @@ impl Plan {
                 "a dependency refers to something that does not exist".to_owned(),
             )
         })?;
-        file.content
-            .provenance
-            .iter_mut()
-            .for_each(|provenance| provenance.is_saved = true);
-        let drift = file.drift.into_iter().map(
-            |StoredDrift {
-                 address,
-                 kind,
-                 type_name,
-                 before,
-                 after,
-                 sensitive,
-             }| Drift {
-                address,
-                kind,
-                type_name,
-                before,
-                after,
-                sensitive,
-            },
-        );
+        if let Some(provenance) = &mut file.content.provenance {
+            provenance.is_saved = true;
+        }
+
+        let drift = file.drift.into_iter().map(Drift::from);
         let document = PlanDocument {
             changes: file.changes.into_iter().map(ResourceChange::from).collect(),
             drift: drift.collect(),

@@ -24,7 +24,8 @@ impl Plan {
             let task = steps.get(step)?.task.as_ref()?;
             Some((targets.get(task.target)?, &task.work))
         };
-        let (mut creations, mut open) = (BTreeSet::new(), Vec::new());
+        let mut creations = BTreeSet::new();
+        let mut open = Vec::new();
         for (index, step) in steps.iter().enumerate() {
             if let Some((target, Work::Create)) = task(index)
                 && target.action == Action::DeleteThenCreate
@@ -37,7 +38,9 @@ impl Plan {
         }
         let mut awaited = BTreeSet::new();
         while let Some(index) = open.pop() {
-            if let Some(step) = steps.get(index).filter(|_| awaited.insert(index)) {
+            if awaited.insert(index)
+                && let Some(step) = steps.get(index)
+            {
                 open.extend(&step.needs);
             }
         }

@@ -123,7 +123,11 @@ impl Ancestor {
         // checkout may be outdated.
         let is_ours = self.before != self.planned
             || hash(key, stored) == self.before && evaluated.is_none_or(Value::is_wholly_known);
-        if is_ours { evaluated } else { stored }.cloned()
+        if is_ours {
+            evaluated.cloned()
+        } else {
+            stored.cloned()
+        }
     }
 
     fn parts_for<const N: usize>(

@@ -70,7 +70,7 @@ pub(crate) fn plan(
             .filter(|(_, output)| secrets.are_in(&output.value))
             .map(|(name, _)| name.clone())
             .collect(),
-        replaced: stored.filter(|_| is_whole),
+        replaced: if is_whole { stored } else { None },
         ..PlannedOutputs::default()
     };
     let before = baseline(state)?;
@@ -80,7 +80,10 @@ pub(crate) fn plan(
     // An output that cannot be stored should stop the plan, and not be found after the apply.
     after.annotation().map_err(Failure::of)?;
     planned.is_due = stored.is_none() || before.as_ref() != Some(&after);
-    if let Some(before) = before.filter(|_| mode.is_first_round()) {
+
+    if mode.is_first_round()
+        && let Some(before) = before
+    {
         let names: BTreeSet<&Name> = before.0.keys().chain(after.0.keys()).collect();
         let change = |name| change(name, before.0.get(name), after.0.get(name));
         planned.changes = names.into_iter().filter_map(change).collect();
@@ -133,8 +136,8 @@ impl PlannedOutputs {
         evaluated: ProjectOutputs,
     ) -> StoredOutputs {
         let covered = self.updated(Some(&StoredOutputs::default()), evaluated, true);
-        let (mut outputs, mut unchanged) =
-            (covered.unwrap_or_default(), stored.unwrap_or_default());
+        let mut outputs = covered.unwrap_or_default();
+        let mut unchanged = stored.unwrap_or_default();
         for change in &self.changes {
             unchanged.0.remove(change.name.as_str());
             if let Some(output) = outputs.0.get_mut(change.name.as_str())
@@ -184,7 +187,8 @@ impl PlannedOutputs {
         };
         let merged = ancestor.merge(key, &stored.to_struct().value, &evaluated.to_struct().value);
         let output = |(name, value): (&Name, &Value)| {
-            let (theirs, ours) = (stored.0.get(name), evaluated.0.get(name));
+            let theirs = stored.0.get(name);
+            let ours = evaluated.0.get(name);
             let is_planned = self.changes.iter().any(|change| change.name == **name);
             if !value.is_wholly_known()
                 || !is_planned && theirs.is_some_and(|theirs| theirs.value == *value)
@@ -268,7 +272,11 @@ fn change(
         action,
         before,
         after,
-        sensitive: Vec::from_iter(is_sensitive.then(Path::root)),
+        sensitive: if is_sensitive {
+            vec![Path::root()]
+        } else {
+            Vec::new()
+        },
     })
 }
 

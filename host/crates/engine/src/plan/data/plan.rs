@@ -210,14 +210,14 @@ impl Plan {
 
     /// What the conversation of its apply is for.
     pub(crate) fn apply_purpose(&self) -> Purpose {
-        self.in_apply(if self.content.destroy {
-            Purpose::inspect(Demand::Meta)
-        } else {
-            let mut purpose = Purpose::provision(Demand::Meta);
-            let remaining = self.content.remaining.as_ref();
-            purpose.selected = remaining.and_then(|left| Some(left.scope.as_ref()?.addresses()));
-            purpose
-        })
+        if self.content.destroy {
+            return self.in_apply(Purpose::inspect(Demand::Meta));
+        }
+
+        let mut purpose = Purpose::provision(Demand::Meta);
+        let remaining = self.content.remaining.as_ref();
+        purpose.selected = remaining.and_then(|left| Some(left.scope.as_ref()?.addresses()));
+        self.in_apply(purpose)
     }
 
     /// The records that its changes start from.
@@ -226,7 +226,7 @@ impl Plan {
         state: &dyn StateView,
     ) -> Result<BTreeMap<Address, Record>, Failure> {
         let keyed = |record: Record| (record.address.clone(), record);
-        let mut records = BTreeMap::from_iter(state.load_all()?.into_iter().map(keyed));
+        let mut records: BTreeMap<_, _> = state.load_all()?.into_iter().map(keyed).collect();
         for (from, to) in &self.content.moves {
             if let Some(mut record) = records.remove(from) {
                 record.address = to.clone();
@@ -485,7 +485,7 @@ impl Content {
         let parts = inputs
             .flat_map(|input| [&input.name, &input.hash])
             .chain([&self.lock]);
-        let digest = digest(key, &Vec::from_iter(parts.map(String::as_bytes)), []);
+        let digest = digest(key, &parts.map(String::as_bytes).collect::<Vec<_>>(), []);
         format!("{:032x}", u128::from_be_bytes(digest))
     }
 

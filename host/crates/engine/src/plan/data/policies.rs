@@ -31,10 +31,13 @@ impl Plan {
             !(content.partial || content.destroy || content.follows || content.adopts_only)
                 && self.document.held_back.is_empty();
         let exists = |name: &str| {
-            state.filter(|_| is_whole).is_none_or(|state| {
-                name.parse()
-                    .is_ok_and(|address| !matches!(state.record(&address), Ok(None)))
-            })
+            match state {
+                Some(state) if is_whole => name
+                    .parse()
+                    .is_ok_and(|address| !matches!(state.record(&address), Ok(None))),
+                // A plan of only a part of the specification cannot tell.
+                _ => true,
+            }
         };
         let targets: HashMap<_, _> = content
             .targets

@@ -96,7 +96,7 @@ impl Provenance {
             identity: state.project_id(),
             transaction: last.id,
             begun: last.begun,
-            import: import.filter(|_| state.is_provisional()),
+            import: if state.is_provisional() { import } else { None },
         });
         Ok(Self {
             state: place.name().to_owned(),
@@ -117,7 +117,8 @@ impl Provenance {
         if self.place.is_same(place) && self.has_other_import(state)? {
             return Err(Failure::of(stale(OTHER_IMPORT)));
         }
-        let (planned, here) = (&self.state, place.name());
+        let planned = &self.state;
+        let here = place.name();
         let (summary, detail) = match (&self.version, state.last_transaction()?) {
             (Some(_), None) => (
                 format!(

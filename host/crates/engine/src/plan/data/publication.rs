@@ -91,24 +91,21 @@ impl Publication {
                 .collect();
         }
         let names: BTreeSet<&Name> = before_entries.keys().chain(expected.keys()).collect();
-        let (marks_before, marks_after) = (MarksByName::new(before), MarksByName::new(after));
+        let marks_before = MarksByName::new(before);
+        let marks_after = MarksByName::new(after);
         let change = |name: &Name| {
-            let (old, new, old_marks, new_marks) = (
-                before_entries.get(name),
-                expected.get(name),
-                marks_before.of(name),
-                marks_after.of(name),
-            );
+            let old = before_entries.get(name);
+            let new = expected.get(name);
+            let old_marks = marks_before.of(name);
+            let new_marks = marks_after.of(name);
             let action = match (old, new) {
                 (None, _) => PublishAction::Create,
                 (_, None) => PublishAction::Delete,
                 _ if old == new && old_marks == new_marks => return None,
                 _ => PublishAction::Update,
             };
-            let (before, after) = (
-                old.cloned().unwrap_or_default(),
-                new.cloned().unwrap_or_default(),
-            );
+            let before = old.cloned().unwrap_or_default();
+            let after = new.cloned().unwrap_or_default();
             Some(PublishedChange {
                 name: name.to_string(),
                 action,
@@ -186,12 +183,10 @@ impl Publication {
     /// Whether the values after an apply match the planned ones.
     pub fn matches(&self, actual: Option<&Output>) -> bool {
         let none = pravo_model::Entries::new();
-        let (expected, actual) = (
-            self.expected.as_map().unwrap_or(&none),
-            actual
-                .and_then(|actual| actual.value.as_map())
-                .unwrap_or(&none),
-        );
+        let expected = self.expected.as_map().unwrap_or(&none);
+        let actual = actual
+            .and_then(|actual| actual.value.as_map())
+            .unwrap_or(&none);
         let is_there = |(name, value): (&Name, &Value)| {
             name == PUBLISH || actual.get(name).is_some_and(|actual| fits(value, actual))
         };
@@ -202,9 +197,10 @@ impl Publication {
     /// Leaves out the sensitive values. The apply evaluates them again, so a plan file does not
     /// need them.
     pub(crate) fn withhold_secrets(&mut self) {
-        self.changes
-            .iter_mut()
-            .for_each(|change| mask(&mut change.before, &mut change.after, &change.sensitive));
+        for change in &mut self.changes {
+            mask(&mut change.before, &mut change.after, &change.sensitive);
+        }
+
         let names: Vec<Name> = self
             .expected
             .as_map()
@@ -213,13 +209,15 @@ impl Publication {
             .collect();
         for path in &self.sensitive {
             match path.steps() {
-                [] => names.iter().for_each(|name| {
-                    replace(
-                        &mut self.expected,
-                        &[PathStep::Attribute(name.clone())],
-                        Value::Unknown,
-                    )
-                }),
+                [] => {
+                    for name in &names {
+                        replace(
+                            &mut self.expected,
+                            &[PathStep::Attribute(name.clone())],
+                            Value::Unknown,
+                        );
+                    }
+                }
                 steps => replace(&mut self.expected, steps, Value::Unknown),
             }
         }

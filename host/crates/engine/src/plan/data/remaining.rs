@@ -61,6 +61,15 @@ impl Remaining {
                 .cloned()
                 .collect()
         };
+
+        // An undo forgets specific records, whose addresses a further round may use again.
+        let forget = if options.departures.is_undo {
+            Vec::new()
+        } else {
+            let entries = options.departures.forget.iter();
+            entries.map(|(address, _)| address.clone()).collect()
+        };
+
         Self {
             relocate: relocate.to_vec(),
             also_at,
@@ -73,14 +82,7 @@ impl Remaining {
                 .cloned()
                 .collect(),
             keep: options.departures.keep.clone(),
-            // An undo forgets specific records, whose addresses a further round may use again.
-            forget: options
-                .departures
-                .forget
-                .iter()
-                .filter(|_| !options.departures.is_undo)
-                .map(|(address, _)| address.clone())
-                .collect(),
+            forget,
             is_undo: options.departures.is_undo,
             refresh: options.refresh,
             consent,
@@ -110,30 +112,15 @@ impl Remaining {
 
     /// The options of the next round.
     pub(crate) fn options(&self) -> PlanOptions {
-        let Self {
-            targets,
-            excludes,
-            replace,
-            retry,
-            keep,
-            refresh,
-            ..
-        } = self;
-        let (targets, excludes, replace, retry) = (
-            targets.clone(),
-            excludes.clone(),
-            replace.clone(),
-            retry.clone(),
-        );
         let mut options = PlanOptions {
-            refresh: *refresh,
-            targets,
-            excludes,
-            replace,
-            retry,
+            refresh: self.refresh,
+            targets: self.targets.clone(),
+            excludes: self.excludes.clone(),
+            replace: self.replace.clone(),
+            retry: self.retry.clone(),
             ..PlanOptions::default()
         };
-        options.departures.keep.clone_from(keep);
+        options.departures.keep.clone_from(&self.keep);
         options.departures.forget = self
             .forget
             .iter()

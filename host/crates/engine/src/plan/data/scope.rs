@@ -121,9 +121,11 @@ pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
         let mut open = vec![(Vertex::Address(address), dependencies)];
         while let Some((from, dependencies)) = open.pop() {
             match dependencies.parts() {
-                Parts::Addresses(addresses) => addresses
-                    .iter()
-                    .for_each(|to| backwards.entry(Vertex::Address(to)).or_default().push(from)),
+                Parts::Addresses(addresses) => {
+                    for to in addresses {
+                        backwards.entry(Vertex::Address(to)).or_default().push(from);
+                    }
+                }
                 Parts::Junction(junction) => {
                     let junction_vertex = Vertex::Junction(junction.id());
                     let leads = backwards.entry(junction_vertex).or_default();

@@ -17,9 +17,7 @@ use pravo_model::state::StateView;
 use pravo_model::{Path, PathStep, Value};
 use pravo_secrets::{FRAGMENT, MIN_LENGTH, overlap};
 
-use super::outputs::PlannedOutputs;
 use super::plan::{Content, EncryptedObjects, Plan, Step, StepTarget, Task, Work};
-use super::publication::Publication;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
@@ -48,7 +46,8 @@ impl Plan {
         providers: Arc<dyn Providers>,
         state: &dyn StateView,
     ) -> Result<Self, Diagnostic> {
-        let (mut plan, pool) = (self.clone(), Pool::new(providers));
+        let mut plan = self.clone();
+        let pool = Pool::new(providers);
         let ruled = |record: &Record| Subject::of_record(&pool, record).ok().filter(has_rules);
         let mut types = HashSet::new();
         for target in &mut plan.content.targets {
@@ -113,14 +112,13 @@ impl Plan {
         {
             mask(&mut drift.before, &mut drift.after, &drift.sensitive);
         }
-        plan.content
-            .publication
-            .iter_mut()
-            .for_each(Publication::withhold_secrets);
-        plan.content
-            .outputs
-            .iter_mut()
-            .for_each(PlannedOutputs::withhold_secrets);
+
+        if let Some(publication) = &mut plan.content.publication {
+            publication.withhold_secrets();
+        }
+        if let Some(outputs) = &mut plan.content.outputs {
+            outputs.withhold_secrets();
+        }
         Ok(plan)
     }
 }
@@ -161,9 +159,9 @@ impl Content {
                 return Ok(());
             }
             Some(object) if is_overwritten => {
-                secrets
-                    .iter()
-                    .for_each(|path| replace(&mut value, path.steps(), Value::Null));
+                for path in &secrets {
+                    replace(&mut value, path.steps(), Value::Null);
+                }
                 *object = subject.store(
                     &CurrentObject {
                         value,

@@ -39,14 +39,17 @@ impl CanonicalInstances {
         if !subject.features().identifies_objects {
             return instance.clone();
         }
-        let instance = self.by_instance.entry(instance.clone()).or_insert_with(|| {
-            let site = site(providers, instance, &subject.binding);
-            site.map_or(instance, |site| {
-                self.by_site.entry(site).or_insert_with(|| instance.clone())
-            })
-            .clone()
+        let canonical = self.by_instance.entry(instance.clone()).or_insert_with(|| {
+            match site(providers, instance, &subject.binding) {
+                Some(site) => self
+                    .by_site
+                    .entry(site)
+                    .or_insert_with(|| instance.clone())
+                    .clone(),
+                None => instance.clone(),
+            }
         });
-        instance.clone()
+        canonical.clone()
     }
 }
 

@@ -199,7 +199,8 @@ impl Graph {
         edges: impl Fn(&'g Node) -> Option<&'g Dependencies>,
     ) -> HashSet<NodeId> {
         let mut open: Vec<NodeId> = self.ids().filter(|id| is_start(self.node(*id))).collect();
-        let (mut found, mut junctions) = (HashSet::new(), HashSet::new());
+        let mut found = HashSet::new();
+        let mut junctions = HashSet::new();
         while let Some(id) = open.pop() {
             let addresses = edges(self.node(id))
                 .into_iter()

@@ -32,7 +32,8 @@ pub(crate) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
             .hold()
             .is_none_or(|hold| hold.ends_with_round() && !why.ends_with_round())
         {
-            (node.outcome, node.head_changed) = (Some(NodeOutcome::Blocked(why)), false);
+            node.outcome = Some(NodeOutcome::Blocked(why));
+            node.head_changed = false;
         }
     }
 }

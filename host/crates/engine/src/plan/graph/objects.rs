@@ -59,16 +59,21 @@ impl Draft<'_> {
     ) -> Result<(), StateError> {
         for id in self.graph.ids() {
             let node = self.graph.node(id);
-            let Some(visited) = node.visited().filter(|_| node.kind == Kind::Resource) else {
+            if node.kind != Kind::Resource {
+                continue;
+            }
+            let Some(visited) = node.visited() else {
                 continue;
             };
             let subject = &visited.subject;
             let instance = self
                 .canonical
                 .of(providers, subject, &visited.instance_address);
-            let record = match subject.is_in_service() || visited.replaces_type.is_some() {
-                true => self.refreshed_record(node)?,
-                false => None,
+
+            let record = if subject.is_in_service() || visited.replaces_type.is_some() {
+                self.refreshed_record(node)?
+            } else {
+                None
             };
             let recorded = record.as_ref().map(Place::of).filter(Place::is_located);
             let planned =
@@ -77,21 +82,23 @@ impl Draft<'_> {
                 let place = place.unwrap_or_else(|| Place::new(subject.package(), Handle::NONE));
                 Description::new(&node.address, side, subject, instance.clone(), value, place)
             };
+
             if !visited.before.is_null() {
                 // An object that is replaced by one of another type has the relations of its own.
-                let retyped = record.as_ref().filter(|_| visited.replaces_type.is_some());
-                let retyped = retyped.and_then(|record| {
-                    let old = Subject::of_record(providers.pool, record).ok()?;
-                    Some(Description::stored(
-                        &old,
-                        record,
+                let prior = if visited.replaces_type.is_some()
+                    && let Some(record) = &record
+                    && let Ok(old_subject) = Subject::of_record(providers.pool, record)
+                    && let Some(object) = &record.object
+                {
+                    Description::stored(&old_subject, record, Side::Prior, object)
+                } else {
+                    describe(
                         Side::Prior,
-                        record.object.as_ref()?,
-                    ))
-                });
-                let place = recorded.clone().or(planned.clone());
-                self.objects
-                    .add(retyped.unwrap_or_else(|| describe(Side::Prior, &visited.before, place)));
+                        &visited.before,
+                        recorded.clone().or(planned.clone()),
+                    )
+                };
+                self.objects.add(prior);
             }
             if !visited.after.is_null() {
                 self.objects.add(describe(

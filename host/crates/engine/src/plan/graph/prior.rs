@@ -45,12 +45,11 @@ pub(crate) struct Stamps {
 impl<'a> Prior<'a> {
     pub(crate) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
         let unclaimed = view.load_heads()?.into_iter().collect();
-        let (origins, vacated) = Default::default();
         let mut prior = Self {
             view,
             unclaimed,
-            origins,
-            vacated,
+            origins: HashMap::new(),
+            vacated: HashSet::new(),
             begun: HashSet::new(),
             intents: HashMap::new(),
             stamps: HashMap::new(),
@@ -87,7 +86,8 @@ impl<'a> Prior<'a> {
             .filter_map(|(new, old)| Some((new.clone(), self.unclaimed.remove(old)?)))
             .collect();
         self.unclaimed.extend(heads);
-        (self.origins, self.vacated) = (origins.clone(), origins.values().cloned().collect());
+        self.origins = origins.clone();
+        self.vacated = origins.values().cloned().collect();
     }
 
     /// Whether [`Self::readdress`] has moved a record away from one of these addresses.
@@ -103,9 +103,11 @@ impl<'a> Prior<'a> {
 
     pub(crate) fn intents_of(&self, node: &Node) -> &[Intent] {
         let has_lost_record = node.previous.is_none() && self.vacated.contains(&node.address);
+        if has_lost_record {
+            return &[];
+        }
         self.intents
             .get(node.stored_address())
-            .filter(|_| !has_lost_record)
             .map_or(&[], Vec::as_slice)
     }
 
@@ -113,7 +115,10 @@ impl<'a> Prior<'a> {
     /// of its provider instance.
     pub(crate) fn load(&mut self, node: &Node) -> Result<Option<Record>, Diagnostic> {
         let stored = node.stored_address();
-        let Some(head) = node.head.as_ref().filter(|_| !self.begun.contains(stored)) else {
+        if self.begun.contains(stored) {
+            return Ok(None);
+        }
+        let Some(head) = &node.head else {
             return Ok(None);
         };
         let record = self

@@ -64,11 +64,13 @@ impl<'a> StoredEdges<'a> {
 
     /// The current form of an address and, if it is a data source, everything that it depends on.
     fn through(&mut self, start: &Address) -> Dependencies {
-        let (graph, moves) = (self.graph, self.moves);
+        let graph = self.graph;
+        let moves = self.moves;
         let corrected = self.corrected;
         let resolve = || {
-            let (mut found, mut junctions, mut open) =
-                (HashSet::new(), HashSet::new(), vec![start]);
+            let mut found = HashSet::new();
+            let mut junctions = HashSet::new();
+            let mut open = vec![start];
             while let Some(stored) = open.pop() {
                 let address = moves.get(stored).unwrap_or(stored);
                 let head = graph

@@ -51,7 +51,8 @@ impl Moves {
         let own = prior.unclaimed.remove(address);
         if let Some(origin) = prior.origins.get(address) {
             let node = graph.node_mut(id);
-            (node.head, node.previous) = (own, Some(origin.clone()));
+            node.head = own;
+            node.previous = Some(origin.clone());
             return Ok(());
         }
         let Some(Move {
@@ -100,7 +101,8 @@ impl Moves {
             }
             (Some(own), None) => node.head = Some(own),
             (None, Some(old)) => {
-                (node.head, node.previous) = (Some(old), Some(from.clone()));
+                node.head = Some(old);
+                node.previous = Some(from.clone());
                 self.records.insert(from.clone(), address.clone());
             }
             (None, None) if *group => {}
@@ -242,7 +244,8 @@ impl Moves {
 pub(crate) fn moves_in_sequence(mut moves: Vec<(&Address, &Address)>) -> Vec<(Address, Address)> {
     moves.sort_by_key(|(from, _)| from.as_str());
     let leaving: HashSet<_> = moves.iter().map(|(from, _)| *from).collect();
-    let (mut first, mut last) = (Vec::new(), Vec::new());
+    let mut first = Vec::new();
+    let mut last = Vec::new();
     for (from, to) in moves {
         if leaving.contains(to) {
             let temporary = from.below(&Segment::Field("$moving".to_owned()));
@@ -263,11 +266,10 @@ pub(crate) fn drop_blocked_moves(
 ) {
     let mut arriving = BTreeMap::new();
     moves.retain(|from, to| arriving.entry(to.clone()).or_insert_with(|| from.clone()) == from);
-    let mut taken = Vec::from_iter(
-        arriving
-            .keys()
-            .filter(|to| has_record(to) && !moves.contains_key(*to)),
-    );
+    let mut taken: Vec<_> = arriving
+        .keys()
+        .filter(|to| has_record(to) && !moves.contains_key(*to))
+        .collect();
     while let Some(address) = taken.pop() {
         // A record that cannot leave blocks its own address in turn.
         taken.extend(
@@ -286,13 +288,15 @@ pub(crate) fn move_with_instance(
     now: Fingerprints,
     at: impl FnOnce(&Address) -> Option<Fingerprints>,
 ) {
-    let before = body
+    if node.previous.is_none() {
+        return;
+    }
+    let old_instance = body
         .meta
         .from
         .as_ref()
-        .and_then(|from| from.instance.as_ref())
-        .filter(|_| node.previous.is_some())
-        .and_then(at);
+        .and_then(|from| from.instance.as_ref());
+    let before = old_instance.and_then(at);
     let (Some(before), Some(head)) = (before, &mut node.head) else {
         return;
     };
@@ -308,7 +312,8 @@ pub(crate) fn move_with_instance(
 
 /// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
 fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], orphans: &Orphans) {
-    let (address, from) = (&group.address, &group.from.from);
+    let address = &group.address;
+    let from = &group.from.from;
     if draft.prior.unclaimed.is_empty()
         || members
             .iter()

@@ -17,11 +17,10 @@ impl RenamedGroups {
     /// A group is renamed if it is gone, the other one is new, and all `moves` out of the one and into
     /// the other lead between the two.
     pub(crate) fn new(graph: &Graph, moves: &[(&Address, &Address)]) -> Self {
-        let pairs = BTreeSet::from_iter(
-            moves
-                .iter()
-                .flat_map(|(old, new)| enclosing_groups(old, new)),
-        );
+        let pairs: BTreeSet<_> = moves
+            .iter()
+            .flat_map(|(old, new)| enclosing_groups(old, new))
+            .collect();
         let groups = Prefixes::from_iter(pairs.iter().flat_map(|(old, new)| [old, new]));
         let nodes = || graph.iter().map(|(_, node)| node);
         let declared = groups.matched(nodes().filter(|node| node.walked).map(|node| &node.address));
@@ -78,7 +77,9 @@ pub(crate) fn generates(node: &Node) -> Option<&Visited> {
 
 /// The pairs of structs in which two addresses have the same path, the innermost first.
 pub(crate) fn enclosing_groups(old: &Address, new: &Address) -> Vec<(Address, Address)> {
-    let (mut old, mut new, mut groups) = (old.segments(), new.segments(), Vec::new());
+    let mut old = old.segments();
+    let mut new = new.segments();
+    let mut groups = Vec::new();
     while let Some(last) = old.pop()
         && new.pop().as_ref() == Some(&last)
         && let (Ok(old), Ok(new)) = (Address::from_segments(&old), Address::from_segments(&new))

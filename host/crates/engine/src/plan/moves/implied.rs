@@ -189,7 +189,9 @@ fn across_defaults(
     };
     let mut leaving = HashMap::<_, Vec<Address>>::new();
     for (object, old) in draft.graph.changes(draft.objects.all(Side::Prior)) {
-        if let Some(key) = key(object, old, &old.before).filter(|_| gives_up_object(old)) {
+        if gives_up_object(old)
+            && let Some(key) = key(object, old, &old.before)
+        {
             leaving.entry(key).or_default().push(object.address.clone());
         }
     }
@@ -204,13 +206,13 @@ fn across_defaults(
             .as_deref()
         {
             None => {}
-            Some([old]) => sources.extend(
-                draft
-                    .graph
-                    .find(old)
-                    .filter(|old| *old != id)
-                    .map(|old| (id, old)),
-            ),
+            Some([old]) => {
+                if let Some(old) = draft.graph.find(old)
+                    && old != id
+                {
+                    sources.insert(id, old);
+                }
+            }
             Some(several) => {
                 let summary = format!("{address} may be the object of any of {}", some_of(several));
                 return Err(Diagnostic::error("plan.duplicate", summary)

@@ -16,7 +16,9 @@ const MOST_SEARCHED: u64 = 100;
 /// For each new resource at one end of such a move, the record at the other, if the plan deletes
 /// it.
 pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
-    let (graph, state, mut sources) = (&draft.graph, draft.prior.view, HashMap::new());
+    let graph = &draft.graph;
+    let state = draft.prior.view;
+    let mut sources = HashMap::new();
     let has = |action| {
         graph
             .iter()

@@ -71,7 +71,11 @@ pub(crate) fn planned_actions(
                 handle: visited.handle.clone(),
                 planned_from: visited.planned_from,
                 body: node.body_digest,
-                known_config: visited.known_config.as_ref().filter(|_| destroys).cloned(),
+                known_config: if destroys {
+                    visited.known_config.clone()
+                } else {
+                    None
+                },
                 sensitive: visited.sensitive_after.clone(),
                 is_provisional: visited.is_provisional,
                 replaces: replaced.remove(&node.address).unwrap_or_default(),
@@ -97,21 +101,20 @@ pub(crate) fn planned_actions(
             && !is_blocked
             && !is_only_needed(dispatcher, &node.address)
         {
-            let mut record = draft.load(id).map_err(Failure::of)?;
-            if let (Some(record), Some(RecordWrite::Put(written))) = (
-                &mut record,
-                draft.graph.node(id).visited().map(|visited| &visited.write),
-            ) {
+            let Some(mut record) = draft.load(id).map_err(Failure::of)? else {
+                continue;
+            };
+            // An import may have taken a deposed object back.
+            if let Some(visited) = draft.graph.node(id).visited()
+                && let RecordWrite::Put(written) = &visited.write
+            {
                 record
                     .deposed
                     .retain(|old| written.deposed.iter().any(|kept| kept.key == old.key));
             }
-            actions.extend(record.iter().flat_map(|record| {
-                record
-                    .deposed
-                    .iter()
-                    .map(move |deposed| deposed_deletion(id, record, deposed))
-            }));
+            for deposed in &record.deposed {
+                actions.push(deposed_deletion(id, &record, deposed));
+            }
         }
     }
     actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));

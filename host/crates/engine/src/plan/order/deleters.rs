@@ -20,33 +20,27 @@ pub(crate) fn deletion_instances(
 ) -> Result<DeletionInstances, Failure> {
     let mut used = BTreeSet::new();
     for action in actions {
-        match draft
+        let target = &action.target;
+        if !target.deletes() {
+            continue;
+        }
+
+        let write = draft
             .graph
             .node(action.node)
             .visited()
-            .map(|visited| &visited.write)
-        {
-            _ if !matches!(action.target.action, Action::Delete | Action::DeleteDeposed)
-                && !action.target.action.is_replace() =>
-            {
-                continue;
-            }
-            _ if action.target.action == Action::Delete => used.insert((
-                action.target.instance.clone(),
-                action.target.binding.package.clone(),
-            )),
-            Some(RecordWrite::Put(record)) => {
-                used.insert((record.instance.clone(), record.binding.package.clone()))
-            }
-            _ => draft
-                .load(action.node)
-                .map_err(Failure::of)?
-                .is_some_and(|record| used.insert((record.instance, record.binding.package))),
-        };
+            .map(|visited| &visited.write);
+        if target.action == Action::Delete {
+            used.insert((target.instance.clone(), target.binding.package.clone()));
+        } else if let Some(RecordWrite::Put(record)) = write {
+            used.insert((record.instance.clone(), record.binding.package.clone()));
+        } else if let Some(record) = draft.load(action.node).map_err(Failure::of)? {
+            used.insert((record.instance, record.binding.package));
+        }
+
         // A deposed object is deleted through the instance that its record has by then.
-        if let Some(visited) = draft.graph.node(action.node).visited().filter(|_| {
-            action.deposed.is_some() || action.target.action == Action::CreateThenDelete
-        }) {
+        let deletes_deposed = action.deposed.is_some() || target.action == Action::CreateThenDelete;
+        if deletes_deposed && let Some(visited) = draft.graph.node(action.node).visited() {
             used.insert((
                 visited.instance_address.clone(),
                 visited.subject.package().to_owned(),
@@ -54,8 +48,8 @@ pub(crate) fn deletion_instances(
         }
     }
 
-    let (mut deleters, mut ephemerals) =
-        (DeletionInstances::default(), NeededEphemerals::default());
+    let mut deleters = DeletionInstances::default();
+    let mut ephemerals = NeededEphemerals::default();
     for (address, package) in used {
         let current = dispatcher
             .instances
@@ -91,9 +85,9 @@ pub(crate) fn deletion_instances(
                 &mut deleters.stored
             }
             other => {
-                other.iter().for_each(|provider| {
-                    ephemerals.add(&draft.graph, &provider.instance.dependencies)
-                });
+                if let Some(provider) = other {
+                    ephemerals.add(&draft.graph, &provider.instance.dependencies);
+                }
                 &mut deleters.surveyed
             }
         };

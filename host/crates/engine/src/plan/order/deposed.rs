@@ -20,7 +20,10 @@ pub(crate) type FormerDependencies = HashMap<NodeId, Vec<Address>>;
 /// For each node that has a deposed object or is about to. An edge that would close a cycle is left
 /// out, because nothing on that cycle could be deleted.
 pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
-    let concerned = Vec::from_iter(graph.iter().filter(|(_, node)| has_old_object(node)));
+    let concerned: Vec<_> = graph
+        .iter()
+        .filter(|(_, node)| has_old_object(node))
+        .collect();
     if concerned.is_empty() {
         return FormerDependencies::new();
     }

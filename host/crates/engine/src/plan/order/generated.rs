@@ -38,27 +38,35 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> 
     let moved = graph
         .iter()
         .filter_map(|(_, node)| Some((node.previous.as_ref()?, &node.address)));
-    let mut moves =
-        Vec::from_iter(moved.chain(renames.iter().map(|rename| (&rename.old, &rename.new))));
+    let mut moves: Vec<_> = moved
+        .chain(renames.iter().map(|rename| (&rename.old, &rename.new)))
+        .collect();
     let pairs = pair(graph, &deleted, &RenamedGroups::new(graph, &moves));
     let (new, old) = pairs.first_key_value()?;
 
     moves.extend(pairs.iter().map(|(new, old)| (*old, *new)));
     let groups = RenamedGroups::new(graph, &moves);
-    let remedies = BTreeSet::from_iter(pairs.iter().map(|(&new, &old)| {
-        if language == Language::Terraform {
-            return format!("moved {{\n  from = {old}\n  to   = {new}\n}}");
-        }
-        let (old, new) = groups.around(new).next().unwrap_or((old, new));
-        format!("{} to {new}", language.spell(Remedy::MoveFrom(old)))
-    }));
+    let remedies: BTreeSet<_> = pairs
+        .iter()
+        .map(|(&new, &old)| {
+            if language == Language::Terraform {
+                return format!("moved {{\n  from = {old}\n  to   = {new}\n}}");
+            }
+            let (old, new) = groups.around(new).next().unwrap_or((old, new));
+            format!("{} to {new}", language.spell(Remedy::MoveFrom(old)))
+        })
+        .collect();
     let more = if remedies.len() > MOST_LISTED {
         "\nand likewise for the others"
     } else {
         ""
     };
-    let listed = Vec::from_iter(remedies.into_iter().take(MOST_LISTED)).join("\n");
-    let lost = some_of(&Vec::from_iter(pairs.values().copied().cloned()));
+    let listed = remedies
+        .into_iter()
+        .take(MOST_LISTED)
+        .collect::<Vec<_>>()
+        .join("\n");
+    let lost = some_of(&pairs.values().copied().cloned().collect::<Vec<_>>());
     let warning = Diagnostic::warning(
         "plan.regenerated",
         format!("{new} looks like {old} under a new name, but gets a new value"),
@@ -100,10 +108,10 @@ fn pair<'g>(
     let mut pairs = BTreeMap::new();
     for (origin, ending, new) in attempts {
         let address = new.subject.address();
-        let Some(namesakes) = by_ending
-            .get(&ending)
-            .filter(|_| !pairs.contains_key(address))
-        else {
+        if pairs.contains_key(address) {
+            continue;
+        }
+        let Some(namesakes) = by_ending.get(&ending) else {
             continue;
         };
         let is_equal = |old: &&Visited| {

@@ -34,7 +34,8 @@ pub(crate) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeI
         .filter(|(_, new)| is_created(new))
         .map(|(old, new)| [old.subject.address(), &new.address])
         .filter(|[old, new]| old != new);
-    let addresses = Vec::from_iter(pairs.flatten().cloned().collect::<BTreeSet<_>>());
+    let unique: BTreeSet<Address> = pairs.flatten().cloned().collect();
+    let addresses: Vec<Address> = unique.into_iter().collect();
     if addresses.is_empty() {
         return;
     }
@@ -154,11 +155,10 @@ pub(crate) fn settle(draft: &mut Draft<'_>) -> (BTreeSet<Address>, BTreeSet<Addr
         .retain(|address| !unread.contains(address));
 
     let is_shown = |node: &Node| node.kind != Kind::Ephemeral;
-    let mut for_provider = Vec::from_iter(
-        held()
-            .filter(|(node, why)| *why == Hold::ForProvider && is_shown(node))
-            .map(|(node, _)| node.address.clone()),
-    );
+    let mut for_provider: Vec<_> = held()
+        .filter(|(node, why)| *why == Hold::ForProvider && is_shown(node))
+        .map(|(node, _)| node.address.clone())
+        .collect();
     for_provider.sort();
     if !for_provider.is_empty() {
         let warning = Diagnostic::warning(

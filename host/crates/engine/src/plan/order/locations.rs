@@ -54,11 +54,10 @@ pub(crate) fn hold_displaced(
             .instance
             .clone()
             .unwrap_or_else(|| node.address.clone());
-        by_instance
+        let (addresses, _) = by_instance
             .entry(instance)
-            .or_insert_with(|| (Vec::new(), mismatch.clone()))
-            .0
-            .push(node.address.clone());
+            .or_insert_with(|| (Vec::new(), mismatch.clone()));
+        addresses.push(node.address.clone());
     }
     // New objects would end up in a different location from the existing ones, and whatever data
     // sources found there would change other resources.
@@ -220,14 +219,20 @@ pub(crate) fn note_other_accounts(
     draft: &Draft<'_>,
     dispatcher: &mut Dispatcher<'_>,
 ) -> Result<bool, Failure> {
-    let instances = BTreeSet::from_iter(draft.report.unlocated.iter().map(|one| &one.instance));
+    let instances: BTreeSet<_> = draft
+        .report
+        .unlocated
+        .iter()
+        .map(|one| &one.instance)
+        .collect();
     if instances.is_empty() {
         return Ok(false);
     }
     let mut accounts = recorded_accounts(draft)?;
     let mut has_found_new = false;
-    for (instance, provider) in BTreeMap::from_iter(dispatcher.instances.started(&dispatcher.pool))
-    {
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    let started: BTreeMap<_, _> = started.into_iter().collect();
+    for (instance, provider) in started {
         let Ok(Some(current)) = provider.site.account() else {
             continue;
         };
@@ -246,7 +251,8 @@ pub(crate) fn note_other_accounts(
 
 /// For each instance, the account of its first record that has one.
 fn recorded_accounts(draft: &Draft<'_>) -> Result<BTreeMap<Address, String>, Failure> {
-    let (state, mut accounts) = (draft.prior.view, BTreeMap::new());
+    let state = draft.prior.view;
+    let mut accounts = BTreeMap::new();
     for (address, head) in state.load_heads()? {
         if head.kind == Kind::Resource
             && head.last_read != LastRead::Assumed
@@ -301,10 +307,8 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     if new.is_empty() {
         return Ok(());
     }
-    let (started, rules) = (
-        dispatcher.instances.started(&dispatcher.pool),
-        dispatcher.rules,
-    );
+    let started = dispatcher.instances.started(&dispatcher.pool);
+    let rules = dispatcher.rules;
     let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
     for id in draft.graph.ids().filter(|id| !displaced.contains(id)) {
         let node = draft.graph.node_mut(id);
@@ -319,15 +323,12 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
             continue;
         };
         let instance = node.instance.get_or_insert_with(|| record.instance.clone());
-        let provider = started
-            .get(instance)
-            .filter(|_| !rules.relocates(&node.address, instance));
-        let mismatch = provider
-            .and_then(|provider| compare(&dispatcher.pool, &provider.site, node, record).err());
-        draft
-            .report
-            .displaced
-            .extend(mismatch.map(|mismatch| (id, mismatch)));
+        if !rules.relocates(&node.address, instance)
+            && let Some(provider) = started.get(instance)
+            && let Err(mismatch) = compare(&dispatcher.pool, &provider.site, node, record)
+        {
+            draft.report.displaced.push((id, mismatch));
+        }
     }
 
     // The location of a pending provider is known only in the next round.
@@ -378,14 +379,14 @@ fn changed_default(
     let slot = dispatcher
         .instances
         .current_slot(pool, node.instance.as_ref()?, &record.binding)?;
-    let (then, now) = (
-        &record.locations().next()?.address,
-        &pool.site(&slot).location()?.address,
-    );
+    let then = &record.locations().next()?.address;
+    let now = &pool.site(&slot).location()?.address;
     let differs = |part: &str| then.get(part) != now.get(part);
-    let subject = Subject::of_record(pool, &record)
-        .ok()
-        .filter(|_| node.walked)?;
+    if !node.walked {
+        return None;
+    }
+
+    let subject = Subject::of_record(pool, &record).ok()?;
     let mut attributes = subject
         .overrides()
         .iter()
@@ -435,7 +436,8 @@ fn doubt_missing_objects(
     mut confirmed: HashSet<Address>,
     unchanged: &HashSet<Address>,
 ) {
-    let (mut differing, mut suspect) = (Vec::new(), HashSet::new());
+    let mut differing = Vec::new();
+    let mut suspect = HashSet::new();
     for (id, node) in draft
         .graph
         .iter()
@@ -466,14 +468,13 @@ fn doubt_missing_objects(
 }
 
 /// Some types are "found" in any location, but without the values that every real object has.
-pub(crate) fn looks_missing(
-    Visited {
+pub(crate) fn looks_missing(visited: &Visited) -> bool {
+    let Visited {
         subject,
         before,
         after,
         ..
-    }: &Visited,
-) -> bool {
+    } = visited;
     before.is_null()
         || subject
             .schema()

@@ -47,16 +47,7 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
             .find_map(|(start, rest)| Some((waiting.get(start)?, rest.to_owned())));
         match found {
             None => report.warnings.push(warning),
-            Some((
-                Waiting {
-                    provider: Some(_), ..
-                }
-                | Waiting {
-                    predecessor: Some(_),
-                    ..
-                },
-                _,
-            )) => {}
+            Some((object, _)) if object.provider.is_some() || object.predecessor.is_some() => {}
             Some((Waiting { visited, .. }, rest)) => {
                 report.errors.push(
                     consent::refusal(&visited.subject, warning)
@@ -67,11 +58,9 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
     }
     report.check()?;
 
-    let (mut missing, mut lacking, mut edges) = (
-        BTreeMap::<_, Vec<Address>>::new(),
-        HashSet::new(),
-        Vec::new(),
-    );
+    let mut missing = BTreeMap::<_, Vec<Address>>::new();
+    let mut lacking = HashSet::new();
+    let mut edges = Vec::new();
     for Waiting {
         id,
         visited,

@@ -52,31 +52,42 @@ pub(crate) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
     let unsettled =
         |(new, _): &(&Description, _)| !matches!(new.name, Some(ObjectName::Identity(_)));
     for (new, _) in draft.created().filter(unsettled) {
-        let going_first = |objects: Vec<&Description>| {
-            let changes = objects.into_iter().filter(|old| {
-                old.side == Side::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
-            });
-            Vec::from_iter(changes.map(|old| old.address.clone()))
-        };
-        let same = draft.objects.same(new).into_iter().map(|(old, _)| old);
-        let mut olds = going_first(same.collect());
-        if olds.is_empty() {
-            olds = going_first(draft.objects.namesakes(new, Side::Prior).collect());
-            if olds.len() > 1 {
-                let namesakes = draft.objects.namesakes(new, Side::Prior);
-                olds = going_first(
-                    namesakes
-                        .filter(|old| !old.place.is_apart_from(&new.place))
-                        .collect(),
-                );
-            }
-            // A name that several objects have is not unique.
-            olds.truncate(usize::from(olds.len() == 1));
-        }
-        olds.retain(|old| *old != new.address);
-        pairs.extend(olds.into_iter().map(|old| (old, new.address.clone())));
+        let mut olds = possible_predecessors(draft, new);
+        olds.retain(|old| old.address != new.address);
+        pairs.extend(
+            olds.into_iter()
+                .map(|old| (old.address.clone(), new.address.clone())),
+        );
     }
     pairs
+}
+
+/// Finds the objects about to be deleted that may be the same real object as `created`.
+fn possible_predecessors<'d>(draft: &'d Draft<'_>, created: &Description) -> Vec<&'d Description> {
+    let is_deleted_first = |old: &&Description| {
+        old.side == Side::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
+    };
+
+    // A key that the provider declares is reliable, so it takes precedence over names.
+    let same_key = draft.objects.same(created).into_iter().map(|(old, _)| old);
+    let same_key: Vec<_> = same_key.filter(is_deleted_first).collect();
+    if !same_key.is_empty() {
+        return same_key;
+    }
+
+    // If several have the same name, rule out those that are known to be in another location.
+    let same_name = draft.objects.namesakes(created, Side::Prior);
+    let mut same_name: Vec<_> = same_name.filter(is_deleted_first).collect();
+    if same_name.len() > 1 {
+        same_name.retain(|old| !old.place.is_apart_from(&created.place));
+    }
+
+    // A name that several objects share identifies none of them.
+    if same_name.len() == 1 {
+        same_name
+    } else {
+        Vec::new()
+    }
 }
 
 fn goes_first(old: &Visited) -> bool {
@@ -90,16 +101,16 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
     let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
     let comes_last =
         |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
-    let (mut precedences, mut seen) = (Vec::new(), HashSet::new());
+    let mut precedences = Vec::new();
+    let mut seen = HashSet::new();
     for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
         let same = |side, is_wanted: fn(&Visited) -> bool| {
             let same = draft
                 .graph
                 .changes(draft.objects.namesakes_in_provider(object, side));
-            Vec::from_iter(
-                same.filter(|(_, change)| is_wanted(change))
-                    .map(|(other, _)| other),
-            )
+            same.filter(|(_, change)| is_wanted(change))
+                .map(|(other, _)| other)
+                .collect::<Vec<_>>()
         };
         precedences.extend(among_namesakes(
             &same(Side::Prior, goes_first),
@@ -109,17 +120,17 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
     let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
     for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
         let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
-        old_unnamed
-            .deletions
-            .extend(old.name.is_none().then(|| old.address.clone()));
+        if old.name.is_none() {
+            old_unnamed.deletions.push(old.address.clone());
+        }
         new_unnamed.deletions.push(old.address.clone());
     }
     for (new, _) in draft.created().filter(|(_, new)| comes_last(new)) {
         if let Some([old_unnamed, new_unnamed]) = by_type.get_mut(&type_of(new)) {
             old_unnamed.creations.push(new.address.clone());
-            new_unnamed
-                .creations
-                .extend(new.name.is_none().then(|| new.address.clone()));
+            if new.name.is_none() {
+                new_unnamed.creations.push(new.address.clone());
+            }
         }
     }
     precedences.extend(by_type.into_values().flatten());
@@ -135,7 +146,8 @@ fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Pr
         .iter()
         .map(|old| (&old.address, type_of(old)))
         .collect();
-    let (mut added, mut kept) = (Vec::new(), BTreeMap::<_, Vec<Address>>::new());
+    let mut added = Vec::new();
+    let mut kept = BTreeMap::<_, Vec<Address>>::new();
     for new in created {
         if removed.remove(&(&new.address, type_of(new))) {
             kept.entry(type_of(new))
@@ -227,7 +239,11 @@ impl<'g> Candidates<'g> {
             .collect();
         let key = |described: &Description, object: &Value| {
             (
-                described.name.clone().filter(|_| is_named),
+                if is_named {
+                    described.name.clone()
+                } else {
+                    None
+                },
                 compared
                     .iter()
                     .map(|name| object.attribute(name).clone())
@@ -236,12 +252,12 @@ impl<'g> Candidates<'g> {
         };
         if !self.indexes.contains_key(&compared) && self.indexes.len() < MOST_INDEXES {
             let mut index = HashMap::<Key, Vec<_>>::new();
-            self.all.iter().rev().for_each(|(prior, old)| {
+            for &(prior, old) in self.all.iter().rev() {
                 index
                     .entry(key(prior, &old.before))
                     .or_default()
-                    .push((*prior, *old))
-            });
+                    .push((prior, old));
+            }
             self.indexes.insert(compared.clone(), index);
         }
         let candidates = self
@@ -272,12 +288,12 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
             .take(MOST_LISTED)
             .map(|rename| format!("The same goes for {} and {}.", rename.old, rename.new)),
     );
-    detail.extend(
-        others
-            .len()
-            .checked_sub(MOST_LISTED + 1)
-            .map(|more| format!("There are {} more such pairs.", more + 1)),
-    );
+    if others.len() > MOST_LISTED {
+        detail.push(format!(
+            "There are {} more such pairs.",
+            others.len() - MOST_LISTED
+        ));
+    }
     let language = graph.node(graph.find(new)?).language;
     let groups = enclosing_groups(old, new);
     // In Terraform's language, not every prefix of an address can be moved.

@@ -56,7 +56,8 @@ pub(crate) fn make_way(graph: &mut Graph, successors: &[(Address, Address)]) {
             .and_then(|id| graph.node_mut(id).outcome.as_mut())
             && visited.action.is_replace()
         {
-            (visited.action, visited.destroys_first) = (Action::DeleteThenCreate, true);
+            visited.action = Action::DeleteThenCreate;
+            visited.destroys_first = true;
         }
     }
 }

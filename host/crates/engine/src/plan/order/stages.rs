@@ -78,9 +78,12 @@ fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
     Staged {
         address: visited.subject.address().clone(),
         apply: stage(features, &features.apply_order, &visited.after),
-        delete: stage(features, &features.delete_order, &visited.before)
-            .filter(|_| deletes_last)
-            .map(|stage| features.apply_order.len() + stage),
+        delete: if deletes_last {
+            stage(features, &features.delete_order, &visited.before)
+                .map(|stage| features.apply_order.len() + stage)
+        } else {
+            None
+        },
         waits: lacks_prerequisite
             || features
                 .waits

@@ -240,8 +240,9 @@ impl<'t> Steps<'t> {
                     .filter(|deletion| is_free || deletion.recreate.is_none())
                     .map(|deletion| deletion.step)
                     .collect();
-                held.into_iter()
-                    .for_each(|deletion| self.need(deletion, step));
+                for deletion in held {
+                    self.need(deletion, step);
+                }
             }
             Parts::Junction(junction) => {
                 if let Some(released) = self.junction_free(dependencies, junction, is_free) {
@@ -269,10 +270,9 @@ impl<'t> Steps<'t> {
         let step = deletions.then(|| self.add(None, []));
         self.free.insert(key, step);
         if let Some(step) = step {
-            junction
-                .halves()
-                .iter()
-                .for_each(|half| self.delete_after(half, step, is_free));
+            for half in junction.halves() {
+                self.delete_after(half, step, is_free);
+            }
         }
         step
     }
@@ -318,37 +318,34 @@ pub(crate) fn steps(
     }
     make_in_order(targets, constraints.relays, &mut steps);
     invoke_in_order(targets.len(), constraints.invocations, &mut steps);
-    constraints
-        .successors
-        .iter()
-        .for_each(|(old, new)| steps.succeed(old, new));
+    for (old, new) in constraints.successors {
+        steps.succeed(old, new);
+    }
+
     if !steps.deletions.is_empty() {
         delete_in_order(targets, &mut steps);
         delete_after_deposed(targets, &mut steps);
         delete_before_creating(constraints.precedences, &mut steps);
+        if topological(&steps).is_none() {
+            relax(targets, &mut steps);
+        }
     }
-    let invoked = constraints
-        .invocations
-        .iter()
-        .map(|invocation| &invocation.target.address);
-    if !steps.deletions.is_empty() && topological(&steps).is_none() {
-        relax(targets, &mut steps);
+
+    // These constraints give way to the earlier ones, so they come last.
+    for group in constraints.stages {
+        barriers::add(group, &mut steps);
     }
-    constraints
-        .stages
-        .iter()
-        .for_each(|group| barriers::add(group, &mut steps));
     delete_before_updating(targets, constraints.outliving, &mut steps);
     retire::after_dependents(targets, constraints, &mut steps);
+
     sorted(&steps).ok_or_else(|| {
-        explain(
-            &targets
-                .iter()
-                .map(|target| &target.address)
-                .chain(invoked)
-                .collect::<Vec<_>>(),
-            &steps,
-        )
+        let changed = targets.iter().map(|target| &target.address);
+        let invoked = constraints
+            .invocations
+            .iter()
+            .map(|invocation| &invocation.target.address);
+        let addresses: Vec<&Address> = changed.chain(invoked).collect();
+        explain(&addresses, &steps)
     })
 }
 
@@ -359,11 +356,11 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
     for (target, invocation) in (first_target..).zip(invocations) {
         let trigger = &invocation.shown.trigger;
         let mut needs = steps.all_made(&invocation.target.dependencies);
-        needs.extend(
-            previous
-                .filter(|(list, _)| *list == trigger)
-                .map(|(_, step)| step),
-        );
+        if let Some((previous_trigger, previous_step)) = previous
+            && previous_trigger == trigger
+        {
+            needs.push(previous_step);
+        }
         let step = steps.add(
             Some(Task {
                 target,
@@ -383,7 +380,9 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
                     .get(main)
                     .map(|draft| draft.needs.clone())
                     .unwrap_or_default();
-                needs.into_iter().for_each(|need| steps.need(step, need));
+                for need in needs {
+                    steps.need(step, need);
+                }
                 steps.need(main, step);
             }
             None => {}
@@ -409,10 +408,9 @@ fn make_in_order<'t>(
     let unchanged = relays.iter().map(|(address, edges)| (address, edges));
     for (address, dependencies) in changed.chain(unchanged) {
         if let Some(main) = steps.main.get(address).copied() {
-            steps
-                .all_made(dependencies)
-                .into_iter()
-                .for_each(|made| steps.need(main, made));
+            for made in steps.all_made(dependencies) {
+                steps.need(main, made);
+            }
         }
     }
 }
@@ -462,7 +460,7 @@ fn delete_after_deposed(targets: &[OrderInput], steps: &mut Steps<'_>) {
         let target = targets.get(draft.task.as_ref()?.target)?;
         (target.deposed.is_some() && !late.contains(&step)).then_some((step, target))
     });
-    for (step, target) in Vec::from_iter(deposed) {
+    for (step, target) in deposed.collect::<Vec<_>>() {
         steps.delete_after(&target.stored, step, true);
     }
 }
@@ -479,7 +477,8 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
     if updated.is_empty() {
         return;
     }
-    let (mut precedences, mut shared) = (Vec::<Precedence>::new(), HashMap::new());
+    let mut precedences = Vec::<Precedence>::new();
+    let mut shared = HashMap::new();
     for target in own(targets)
         .filter(|target| matches!(target.action, Action::Delete | Action::DeleteThenCreate))
         .filter(|target| !outliving.contains(&target.address))
@@ -509,12 +508,11 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
 /// waits for one of these creations is left as it is.
 fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
     let creations = |precedence: &Precedence, steps: &Steps<'_>| {
-        Vec::from_iter(
-            precedence
-                .creations
-                .iter()
-                .filter_map(|new| steps.main.get(new).copied()),
-        )
+        precedence
+            .creations
+            .iter()
+            .filter_map(|new| steps.main.get(new).copied())
+            .collect::<Vec<_>>()
     };
     let late = reachable(
         precedences
@@ -535,9 +533,9 @@ fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
             [only] => *only,
             _ => steps.add(None, early),
         };
-        creations(precedence, steps)
-            .into_iter()
-            .for_each(|creation| steps.need(creation, deleted));
+        for creation in creations(precedence, steps) {
+            steps.need(creation, deleted);
+        }
     }
 }
 

@@ -14,7 +14,8 @@ use crate::plan::resource::dispatch::Dispatcher;
 
 /// Whether an address is in a targeted plan of Terraform's code only because a target depends on it.
 pub(super) fn is_only_needed(dispatcher: &Dispatcher<'_>, address: &Address) -> bool {
-    let (rules, targets) = (&dispatcher.rules, &dispatcher.rules.options.targets);
+    let rules = &dispatcher.rules;
+    let targets = &dispatcher.rules.options.targets;
     rules.language == Language::Terraform
         && !rules.mode.is_destroy()
         && !targets.is_empty()
@@ -28,7 +29,8 @@ pub(crate) fn leave_deposed(
     actions: &[PlannedAction],
     steps: &mut [Step],
 ) -> Vec<Diagnostic> {
-    let (mut awaited, mut warnings) = (HashSet::new(), Vec::new());
+    let mut awaited = HashSet::new();
+    let mut warnings = Vec::new();
     if dispatcher.rules.options.targets.is_empty() {
         return warnings;
     }

@@ -102,16 +102,19 @@ impl BlockRules {
         changes: impl IntoIterator<Item = Touched<'a>>,
     ) -> Vec<Diagnostic> {
         let mut broken = BTreeMap::<usize, (&Diagnostic, Vec<Address>)>::new();
-        for Touched {
-            address,
-            stored_address,
-            type_name,
-            creates,
-            destroys,
-        } in changes
-            .into_iter()
-            .filter(|change| change.creates || change.destroys)
-        {
+        for change in changes {
+            let Touched {
+                address,
+                stored_address,
+                type_name,
+                creates,
+                destroys,
+            } = change;
+            if !creates && !destroys {
+                continue;
+            }
+
+            // The rules at the old address of a moved record can only refuse its deletion.
             let of_new = self
                 .matching(address, Some(type_name))
                 .map(|rule| (rule, creates));
@@ -138,7 +141,7 @@ impl BlockRules {
                 .unwrap_or_default(),
             ..error.clone()
         };
-        let mut refusals = Vec::from_iter(broken.into_values().map(refusal));
+        let mut refusals: Vec<_> = broken.into_values().map(refusal).collect();
         // A block may have one rule for its address and others for those that it has moved from.
         refusals.dedup();
         refusals

@@ -124,15 +124,17 @@ impl Rules<'_> {
         let is_done =
             is_settled && (recorded.is_none() || is_never_known(body, facts.dependency_changes));
         let differs = (facts.fingerprint.is_none() || recorded != facts.fingerprint) && !is_done;
-        let causes = [
-            (requested, Reason::Requested),
-            (facts.triggered, Reason::Dependency),
-            (differs, Reason::Configuration),
-        ];
-        let cause = causes
-            .into_iter()
-            .chain([(facts.dependency_changes, Reason::Dependency)])
-            .find_map(|(applies, reason)| applies.then_some(reason));
+        let cause = if requested {
+            Some(Reason::Requested)
+        } else if facts.triggered {
+            Some(Reason::Dependency)
+        } else if differs {
+            Some(Reason::Configuration)
+        } else if facts.dependency_changes {
+            Some(Reason::Dependency)
+        } else {
+            None
+        };
         let reached = cause.is_some()
             || !intents.is_empty()
             || head.is_none_or(|head| head.status != Status::Ready);
@@ -203,16 +205,13 @@ impl Rules<'_> {
         }))
     }
 
-    fn decide_uncertain(
-        &self,
-        Facts {
+    fn decide_uncertain(&self, facts: Facts<'_>, record: Record) -> Decision {
+        let Facts {
             body,
             repeatable,
             stored_address,
             ..
-        }: Facts<'_>,
-        record: Record,
-    ) -> Decision {
+        } = facts;
         let reason = if self.options.retries(&body.address) || self.options.retries(stored_address)
         {
             Reason::Retry

@@ -67,14 +67,18 @@ fn overlay(
     let changed: Vec<&Name> = settings
         .filter(|name| config.attribute(name) != object.value.attribute(name) && applies(name))
         .collect();
-    let Some(attributes) = object.value.as_map().filter(|_| !changed.is_empty()) else {
+    if changed.is_empty() {
+        return Ok(None);
+    }
+    let Some(attributes) = object.value.as_map() else {
         return Ok(None);
     };
     let mut attributes = attributes.clone();
     for name in changed {
-        let value = Some(config.attribute(name))
-            .filter(|value| value.is_wholly_known())
-            .ok_or_else(|| unknown(subject, name))?;
+        let value = config.attribute(name);
+        if !value.is_wholly_known() {
+            return Err(unknown(subject, name));
+        }
         attributes.insert(name.clone(), value.clone());
     }
     Ok(Some(CurrentObject {

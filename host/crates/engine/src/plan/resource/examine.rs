@@ -93,13 +93,16 @@ impl Disposal {
     ) -> Result<(Self, Handle), Failed> {
         let adjusted = adjusted.map_err(|error| calls.fail(error))?;
         let object = adjusted.as_ref().unwrap_or(object);
-        let handle = match calls.subject.schema().plans_destroy {
-            true => calls.plan_destroy(&object.value, &object.handle).await?,
-            false => Some(object.handle.clone()),
+        let handle = if calls.subject.schema().plans_destroy {
+            calls.plan_destroy(&object.value, &object.handle).await?
+        } else {
+            Some(object.handle.clone())
         };
-        Ok(handle.map_or((Self::Keep, Handle::default()), |handle| {
-            (adjusted.map_or(Self::Delete, Self::DeleteAs), handle)
-        }))
+        // A provider returns no handle for an object that is marked to be kept.
+        let Some(handle) = handle else {
+            return Ok((Self::Keep, Handle::default()));
+        };
+        Ok((adjusted.map_or(Self::Delete, Self::DeleteAs), handle))
     }
 }
 
@@ -331,7 +334,11 @@ impl ResourceJob {
                 )
                 .is_some();
         Ok(Examined {
-            planned_from: input.digest(key, shape).filter(|_| !reads_files),
+            planned_from: if reads_files {
+                None
+            } else {
+                input.digest(key, shape)
+            },
             ignored: input.ignores_something(shape),
             recorded: recorded.value,
             current,
@@ -362,26 +369,16 @@ impl ResourceJob {
     }
 
     async fn recorded(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
-        match (&self.source, &self.visit.record) {
-            (
-                Source::Record,
-                Some(Record {
-                    object: Some(object),
-                    ..
-                }),
-            ) => Ok(CurrentObject {
+        let record = self.visit.record.as_ref();
+        let object = record.and_then(|record| record.object.as_ref());
+        match (&self.source, record, object) {
+            (Source::Record, _, Some(object)) => Ok(CurrentObject {
                 value: calls.upgrade(object).await?,
                 handle: object.handle.clone(),
             }),
-            (
-                Source::Converted(_),
-                Some(
-                    record @ Record {
-                        object: Some(object),
-                        ..
-                    },
-                ),
-            ) => calls.convert(record, object).await,
+            (Source::Converted(_), Some(record), Some(object)) => {
+                calls.convert(record, object).await
+            }
             _ => Ok(CurrentObject {
                 value: Value::Null,
                 handle: Handle::default(),

@@ -87,14 +87,12 @@ impl Integrator<'_> {
             is_provisional: slot.is_none(),
             ..self.visited(subject, &body)
         };
-        let (before, by_old_schema): (&Value, &[Path]) = match (
-            &source,
-            current.as_ref().map_or(&recorded, |current| &current.value),
-        ) {
-            (Source::Retyped { value, sensitive }, _) | (Source::Converted(sensitive), value) => {
-                (value, sensitive)
-            }
-            (_, value) => (value, &[]),
+
+        let current_value = current.as_ref().map_or(&recorded, |current| &current.value);
+        let (before, by_old_schema): (&Value, &[Path]) = match &source {
+            Source::Retyped { value, sensitive } => (value, sensitive),
+            Source::Converted(sensitive) => (current_value, sensitive),
+            _ => (current_value, &[]),
         };
         visited.before = before.clone();
         let listed = if matches!(source, Source::Import(_)) {
@@ -152,7 +150,8 @@ impl Integrator<'_> {
                 && has_rules(&visited.subject)
                 && !visited.sensitive_before.is_empty()
             {
-                (visited.action, visited.planned_from) = (Action::Update, None);
+                visited.action = Action::Update;
+                visited.planned_from = None;
             }
         } else if current.is_some() {
             self.note_read(&visited, recorded.clone(), Some(&body));
@@ -296,9 +295,11 @@ impl Integrator<'_> {
             }
             Verdict::Replace => Action::DeleteThenCreate,
         };
-        visited.replaces_type = record
-            .filter(|_| is_retyped)
-            .map(|record| record.type_name.clone());
+        visited.replaces_type = match record {
+            Some(record) if is_retyped => Some(record.type_name.clone()),
+            _ => None,
+        };
+
         if visited.action.is_replace() && body.meta.prevent_destroy {
             let text = format!(
                 "{}: replacement requires destroying the resource, but $lifecycle.prevent_destroy \
@@ -313,8 +314,9 @@ impl Integrator<'_> {
         {
             self.report.warnings.push(destroyed_first(&visited.subject));
         }
-        (visited.after, visited.handle, visited.replace_paths) =
-            (plan.planned, plan.handle, plan.replace_paths);
+        visited.after = plan.planned;
+        visited.handle = plan.handle;
+        visited.replace_paths = plan.replace_paths;
         Ok(())
     }
 
@@ -330,21 +332,21 @@ impl Integrator<'_> {
         {
             return Err(kept_in_replacement(subject));
         }
-        let (address, old) = (
-            subject.address(),
-            subject
-                .id(&visited.before)
-                .unwrap_or_else(|| "the old object".to_owned()),
-        );
+        let address = subject.address();
+        let old = subject
+            .id(&visited.before)
+            .unwrap_or_else(|| "the old object".to_owned());
         let text = format!(
             "{address}: {old} is marked to be kept, so it stays in place and is no longer managed"
         );
         self.report
             .warnings
             .push(Diagnostic::warning("plan.kept", text).with_path(address.to_string()));
-        (visited.action, visited.after, visited.handle) =
-            (Action::Create, plan.planned, plan.handle);
-        (visited.planned_from, visited.keeps_object) = (None, true);
+        visited.action = Action::Create;
+        visited.after = plan.planned;
+        visited.handle = plan.handle;
+        visited.planned_from = None;
+        visited.keeps_object = true;
         Ok(())
     }
 
@@ -404,7 +406,8 @@ impl Integrator<'_> {
         job: DeletionJob,
         examined: ExaminedDeletion,
     ) -> Result<NodeOutcome, Diagnostic> {
-        let (subject, record) = (job.subject, &job.record);
+        let subject = job.subject;
+        let record = &job.record;
         let ExaminedDeletion {
             recorded,
             current,
@@ -437,7 +440,8 @@ impl Integrator<'_> {
         }
         match (disposal, current) {
             (Disposal::Keep, _) => {
-                (visited.action, visited.keeps_object) = (Action::Forget, true);
+                visited.action = Action::Forget;
+                visited.keeps_object = true;
                 visited.write = self.write(Some(record), record.clone(), None);
             }
             (Disposal::DeleteAs(object), _) => {
@@ -508,11 +512,9 @@ impl Integrator<'_> {
 
     /// The record, or a new one, with the type and the provider instance that its body has now.
     fn rebound(&self, visited: &Visited, body: &Body, record: Option<&Record>) -> Record {
-        let (type_name, binding, instance) = (
-            body.type_name.to_string(),
-            (*visited.subject.binding).clone(),
-            visited.instance_address.clone(),
-        );
+        let type_name = body.type_name.to_string();
+        let binding = (*visited.subject.binding).clone();
+        let instance = visited.instance_address.clone();
         if let Some(record) = record {
             return Record {
                 type_name,
@@ -530,8 +532,8 @@ impl Integrator<'_> {
             has_deposed: false,
             dependencies,
         };
-        let (address, create_before_destroy) =
-            (body.address.clone(), body.meta.create_before_destroy);
+        let address = body.address.clone();
+        let create_before_destroy = body.meta.create_before_destroy;
         Record {
             address,
             type_name,
@@ -576,7 +578,8 @@ fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, 
 }
 
 fn destroyed_first(subject: &Subject) -> Diagnostic {
-    let (address, identity) = (subject.address(), subject.schema().identity.join(", "));
+    let address = subject.address();
+    let identity = subject.schema().identity.join(", ");
     Diagnostic::warning(
         "plan.same_identity",
         format!("{address} is destroyed first, despite create_before_destroy"),

@@ -136,12 +136,12 @@ impl Reuse {
     /// Makes sure that no change is based on an answer that may be out of date. Every node must be
     /// decided.
     pub(crate) fn check_changes(&self, graph: &Graph, reads: &mut Reads) {
-        let mut recent = Vec::from_iter(
-            self.reused
-                .iter()
-                .filter(|(_, reused)| **reused == Reused::Recent)
-                .map(|(address, _)| address.clone()),
-        );
+        let mut recent: Vec<_> = self
+            .reused
+            .iter()
+            .filter(|(_, reused)| **reused == Reused::Recent)
+            .map(|(address, _)| address.clone())
+            .collect();
         if recent.is_empty() {
             return;
         }
@@ -197,7 +197,8 @@ impl Closure {
         start: impl IntoIterator<Item = &'d Dependencies>,
         dependencies_of: impl Fn(&Address) -> Option<&'d Dependencies>,
     ) -> Vec<&'d Address> {
-        let (mut open, mut added) = (Vec::from_iter(start), Vec::new());
+        let mut open: Vec<_> = start.into_iter().collect();
+        let mut added = Vec::new();
         while let Some(dependencies) = open.pop() {
             for address in dependencies.unseen(&mut self.junctions) {
                 if self.addresses.insert(address.clone()) {

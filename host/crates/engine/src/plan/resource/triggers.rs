@@ -60,7 +60,7 @@ impl Triggers {
                 .push(trigger.resource.clone());
         }
         if !left_out.is_empty() {
-            warnings.push(not_replaced(&Vec::from_iter(left_out)));
+            warnings.push(not_replaced(&left_out.into_iter().collect::<Vec<_>>()));
         }
         fired.values_mut().for_each(|resources| resources.sort());
         fired

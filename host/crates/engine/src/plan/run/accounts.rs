@@ -68,7 +68,7 @@ pub(super) async fn check(
     restart_if_outdated(&dispatcher.reads)?;
     let pool = &*dispatcher.pool;
     let groups = by_login(pool, questions);
-    let asking = Vec::from_iter(groups.iter().map(|group| ask(pool, group)));
+    let asking: Vec<_> = groups.iter().map(|group| ask(pool, group)).collect();
     let answers = stream::iter(asking).buffered(parallelism.max(1)).collect();
     let answers: Vec<Answer> = tokio::select! {
         biased;
@@ -134,7 +134,8 @@ pub(super) fn recorded(
 
 /// Also requests the ephemerals that the providers log in with.
 fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Question>, Failure> {
-    let (pool, instances) = (Arc::clone(&dispatcher.pool), &dispatcher.instances);
+    let pool = Arc::clone(&dispatcher.pool);
+    let instances = &dispatcher.instances;
     let able = instances
         .specified()
         .map(|one| &one.address)
@@ -150,8 +151,10 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
         let (skipped, others): (Vec<_>, Vec<_>) = ids
             .into_iter()
             .partition(|id| node(id).reading == Reading::Skipped);
-        let provider = dispatcher.instances.at(&address).cloned();
-        let Some(provider) = provider.filter(|_| !skipped.is_empty()) else {
+        if skipped.is_empty() {
+            continue;
+        }
+        let Some(provider) = dispatcher.instances.at(&address).cloned() else {
             continue;
         };
         let others = others.iter().filter(|id| !node(id).is_relocated);
@@ -244,7 +247,7 @@ async fn ask(pool: &Pool, group: &[Question]) -> Answer {
     let lines = errors
         .iter()
         .flat_map(|error| [error.summary.as_str(), &error.detail]);
-    let reason = Vec::from_iter(lines).join("\n");
+    let reason = lines.collect::<Vec<_>>().join("\n");
     let rejections = provider.connection(pool).rejections;
     if rejections
         .iter()
@@ -291,7 +294,9 @@ fn compare(
 /// A provider that the plan has used gets an error instead, when the locations are compared.
 fn warning(group: &[Question], reason: String) -> Option<Diagnostic> {
     let unused = group.iter().filter(|one| one.slot.in_use().is_none());
-    let instances = Vec::from_iter(unused.map(|one| one.provider.instance.address.clone()));
+    let instances: Vec<_> = unused
+        .map(|one| one.provider.instance.address.clone())
+        .collect();
     let summary = format!(
         "pravo could not confirm the account of {}",
         some_of(&instances)

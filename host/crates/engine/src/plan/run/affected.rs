@@ -93,16 +93,16 @@ fn affected_among<'g>(
 
     let written: HashSet<&Address> = changes.iter().flat_map(ForeignChanges::written).collect();
     let nodes = || draft.graph.iter().map(|(_, node)| node);
-    let sources = Vec::from_iter(nodes().filter(|node| written.contains(node.stored_address())));
+    let sources: Vec<_> = nodes()
+        .filter(|node| written.contains(node.stored_address()))
+        .collect();
     // A reference may pass through data sources, such as a policy document.
     let data = nodes().filter(|node| node.kind == Kind::Data);
     let edges: Edges = data
         .map(|node| (node.address.clone(), node.references.clone()))
         .collect();
-    let carriers = dependents(
-        &Vec::from_iter(sources.iter().map(|node| node.address.clone())),
-        &edges,
-    );
+    let source_addresses: Vec<_> = sources.iter().map(|node| node.address.clone()).collect();
+    let carriers = dependents(&source_addresses, &edges);
     let mut sources = Members::of_nodes(
         nodes()
             .filter(|node| carriers.contains(&node.address))
@@ -110,11 +110,9 @@ fn affected_among<'g>(
     );
 
     // No code refers to an object that is gone, but other objects may still hold its name.
-    let gone = Vec::from_iter(gone.iter().filter(|old| old.is_in_service));
-    let (names, addresses) = (
-        names_of(&gone),
-        Dependencies::from_iter(gone.iter().map(|old| old.address.clone())),
-    );
+    let gone: Vec<_> = gone.iter().filter(|old| old.is_in_service).collect();
+    let names = names_of(&gone);
+    let addresses = Dependencies::from_iter(gone.iter().map(|old| old.address.clone()));
     let mut affected = Vec::new();
     for (id, node) in candidates {
         if related.contains(node.stored_address())
@@ -234,7 +232,10 @@ pub(super) fn in_missing_containers(
 
     let mut to_read = Vec::new();
     for (contents, container) in groups.values() {
-        let read = Vec::from_iter(contents.iter().filter(|node| node.reading == Reading::Read));
+        let read: Vec<_> = contents
+            .iter()
+            .filter(|node| node.reading == Reading::Read)
+            .collect();
         if read.is_empty() || !read.iter().all(|node| is_gone(node)) {
             continue;
         }
@@ -298,10 +299,11 @@ impl Objects<'_> {
     }
 
     fn of_record(&self, subject: &Subject, record: &Record) -> Vec<Description> {
-        let objects = record
+        if subject.storage() == Storage::State {
+            return Vec::new();
+        }
+        record
             .objects()
-            .filter(|_| subject.storage() != Storage::State);
-        objects
             .map(|object| {
                 self.describe(
                     subject,
@@ -339,7 +341,8 @@ impl Objects<'_> {
         imports: &[ForeignChanges],
     ) -> Option<(Vec<Description>, Vec<Description>)> {
         let state = self.draft.prior.view;
-        let (mut written, mut gone) = (Vec::new(), Vec::new());
+        let mut written = Vec::new();
+        let mut gone = Vec::new();
         for import in imports {
             let earlier = |address| {
                 let record = state.load_at(address, TransactionId(import.after)).ok()??;
@@ -350,9 +353,13 @@ impl Objects<'_> {
             }
             for address in import.written() {
                 let Some(record) = state.load(address).ok()? else {
-                    imports.iter().find(|later| {
-                        later.after > import.after && later.removed.contains(address)
-                    })?;
+                    // The record may be missing only because a later import has removed it.
+                    let was_removed_later = imports
+                        .iter()
+                        .any(|later| later.after > import.after && later.removed.contains(address));
+                    if !was_removed_later {
+                        return None;
+                    }
                     if !import.added.contains(address) {
                         gone.extend(earlier(address)?);
                     }

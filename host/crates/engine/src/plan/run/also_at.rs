@@ -43,7 +43,7 @@ pub(super) fn addresses(
                 .iter()
                 .filter(|record| passed.resolve(&record.instance) == instance)
         };
-        let mut recorded = Vec::from_iter(own().flat_map(Record::locations));
+        let mut recorded: Vec<_> = own().flat_map(Record::locations).collect();
         if recorded.is_empty() {
             recorded.extend(imported.by_instance.get(instance));
         }

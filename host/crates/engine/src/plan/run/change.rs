@@ -75,7 +75,8 @@ pub(super) async fn decide_all(
         .check_changes(&planner.draft.graph, reads);
     restart_if_outdated(reads)?;
 
-    let (graph, report) = (&planner.draft.graph, &mut planner.draft.report);
+    let graph = &planner.draft.graph;
+    let report = &mut planner.draft.report;
     report.errors.extend(options::check_options(
         graph,
         rules,

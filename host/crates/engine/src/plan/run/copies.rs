@@ -37,6 +37,12 @@ fn may_confirm_copy(state: &dyn StateView) -> Result<bool, StateError> {
         return Ok(false);
     }
     let stored = state.instances()?;
-    let mut candidates = stored.iter().filter(|(at, _)| confirmed.contains_key(at));
-    Ok(candidates.any(|(at, one)| stored.iter().any(|other| other.0 != *at && other.1 == *one)))
+    let mut candidates = stored
+        .iter()
+        .filter(|(address, _)| confirmed.contains_key(address));
+    Ok(candidates.any(|(address, instance)| {
+        stored
+            .iter()
+            .any(|(other_address, other)| other_address != address && other == instance)
+    }))
 }

@@ -32,7 +32,8 @@ pub(super) async fn decide_all(
     planner: &mut Planner<'_>,
     specification: &mut Box<dyn Conversation>,
 ) -> Result<(), Failure> {
-    let (front_end, options) = (request.engine.front_end, &request.options);
+    let front_end = request.engine.front_end;
+    let options = &request.options;
     let configuring = Configuring {
         front_end,
         state: request.state,
@@ -53,12 +54,12 @@ pub(super) async fn decide_all(
         warnings,
     } = configuring.run(specification, collect).await?;
     planner.secrets = Some(secrets);
-    passed
-        .iter()
-        .for_each(|(copy, original)| planner.add_passed(copy, original));
-    rules
-        .into_iter()
-        .for_each(|rule| planner.dispatcher.block_rules.add(rule));
+    for (copy, original) in passed.iter() {
+        planner.add_passed(copy, original);
+    }
+    for rule in rules {
+        planner.dispatcher.block_rules.add(rule);
+    }
     if options.is_limited() {
         planner.dispatcher.scope = Some(surveyed.scope(
             &planner.draft.prior,
@@ -88,11 +89,11 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     check_prevent_destroy(planner, &bodies)?;
     planner.corrected_edges = corrected_edges(surveyed, &planner.draft.prior, &bodies);
 
-    surveyed.instances.values().for_each(|instance| {
+    for instance in surveyed.instances.values() {
         if !planner.draft.prior.passed.is_copy(&instance.address) {
             planner.add_instance(instance.clone());
         }
-    });
+    }
 
     for &(address, body) in &bodies {
         let Planner {
@@ -100,7 +101,8 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         } = planner;
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
-        (node.walked, node.kind) = (true, body.kind);
+        node.walked = true;
+        node.kind = body.kind;
         node.is_protected = body.meta.prevent_destroy;
         if body.kind == Kind::Resource
             && !body.config.is_null()
@@ -118,7 +120,9 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
             .filter(|head| head.kind == Kind::Resource)
         {
             let is_due = dispatcher.rules.is_due(body, head.last_read, true);
-            draft.report.counts.within_age += u64::from(!is_due && dispatcher.in_scope(address));
+            if !is_due && dispatcher.in_scope(address) {
+                draft.report.counts.within_age += 1;
+            }
             planner.plan_deletion(address, is_due, Some(body));
         }
     }
@@ -176,7 +180,11 @@ fn check_prevent_destroy(
         return Ok(());
     }
     protected.sort();
-    let names = Vec::from_iter(protected.into_iter().map(Address::as_str)).join(", ");
+    let names = protected
+        .into_iter()
+        .map(Address::as_str)
+        .collect::<Vec<_>>()
+        .join(", ");
     let text = format!(
         "destroy refused: $lifecycle.prevent_destroy is set on {names}; remove the setting from \
          the specification to destroy the resource"

@@ -48,8 +48,9 @@ pub(super) fn document(
         }
         if let Some(mut change) = change_without_action(draft, pool, id).map_err(Failure::of)? {
             if is_forgotten {
-                (change.action, change.reason, change.after) =
-                    (Action::Forget, Reason::LeftSpecification, Value::Null);
+                change.action = Action::Forget;
+                change.reason = Reason::LeftSpecification;
+                change.after = Value::Null;
             }
             changes.insert(key, change);
         }
@@ -99,7 +100,8 @@ fn held_back(draft: &Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
 
 fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Address]) {
     let options = dispatcher.rules.options;
-    let (mut planned, mut total) = (0, 0);
+    let mut planned = 0;
+    let mut total = 0;
     for (_, node) in draft.graph.iter() {
         if node.kind == Kind::Ephemeral || !(node.walked || node.head.is_some()) {
             continue;
@@ -117,8 +119,12 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Addres
         };
         // What a partial plan leaves out was not compared, so it must not count as unchanged.
         let is_left_out = options.is_limited() && !dispatcher.in_scope(&node.address);
-        total += u64::from(reached || !is_left_out);
-        planned += u64::from(reached);
+        if reached {
+            planned += 1;
+        }
+        if reached || !is_left_out {
+            total += 1;
+        }
     }
     draft.report.counts.planned = planned;
     draft.report.counts.total = total;
@@ -130,7 +136,8 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Addres
             (records.count() as u64).saturating_sub(counts.refreshed + counts.within_age);
     }
     if options.refresh == Refresh::Off {
-        (draft.report.counts.within_age, draft.report.counts.not_read) = (0, 0);
+        draft.report.counts.within_age = 0;
+        draft.report.counts.not_read = 0;
     }
 }
 
@@ -267,7 +274,9 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
 fn summary(changes: &[ResourceChange]) -> Summary {
     let mut summary = Summary::default();
     for change in changes {
-        summary.import += u64::from(change.import.is_some());
+        if change.import.is_some() {
+            summary.import += 1;
+        }
         match change.action {
             Action::Create => summary.add += 1,
             Action::Update => summary.change += 1,

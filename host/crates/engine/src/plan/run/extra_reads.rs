@@ -26,8 +26,10 @@ pub(super) fn explain(
     }
     let stored: Option<ProviderSettings> =
         AnnotationKey::ProviderSettings.read_json(draft.prior.view)?;
-    let (has_settings, stored) = (stored.is_some(), stored.unwrap_or_default());
-    let (mut next, mut changed) = (stored.clone(), BTreeMap::new());
+    let has_settings = stored.is_some();
+    let stored = stored.unwrap_or_default();
+    let mut next = stored.clone();
+    let mut changed = BTreeMap::new();
     next.retain(|address, _| dispatcher.scope.is_some() || dispatcher.instances.has(address));
     for instance in dispatcher.instances.specified() {
         let Some(now) = digests(&dispatcher.pool, instance) else {
@@ -35,7 +37,7 @@ pub(super) fn explain(
         };
         if let Some(then) = stored.get(&instance.address).filter(|then| **then != now) {
             let names = then.differences(&now).into_iter().map(str::to_owned);
-            changed.insert(&instance.address, Vec::from_iter(names));
+            changed.insert(&instance.address, names.collect::<Vec<_>>());
             // Some records keep their fingerprints, so the next plan has the same reason.
             if dispatcher.scope.is_some() || displaced.contains(&instance.address) {
                 continue;

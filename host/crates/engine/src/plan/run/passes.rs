@@ -60,12 +60,17 @@ impl PlanRun<'_> {
     pub async fn run(self) -> Result<Plan, Failure> {
         let passed = Box::pin(copies::find(&self)).await?;
         let originals = |named: &[Address]| {
-            let unique = BTreeSet::from_iter(named.iter().map(|one| passed.resolve(one).clone()));
-            Vec::from_iter(unique)
+            let unique: BTreeSet<_> = named
+                .iter()
+                .map(|one| passed.resolve(one).clone())
+                .collect();
+            unique.into_iter().collect::<Vec<_>>()
         };
-        let (relocate, also_at) = (originals(self.relocate), originals(self.also_at));
+        let relocate = originals(self.relocate);
+        let also_at = originals(self.also_at);
         let mut request: PlanRun<'_> = self;
-        (request.relocate, request.also_at) = (&relocate, &also_at);
+        request.relocate = &relocate;
+        request.also_at = &also_at;
         request.run_with(&passed).await
     }
 
@@ -191,7 +196,8 @@ fn complete(
     invocations: Vec<PlannedInvocation>,
     mut specification: Box<dyn Conversation>,
 ) -> Result<Plan, Failure> {
-    let (options, mode) = (&request.options, planner.dispatcher.rules.mode);
+    let options = &request.options;
+    let mode = planner.dispatcher.rules.mode;
     if mode.is_first_round() {
         let dispatcher = &planner.dispatcher;
         logins::check(

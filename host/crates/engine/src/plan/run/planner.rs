@@ -25,6 +25,7 @@ use crate::plan::data::scope::Edges;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Hold, NodeId, NodeOutcome};
+use crate::plan::graph::report::Report;
 use crate::plan::moves::declared::{Moves, move_with_instance};
 use crate::plan::resource::decide::Rules;
 use crate::plan::resource::dispatch::{Dispatched, Dispatcher};
@@ -93,9 +94,11 @@ impl Participant for Planner<'_> {
     const CONCURRENT: bool = true;
 
     fn on_instance(&mut self, instance: Instance) {
-        self.dispatcher
-            .late_instances
-            .extend(self.has_answered.then(|| instance.address.clone()));
+        if self.has_answered {
+            self.dispatcher
+                .late_instances
+                .insert(instance.address.clone());
+        }
         self.add_instance(instance);
     }
 
@@ -151,10 +154,10 @@ impl Participant for Planner<'_> {
     }
 
     fn after_batch(&mut self) -> Result<(), Halt> {
-        self.answers
-            .take_calls()
-            .into_iter()
-            .for_each(|call| self.dispatcher.jobs.push(None, Job::Call(call)));
+        for call in self.answers.take_calls() {
+            self.dispatcher.jobs.push(None, Job::Call(call));
+        }
+
         loop {
             while let Some(id) = self.ready.pop_front() {
                 self.fingerprint(id);
@@ -193,7 +196,8 @@ impl<'a> Planner<'a> {
         reads: Reads,
     ) -> Result<Self, Failure> {
         let key = request.state.key();
-        let (draft, instances) = (Draft::new(request.state)?, Instances::new(request.state)?);
+        let draft = Draft::new(request.state)?;
+        let instances = Instances::new(request.state)?;
         let dispatcher = Dispatcher {
             rules: Rules {
                 options: &request.options,
@@ -296,9 +300,9 @@ impl<'a> Planner<'a> {
         let mut orphans: Vec<Address> = self.draft.prior.unclaimed.keys().cloned().collect();
         // This only makes the plan deterministic. `finish` decides the order of the deletions.
         orphans.sort_by(|a, b| a.as_str().cmp(b.as_str()));
-        orphans
-            .iter()
-            .for_each(|address| self.plan_deletion(address, false, None));
+        for address in &orphans {
+            self.plan_deletion(address, false, None);
+        }
     }
 
     /// Plans the deletion of one record, unless the options keep or forget it. In a destroy, it may
@@ -309,11 +313,9 @@ impl<'a> Planner<'a> {
         };
         let id = self.draft.graph.enter(address, head.kind);
         let node = self.draft.graph.node_mut(id);
-        (node.kind, node.head, node.previous) = (
-            head.kind,
-            Some(head),
-            self.draft.prior.origins.get(address).cloned(),
-        );
+        node.kind = head.kind;
+        node.head = Some(head);
+        node.previous = self.draft.prior.origins.get(address).cloned();
         let dispatched =
             self.dispatcher
                 .dispatch_deletion(&mut self.draft, id, address, read, body);
@@ -332,9 +334,9 @@ impl<'a> Planner<'a> {
         let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
         reuse.add_inputs(&self.draft.graph, &instance.dependencies, reads);
         let providers = self.dispatcher.pool.providers();
-        self.secrets
-            .iter_mut()
-            .for_each(|secrets| secrets.add_instance(providers, &instance));
+        if let Some(secrets) = &mut self.secrets {
+            secrets.add_instance(providers, &instance);
+        }
         if let Ok(schema) = providers.schema(&instance.binding.package) {
             let reporter = Reporter::new(&instance.address);
             self.draft.report.warnings.extend(warnings(
@@ -368,16 +370,19 @@ impl<'a> Planner<'a> {
         {
             body.meta.import = Some(id.to_owned());
         }
-        self.secrets
-            .iter_mut()
-            .for_each(|secrets| secrets.add_body(&body));
+        if let Some(secrets) = &mut self.secrets {
+            secrets.add_body(&body);
+        }
+
         let id = self.draft.graph.enter(&body.address, body.kind);
         let node = self.draft.graph.node_mut(id);
         if node.walked {
             return self.draft.report.errors.push(declared_twice(&body));
         }
-        (node.walked, node.kind) = (true, body.kind);
-        (node.role, node.language) = (body.role, body.relations.language);
+        node.walked = true;
+        node.kind = body.kind;
+        node.role = body.role;
+        node.language = body.relations.language;
         let enqueued = self.enqueue(id, body);
         self.conclude(id, enqueued);
     }
@@ -417,7 +422,8 @@ impl<'a> Planner<'a> {
         let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
         reuse.add_body(&self.draft.graph, &body.address, reads);
         let node = self.draft.graph.node_mut(id);
-        (node.storage, node.is_protected) = (subject.storage(), body.meta.prevent_destroy);
+        node.storage = subject.storage();
+        node.is_protected = body.meta.prevent_destroy;
         node.blocks = body.relations.deferring_blocks.clone();
         node.span = Some(body.span);
         node.own_location = subject.own_location(&body.config).map(Box::new);
@@ -430,11 +436,9 @@ impl<'a> Planner<'a> {
                 .renewing
                 .iter()
                 .any(|(package, name)| **name == *body.type_name && package == subject.package());
-        (node.body, node.repeatable, node.instance) = (
-            Some(body),
-            subject.schema().repeatable,
-            Some(provider.instance.address.clone()),
-        );
+        node.body = Some(body);
+        node.repeatable = subject.schema().repeatable;
+        node.instance = Some(provider.instance.address.clone());
         if node.waits.open == 0 {
             self.ready.push_back(id);
         }
@@ -446,12 +450,10 @@ impl<'a> Planner<'a> {
     fn fingerprint(&mut self, id: NodeId) {
         let node = self.draft.graph.node_mut(id);
         let Some(body) = node.body.take() else { return };
-        let (pool, key) = (&self.dispatcher.pool, &self.key);
-        if let Some(provider) = self
-            .dispatcher
-            .instances
-            .get(body.instance)
-            .filter(|_| body.kind != Kind::Ephemeral)
+        let pool = &self.dispatcher.pool;
+        let key = &self.key;
+        if body.kind != Kind::Ephemeral
+            && let Some(provider) = self.dispatcher.instances.get(body.instance)
             && let Some(subject) =
                 self.types
                     .get(&(body.instance, body.kind, Arc::clone(&body.type_name)))
@@ -470,7 +472,8 @@ impl<'a> Planner<'a> {
             let mut ignored = false;
             if let Some(recorded) = node.head.as_ref().and_then(|head| head.fingerprint) {
                 (node.matched, ignored) = fingerprints.compare(recorded);
-                let (own, shape) = (&provider.instance.address, subject.shape());
+                let own = &provider.instance.address;
+                let shape = subject.shape();
                 let copy = body.passed_as.iter();
                 let mut earlier = copy
                     .clone()
@@ -483,7 +486,8 @@ impl<'a> Planner<'a> {
                 if node.matched == Match::Different
                     && let Some((_, was_ignored)) = earlier.find(|(found, _)| *found == Match::Same)
                 {
-                    (node.matched, ignored) = (Match::EarlierFormat, was_ignored);
+                    node.matched = Match::EarlierFormat;
+                    ignored = was_ignored;
                 }
             }
             node.fingerprint = Some(fingerprints.select(ignored));
@@ -508,14 +512,12 @@ impl<'a> Planner<'a> {
         Ok(subject)
     }
 
-    fn integrate(
-        &mut self,
-        Finished {
+    fn integrate(&mut self, finished: Finished) {
+        let Finished {
             node,
             result,
             mut diagnostics,
-        }: Finished,
-    ) {
+        } = finished;
         let Draft {
             graph,
             prior,
@@ -528,11 +530,9 @@ impl<'a> Planner<'a> {
             }
             return report.add(diagnostics);
         };
-        let (node, rules, instances) = (
-            graph.node_mut(id),
-            self.dispatcher.rules,
-            &self.dispatcher.instances,
-        );
+        let node = graph.node_mut(id);
+        let rules = self.dispatcher.rules;
+        let instances = &self.dispatcher.instances;
         let intents = prior.intents_of(node);
         let outcome = match result {
             Ok(result) => check_adoption(&result, intents, rules.consent).and_then(|adopted| {
@@ -548,29 +548,7 @@ impl<'a> Planner<'a> {
                 }
                 .integrate(result)
             }),
-            Err(Failed) => Ok(
-                match diagnostics
-                    .iter_mut()
-                    .find(|diagnostic| diagnostic.code == DEFERRED)
-                {
-                    Some(deferral) => {
-                        deferral.severity = Severity::Warning;
-                        NodeOutcome::Blocked(Hold::Deferred)
-                    }
-                    None if node.role == Role::Check => {
-                        tolerate(&mut diagnostics);
-                        NodeOutcome::Unread
-                    }
-                    None => match diagnostics.last().and_then(Mismatch::of_error) {
-                        Some(mismatch) => {
-                            diagnostics.pop();
-                            report.displaced.push((id, mismatch));
-                            NodeOutcome::Blocked(Hold::Indefinitely)
-                        }
-                        None => NodeOutcome::Failed,
-                    },
-                },
-            ),
+            Err(Failed) => Ok(outcome_of_failure(id, node.role, &mut diagnostics, report)),
         };
         if matches!(outcome, Ok(NodeOutcome::Failed))
             && rules.options.refresh != Refresh::All
@@ -611,17 +589,22 @@ impl<'a> Planner<'a> {
         self.dispatcher.inputs.note_answer(id);
         let node = self.draft.graph.node(id);
         let answer = match &node.outcome {
-            Some(NodeOutcome::Visited(visited)) => match answers::from_object(
-                &visited.subject,
-                &visited.after,
-                &visited.sensitive_after,
-                path,
-            ) {
-                answer if visited.is_provisional => answers::provisional(answer, path),
-                answer => answer,
-            },
+            Some(NodeOutcome::Visited(visited)) => {
+                let answer = answers::from_object(
+                    &visited.subject,
+                    &visited.after,
+                    &visited.sensitive_after,
+                    path,
+                );
+                if visited.is_provisional {
+                    answers::provisional(answer, path)
+                } else {
+                    answer
+                }
+            }
             Some(NodeOutcome::Ephemeral(opened)) => {
-                answers::from_object(&opened.1, &opened.0, &[], path)
+                let (value, subject) = &**opened;
+                answers::from_object(subject, value, &[], path)
             }
             Some(NodeOutcome::Blocked(_)) if self.dispatcher.awaits_uncertain(node) => {
                 UNKNOWN.into()
@@ -660,11 +643,40 @@ impl<'a> Planner<'a> {
             .ids()
             .filter(|id| self.draft.graph.node(*id).is_dangling())
             .collect();
-        dangling
-            .iter()
-            .for_each(|id| self.conclude(*id, Ok(Some(NodeOutcome::Absent))));
+        for id in &dangling {
+            self.conclude(*id, Ok(Some(NodeOutcome::Absent)));
+        }
         !dangling.is_empty()
     }
+}
+
+/// The outcome for a node whose job has failed with `diagnostics`.
+///
+/// A deferral or another location only holds the node back, and a failed check does not fail the
+/// plan. In these cases, the errors become warnings or are moved to `report.displaced`.
+fn outcome_of_failure(
+    id: NodeId,
+    role: Role,
+    diagnostics: &mut Vec<Diagnostic>,
+    report: &mut Report,
+) -> NodeOutcome {
+    if let Some(deferral) = diagnostics
+        .iter_mut()
+        .find(|diagnostic| diagnostic.code == DEFERRED)
+    {
+        deferral.severity = Severity::Warning;
+        return NodeOutcome::Blocked(Hold::Deferred);
+    }
+    if role == Role::Check {
+        tolerate(diagnostics);
+        return NodeOutcome::Unread;
+    }
+    if let Some(mismatch) = diagnostics.last().and_then(Mismatch::of_error) {
+        diagnostics.pop();
+        report.displaced.push((id, mismatch));
+        return NodeOutcome::Blocked(Hold::Indefinitely);
+    }
+    NodeOutcome::Failed
 }
 
 /// Whether a node is a data source that depends on a resource that was not refreshed.

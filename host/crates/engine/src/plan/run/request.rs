@@ -117,7 +117,10 @@ impl<'a> PlanRun<'a> {
 
     /// `None` if the plan leaves the published values alone.
     pub(super) fn publishing_in(&self, mode: Mode<'_>) -> Option<Publishing<'a>> {
-        let publishing = self.publishing.filter(|_| !self.options.is_limited())?;
+        if self.options.is_limited() {
+            return None;
+        }
+        let publishing = self.publishing?;
         match mode {
             Mode::Change | Mode::NextRound(_) => Some(publishing),
             Mode::Destroy => Some(Publishing {

@@ -132,7 +132,8 @@ impl Clues {
             && let Some(object) = &record.object
             && let Ok(subject) = Subject::of_record(pool, &record)
         {
-            let (value, mut overrides) = (subject.restore(object), subject.overrides().iter());
+            let value = subject.restore(object);
+            let mut overrides = subject.overrides().iter();
             clues.is_global = overrides.any(|rule| matches!(rule, LocationOverride::Global(_)));
             clues.distinct_size = origin::distinction(&value).map(|_| object.attributes.len());
         }

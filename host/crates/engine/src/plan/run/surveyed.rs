@@ -47,8 +47,9 @@ impl Surveyed {
     ) -> Result<Surveyed, Failure> {
         let mut deciding = HashSet::new();
         loop {
-            let (mut surveyed, mut needs, mut unread) =
-                (Surveyed::default(), Needs::default(), Vec::new());
+            let mut surveyed = Surveyed::default();
+            let mut needs = Needs::default();
+            let mut unread = Vec::new();
             let note = |found| {
                 needs.note(&found, request.options.refresh != Refresh::Off);
                 surveyed.add(found);
@@ -93,14 +94,9 @@ impl Surveyed {
     pub(super) fn add(&mut self, found: Found) {
         match found {
             Found::Instance(instance) => _ = self.instances.insert(instance.id, instance),
-            Found::Body(body) => {
-                _ = self.bodies.insert(
-                    body.address.clone(),
-                    Body {
-                        config: pravo_model::Value::Null,
-                        ..*body
-                    },
-                )
+            Found::Body(mut body) => {
+                body.config = pravo_model::Value::Null;
+                self.bodies.insert(body.address.clone(), *body);
             }
         }
     }
@@ -236,7 +232,8 @@ impl Surveyed {
         let names = resolve_aliases(names, edges, locator);
         let prefixes = Prefixes::from_iter(&names);
         let groups = prefixes.group(edges.keys().map(|address| (address, address)));
-        let (mut selected, mut errors) = (Vec::new(), Vec::new());
+        let mut selected = Vec::new();
+        let mut errors = Vec::new();
         for name in &names {
             let count = selected.len();
             for &address in groups.of(name) {
@@ -313,13 +310,14 @@ pub(super) fn resolve_aliases(
 ) -> Vec<Address> {
     let prefixes = Prefixes::from_iter(names);
     let matched = prefixes.matched(edges.keys());
-    let meant = |name: &Address| {
+
+    let mut resolved = Vec::new();
+    for name in names {
         let originals = locator.originals(name);
-        let is_own = originals.is_empty() || matched.has(name);
-        Some(name.clone())
-            .filter(|_| is_own)
-            .into_iter()
-            .chain(originals)
-    };
-    names.iter().flat_map(meant).collect()
+        if originals.is_empty() || matched.has(name) {
+            resolved.push(name.clone());
+        }
+        resolved.extend(originals);
+    }
+    resolved
 }

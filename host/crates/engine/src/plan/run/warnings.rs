@@ -18,7 +18,8 @@ const ITEMS_SHOWN: usize = 30;
 /// never shown themselves. If some are announced, the summary is rewritten from the others.
 pub(super) fn drop_announced(draft: &mut Draft<'_>, announced: &HashSet<String>) {
     let mut warnings = Vec::new();
-    let (mut remaining, mut outdated) = (HashMap::<_, Vec<_>>::new(), HashSet::new());
+    let mut remaining = HashMap::<_, Vec<_>>::new();
+    let mut outdated = HashSet::new();
     for warning in std::mem::take(&mut draft.report.warnings) {
         match (summary_path(&warning), announced.contains(&warning.path)) {
             (Some(path), true) => _ = outdated.insert(path),
@@ -62,7 +63,7 @@ fn summary_path(warning: &Diagnostic) -> Option<String> {
 /// Keeps the last line of the detail, which is the provider's advice.
 fn rewritten(warning: Diagnostic, container: &str, items: &[String]) -> Diagnostic {
     let count = items.len();
-    let mut lines = Vec::from_iter(items.iter().take(ITEMS_SHOWN).cloned());
+    let mut lines: Vec<_> = items.iter().take(ITEMS_SHOWN).cloned().collect();
     if count > ITEMS_SHOWN {
         lines.push(format!("and {} more", count - ITEMS_SHOWN));
     }
@@ -84,7 +85,7 @@ pub(super) fn fold(draft: &mut Draft<'_>) {
     for mut group in similar(draft).filter(|group| group.len() > MOST_REPEATED) {
         let first = group.pop_first();
         if let Some(warning) = first.and_then(|(_, at)| draft.report.warnings.get_mut(at)) {
-            let others = some_of(&Vec::from_iter(group.keys().cloned()));
+            let others = some_of(&group.keys().cloned().collect::<Vec<_>>());
             let detail = format!("{}\nThe same applies to {others}.", warning.detail);
             detail.trim_start().clone_into(&mut warning.detail);
             folded.extend(group.into_values());

@@ -27,21 +27,18 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     let mut staged = HashMap::new();
     for change in group {
         let Some(rank) = change.apply else { continue };
-        staged.extend(
-            steps
-                .delete
-                .get(&change.address)
-                .map(|&step| (step, Position { rank, waits: false })),
-        );
-        staged.extend(steps.main.get(&change.address).map(|&step| {
-            (
+        if let Some(&step) = steps.delete.get(&change.address) {
+            staged.insert(step, Position { rank, waits: false });
+        }
+        if let Some(&step) = steps.main.get(&change.address) {
+            staged.insert(
                 step,
                 Position {
                     rank,
                     waits: change.waits,
                 },
-            )
-        }));
+            );
+        }
     }
     staged.extend(
         deletion_ranks(group, &order, steps)
@@ -77,9 +74,9 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     let mut barrier = None;
     while let Some((_, members)) = ranks.pop_first() {
         if let Some(barrier) = barrier {
-            members
-                .iter()
-                .for_each(|&(step, _)| steps.need(step, barrier));
+            for &(step, _) in &members {
+                steps.need(step, barrier);
+            }
         }
         let awaited = members
             .into_iter()

@@ -40,10 +40,9 @@ impl<'t> Users<'t> {
             Parts::Junction(junction) => {
                 let vertex = Vertex::Junction(junction.id());
                 if !self.0.contains_key(&vertex) {
-                    junction
-                        .halves()
-                        .iter()
-                        .for_each(|half| self.add(half, vertex));
+                    for half in junction.halves() {
+                        self.add(half, vertex);
+                    }
                 }
                 self.0.entry(vertex).or_default().push(user);
             }
@@ -84,7 +83,8 @@ pub(super) fn after_dependents<'t>(
     if steps.deletions.is_empty() {
         return;
     }
-    let (mut present, mut former) = (Users::default(), Users::default());
+    let mut present = Users::default();
+    let mut former = Users::default();
     for one in own(targets).chain(constraints.unchanged) {
         present.add(&one.dependencies, Vertex::Resource(&one.address));
         former.add(&one.stored, Vertex::Resource(&one.address));
@@ -110,13 +110,14 @@ pub(super) fn after_dependents<'t>(
             }
         }
     }
-    let (writes, deletions) = (steps.main.clone(), steps.delete.clone());
+    let writes = steps.main.clone();
+    let deletions = steps.delete.clone();
     after_successors(targets, steps);
     wait(steps, &old, &present, &writes);
     wait(steps, &old, &former, &writes);
     wait(steps, &old, &former.reversed(), &writes);
     let all = own(targets).filter_map(|one| Some((*deletions.get(&one.address)?, &one.address)));
-    wait(steps, &Vec::from_iter(all), &former, &deletions);
+    wait(steps, &all.collect::<Vec<_>>(), &former, &deletions);
 }
 
 /// An object that an earlier run has deposed may be the only one that works, until its address has another.
@@ -128,10 +129,8 @@ fn after_successors(targets: &[OrderInput], steps: &mut Steps<'_>) {
         .map(|one| &one.address)
         .collect();
     for (step, address) in old_objects(targets, steps) {
-        if let Some(&write) = steps
-            .main
-            .get(address)
-            .filter(|_| deposed.contains(address))
+        if deposed.contains(address)
+            && let Some(&write) = steps.main.get(address)
         {
             let barrier = steps.add(None, [write]);
             steps.need(step, barrier);
@@ -150,12 +149,12 @@ fn wait<'t>(
     awaited: &HashMap<&Address, usize>,
 ) {
     // Each vertex with users gets one barrier.
-    let (first_barrier, mut barriers) = (steps.steps.len(), HashMap::new());
-    let mut waiting = Vec::from_iter(
-        deletions
-            .iter()
-            .map(|(step, address)| (*step, Vertex::Resource(address))),
-    );
+    let first_barrier = steps.steps.len();
+    let mut barriers = HashMap::new();
+    let mut waiting: Vec<_> = deletions
+        .iter()
+        .map(|(step, address)| (*step, Vertex::Resource(address)))
+        .collect();
     while let Some((step, vertex)) = waiting.pop() {
         let Some(users) = users.0.get(&vertex) else {
             continue;

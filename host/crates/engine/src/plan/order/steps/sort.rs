@@ -17,7 +17,8 @@ pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
     let dependents = steps.dependents();
     let mut waiting: Vec<usize> = steps.steps.iter().map(|draft| draft.needs.len()).collect();
     // Barriers are processed immediately, so that they do not affect the order of other steps.
-    let (mut ready, mut joins) = (BinaryHeap::new(), Vec::new());
+    let mut ready = BinaryHeap::new();
+    let mut joins = Vec::new();
     for (step, draft) in steps.steps.iter().enumerate() {
         match (draft.needs.len(), &draft.task) {
             (0, Some(_)) => ready.push(Reverse(step)),

@@ -37,10 +37,8 @@ impl Dispatcher<'_> {
         if !self.may_delete(address) {
             let node = draft.graph.node(id);
             // An intent does not move with its record, so it has to be resolved in the same plan.
-            if let Some(old) = node
-                .previous
-                .as_ref()
-                .filter(|_| !draft.prior.intents_of(node).is_empty())
+            if let Some(old) = &node.previous
+                && !draft.prior.intents_of(node).is_empty()
             {
                 let summary = format!(
                     "the interrupted change to {old} moves to {address}, which this plan leaves \
@@ -192,9 +190,8 @@ impl Dispatcher<'_> {
         let stored = |this: &Self| {
             let is_usable =
                 !is_outdated && this.instances.stored_dependencies(instance).all(has_record);
-            this.instances
-                .stored_slot(&this.pool, instance, binding)
-                .filter(|_| is_usable)
+            let slot = this.instances.stored_slot(&this.pool, instance, binding);
+            if is_usable { slot } else { None }
         };
         let slot = match self
             .instances
@@ -203,7 +200,12 @@ impl Dispatcher<'_> {
             .cloned()
         {
             Some(provider) if self.is_pending(&draft.graph, &provider.instance) => {
-                return Ok(stored(self).filter(|_| provider.instance.ephemeral.is_empty()));
+                let slot = stored(self);
+                return Ok(if provider.instance.ephemeral.is_empty() {
+                    slot
+                } else {
+                    None
+                });
             }
             Some(_) => self
                 .instances
@@ -270,10 +272,8 @@ impl Dispatcher<'_> {
     /// A deletion needs the ephemerals that its provider instance is configured with. A destroy has
     /// opened them beforehand.
     pub(crate) fn need_ephemerals_of(&mut self, graph: &Graph, instance: &Address) {
-        if let Some(provider) = self
-            .instances
-            .at(instance)
-            .filter(|_| !self.rules.mode.is_destroy())
+        if !self.rules.mode.is_destroy()
+            && let Some(provider) = self.instances.at(instance)
         {
             self.reads
                 .ephemerals

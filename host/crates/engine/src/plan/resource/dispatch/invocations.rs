@@ -43,28 +43,22 @@ impl Dispatcher<'_> {
             .map(|name| (original(name), None))
             .collect();
         // `pravo import` changes nothing, so it triggers nothing.
-        for visited in draft
-            .graph
-            .iter()
-            .filter_map(|(_, node)| node.visited())
-            .filter(|_| !self.rules.mode.is_import())
-        {
-            let fired = visited
-                .triggers
-                .iter()
-                .filter(|(trigger, _)| fires(*trigger, visited.action));
-            wanted.extend(fired.map(|(trigger, action)| {
-                (
-                    action.clone(),
-                    Some((visited.subject.address().clone(), *trigger)),
-                )
-            }));
+        if !self.rules.mode.is_import() {
+            for visited in draft.graph.iter().filter_map(|(_, node)| node.visited()) {
+                for (trigger, action) in &visited.triggers {
+                    if fires(*trigger, visited.action) {
+                        let resource = visited.subject.address().clone();
+                        wanted.push((action.clone(), Some((resource, *trigger))));
+                    }
+                }
+            }
         }
         wanted.sort_by_cached_key(|(_, trigger)| {
             trigger.as_ref().map(|(resource, _)| resource.clone())
         });
 
-        let (mut planned, mut queued) = (Vec::new(), HashSet::new());
+        let mut planned = Vec::new();
+        let mut queued = HashSet::new();
         for (action, trigger) in wanted {
             match self.plan_invocation(draft, &action, trigger, queued.insert(action.clone())) {
                 Ok(invocation) => planned.push(invocation),
@@ -106,7 +100,8 @@ impl Dispatcher<'_> {
         let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else {
             return Err(not_ready());
         };
-        let (body, mut dependencies) = (body.clone(), draft.graph.node(id).edges.clone());
+        let body = body.clone();
+        let mut dependencies = draft.graph.node(id).edges.clone();
         let provider = self
             .instances
             .get(body.instance)
@@ -125,9 +120,9 @@ impl Dispatcher<'_> {
         }
 
         let mut config = body.config.clone();
-        body.ephemeral
-            .iter()
-            .for_each(|path| clear(&mut config, path.steps()));
+        for path in &body.ephemeral {
+            clear(&mut config, path.steps());
+        }
         let config = without_write_only(subject.shape(), &config);
         let sensitive = marks::union([&body.sensitive, &subject.sensitive(&config)]);
         let target = StepTarget {
@@ -148,7 +143,8 @@ impl Dispatcher<'_> {
             config,
             sensitive,
         };
-        if let Some(slot) = slot.filter(|_| is_first) {
+
+        if is_first && let Some(slot) = slot {
             self.jobs.push(
                 None,
                 Job::Action {

@@ -78,10 +78,10 @@ impl Dispatcher<'_> {
         let mismatch = presumed
             .and_then(|presumed| site.check(&presumed).err())
             .or_else(|| self.reads.other_account(&record.instance).cloned());
-        draft
-            .report
-            .displaced
-            .extend(mismatch.clone().map(|mismatch| (id, mismatch)));
-        mismatch.is_none()
+        let Some(mismatch) = mismatch else {
+            return true;
+        };
+        draft.report.displaced.push((id, mismatch));
+        false
     }
 }

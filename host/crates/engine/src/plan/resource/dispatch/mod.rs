@@ -120,12 +120,10 @@ impl Dispatcher<'_> {
         };
         draft.graph.settle_edges(id);
         let node = draft.graph.node(id);
-        let Some(provider) = self
-            .instances
-            .get(body.instance)
-            .filter(|_| !node.waits.upstream.failed)
-            .cloned()
-        else {
+        if node.waits.upstream.failed {
+            return Ok(Some(NodeOutcome::Failed));
+        }
+        let Some(provider) = self.instances.get(body.instance).cloned() else {
             return Ok(Some(NodeOutcome::Failed));
         };
         let held = if self.rules.mode.stays_held(&body.address) {
@@ -205,11 +203,11 @@ impl Dispatcher<'_> {
                     self.inputs.add_aged(id);
                 }
                 draft.report.counts.not_read += 1;
-                draft.report.long_unread += u64::from(
-                    node.head
-                        .as_ref()
-                        .is_some_and(|head| self.rules.is_long_unread(&body, head)),
-                );
+                if let Some(head) = &node.head
+                    && self.rules.is_long_unread(&body, head)
+                {
+                    draft.report.long_unread += 1;
+                }
                 draft.graph.node_mut(id).reading = Reading::Skipped;
                 Ok(Some(draft.unchanged(id)))
             }
@@ -277,12 +275,11 @@ impl Dispatcher<'_> {
             (_, None) if has_objects => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
             _ => {}
         }
+
         let mut rebinds = false;
-        if let Some((record, slot)) = visit
-            .record
-            .as_mut()
-            .zip(slot.as_ref())
-            .filter(|_| has_objects)
+        if has_objects
+            && let Some(record) = &mut visit.record
+            && let Some(slot) = &slot
         {
             // Only a location shows that the body's instance can delete an object of a different
             // type.
@@ -447,10 +444,8 @@ impl Dispatcher<'_> {
         draft.graph.node_mut(id).passes_on_wait = is_behind_change && is_determined;
         let must_wait = is_behind_change && !is_determined;
         let node = draft.graph.node(id);
-        let (subject, record) = (
-            provider.subject(&self.pool, &body)?,
-            draft.prior.load(node)?,
-        );
+        let subject = provider.subject(&self.pool, &body)?;
+        let record = draft.prior.load(node)?;
         // Unless it is pure, a result may describe the caller.
         let has_other_login = node.matched == Match::OtherLogin;
         let same = matches!(node.matched, Match::Same | Match::EarlierFormat)
@@ -468,7 +463,9 @@ impl Dispatcher<'_> {
         {
             return Ok(Some(draft.unchanged(id)));
         }
-        if let Some(head) = node.head.as_ref().filter(|_| !must_wait && same)
+        if !must_wait
+            && same
+            && let Some(head) = &node.head
             && !self.reads.is_required(&body.address)
             && let Some(reused) = self.reuse.decide(
                 self.rules,
@@ -497,7 +494,9 @@ impl Dispatcher<'_> {
             };
             return Ok(Some(visited.into()));
         }
-        draft.report.counts.refreshed += u64::from(record.is_some());
+        if record.is_some() {
+            draft.report.counts.refreshed += 1;
+        }
         let reason = if record.is_none() {
             Some(Reason::New)
         } else {
@@ -578,7 +577,8 @@ fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
 }
 
 fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
-    let (address, instance) = (&body.address, &provider.instance.address);
+    let address = &body.address;
+    let instance = &provider.instance.address;
     let text = format!(
         "{address}: an import needs a provider whose configuration is known, and {instance} \
          depends on changes that are not applied yet"

@@ -42,7 +42,8 @@ fn is_ahead_of(config: &Value, dependency: &Node) -> bool {
         _ if dependency.as_upstream().defers => true,
         Some(NodeOutcome::Blocked(_)) => true,
         Some(NodeOutcome::Visited(visited)) if visited.action == Action::Update => {
-            let (before, settings) = (scalars(&visited.before), scalars(config));
+            let before = scalars(&visited.before);
+            let settings = scalars(config);
             let is_used = |new: &String| {
                 settings.iter().any(|setting| {
                     setting == new || new.len() >= MIN_LENGTH && setting.contains(new)
@@ -57,7 +58,8 @@ fn is_ahead_of(config: &Value, dependency: &Node) -> bool {
 
 /// The strings and numbers in a value.
 fn scalars(value: &Value) -> BTreeSet<String> {
-    let (mut found, mut open) = (BTreeSet::new(), vec![value]);
+    let mut found = BTreeSet::new();
+    let mut open = vec![value];
     while let Some(value) = open.pop() {
         match value {
             Value::String(text) => _ = found.insert(text.clone()),

@@ -165,7 +165,7 @@ fn check_effects(
 fn index_related(draft: &mut Draft<'_>, providers: KnownProviders<'_>) -> Result<(), StateError> {
     draft.index_deposed(providers)?;
     let deposed = draft.objects.all(Side::Deposed);
-    let going = Vec::from_iter(draft.deleted().map(|(old, _)| old).chain(deposed));
+    let going: Vec<_> = draft.deleted().map(|(old, _)| old).chain(deposed).collect();
     let deletes_server = going.iter().any(|old| old.keys.has(Relation::Serves));
     let is_needed = going.iter().any(|old| old.has_declarations())
         || draft

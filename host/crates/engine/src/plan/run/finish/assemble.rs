@@ -14,7 +14,7 @@ use crate::plan::data::basis::Basis;
 use crate::plan::data::plan::{Content, Plan, StepTarget};
 use crate::plan::data::remaining::Remaining;
 use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{NodeId, RecordWrite, Visited};
+use crate::plan::graph::node::{Node, NodeId, RecordWrite};
 use crate::plan::order::deposed;
 use crate::plan::order::deposed::FormerDependencies;
 use crate::plan::resource::dispatch::Dispatcher;
@@ -43,7 +43,8 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         ..
     } = planner;
     draft.content.never_read = never_read::list(&draft, &mut dispatcher, &left_out.displaced);
-    let (rules, pool) = (dispatcher.rules, &dispatcher.pool);
+    let rules = dispatcher.rules;
+    let pool = &dispatcher.pool;
 
     extra_reads::explain(&mut draft, &dispatcher, &left_out.displaced)?;
     if !(left_out.waiting.is_empty() && left_out.held.is_empty()) {
@@ -191,25 +192,12 @@ fn add_writes(
     let written: HashSet<Address> = content.puts.iter().map(|one| one.address.clone()).collect();
     for (id, node) in draft.graph.iter() {
         let is_current = node.walked && !node.has_action();
-        let updated = |head: &Head| match is_current {
-            true => Head {
-                fingerprint: node.fingerprint,
-                dependencies: match former.get(&id) {
-                    Some(former) => node.edges.union(&former.iter().cloned().collect()),
-                    None => node.edges.clone(),
-                },
-                ..head.clone()
-            },
-            // If the body equals the recorded one, the fingerprint must be cleared, or the change
-            // would look done before it is.
-            false => Head {
-                fingerprint: head
-                    .fingerprint
-                    .filter(|recorded| node.fingerprint != Some(*recorded))
-                    .filter(|_| !matches!(node.matched, Match::OtherLogin | Match::EarlierFormat)),
-                dependencies: stored.get(&id).unwrap_or(&head.dependencies).clone(),
-                ..head.clone()
-            },
+        let updated = |head: &Head| {
+            if is_current {
+                head_of_current(node, head, former.get(&id))
+            } else {
+                head_before_change(node, head, stored.get(&id))
+            }
         };
         let located = |mut record: Record| {
             if let Some((object, location)) = record.object.as_mut().zip(node.found_at.as_deref()) {
@@ -217,30 +205,19 @@ fn add_writes(
             }
             record
         };
-        match (node.visited(), &node.head) {
-            (
-                Some(Visited {
-                    write: RecordWrite::Put(record),
-                    import,
-                    ..
-                }),
-                _,
-            ) => {
-                content
-                    .imports
-                    .extend(import.clone().map(|import| (node.address.clone(), import)));
+
+        let visited = node.visited();
+        match (visited.map(|visited| &visited.write), &node.head) {
+            (Some(RecordWrite::Put(record)), _) => {
+                if let Some(import) = visited.and_then(|visited| visited.import.clone()) {
+                    content.imports.push((node.address.clone(), import));
+                }
                 content.puts.push(Record {
                     head: updated(&record.head),
                     ..located((**record).clone())
                 });
             }
-            (
-                Some(Visited {
-                    write: RecordWrite::Remove,
-                    ..
-                }),
-                _,
-            ) => content.removes.push(node.address.clone()),
+            (Some(RecordWrite::Remove), _) => content.removes.push(node.address.clone()),
             // The steps find the provider of an object through its stored record.
             (Some(_), Some(head))
                 if !is_current
@@ -276,4 +253,31 @@ fn add_writes(
         }
     }
     Ok(())
+}
+
+/// The head to store for a record that matches its body. It keeps the `former` dependencies, which
+/// only its deposed objects have.
+fn head_of_current(node: &Node, head: &Head, former: Option<&Vec<Address>>) -> Head {
+    Head {
+        fingerprint: node.fingerprint,
+        dependencies: match former {
+            Some(former) => node.edges.union(&former.iter().cloned().collect()),
+            None => node.edges.clone(),
+        },
+        ..head.clone()
+    }
+}
+
+/// The head to store for a record that changes or has no body. `resolved` replaces its stored
+/// dependencies.
+fn head_before_change(node: &Node, head: &Head, resolved: Option<&Dependencies>) -> Head {
+    // If the body equals the recorded one, the fingerprint must be cleared, or the change would
+    // look done before it is.
+    let matches_body = node.fingerprint == head.fingerprint
+        || matches!(node.matched, Match::OtherLogin | Match::EarlierFormat);
+    Head {
+        fingerprint: if matches_body { None } else { head.fingerprint },
+        dependencies: resolved.unwrap_or(&head.dependencies).clone(),
+        ..head.clone()
+    }
 }

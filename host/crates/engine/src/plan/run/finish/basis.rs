@@ -83,7 +83,7 @@ pub(super) fn basis(
     if !basis.destroyed.is_empty() {
         basis.dependents = state.dependents(&basis.destroyed)?;
     }
-    let mut destinations = Vec::from_iter(moves.records.values().cloned());
+    let mut destinations: Vec<_> = moves.records.values().cloned().collect();
     destinations.sort_by(|a, b| a.as_str().cmp(b.as_str()));
     basis.absent.extend(destinations);
     basis
@@ -108,7 +108,8 @@ fn add_records(
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
         let is_loaded = draft.prior.stamps.contains_key(node.stored_address());
-        let (is_changed, is_referenced) = (changed.contains(&id), referenced.contains(&id));
+        let is_changed = changed.contains(&id);
+        let is_referenced = referenced.contains(&id);
         if node.head.is_none() || !(is_loaded || is_changed || is_referenced) {
             continue;
         }
@@ -127,7 +128,9 @@ fn add_records(
             draft.load(id).map_err(Failure::of)?;
         }
     }
-    let mut stamps = Vec::from_iter(std::mem::take(&mut draft.prior.stamps));
+    let mut stamps: Vec<_> = std::mem::take(&mut draft.prior.stamps)
+        .into_iter()
+        .collect();
     stamps.sort_by(|a, b| a.0.as_str().cmp(b.0.as_str()));
     for (address, stamps) in stamps {
         let need = needs.get(&address).copied().unwrap_or(Need::Record);

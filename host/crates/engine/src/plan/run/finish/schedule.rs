@@ -128,7 +128,10 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
         .filter(|node| !changed.contains(&node.address))
         .map(|node| (node.address.clone(), node.edges.clone()))
         .collect();
-    BTreeSet::from_iter(dependents(&Vec::from_iter(changed), &unchanged))
+
+    let changed: Vec<Address> = changed.into_iter().collect();
+    let between: BTreeSet<Address> = dependents(&changed, &unchanged).into_iter().collect();
+    between
         .iter()
         .filter_map(|address| unchanged.remove_entry(address))
         .collect()
@@ -151,7 +154,8 @@ fn unchanged(
         open.push(action.target.dependencies.clone());
         open.extend(stored.get(&action.node).cloned());
     }
-    let (mut seen, mut junctions) = (HashSet::new(), HashSet::new());
+    let mut seen = HashSet::new();
+    let mut junctions = HashSet::new();
     while let Some(set) = open.pop() {
         for id in set
             .unseen(&mut junctions)
@@ -185,10 +189,14 @@ fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
         let visited = graph.node(*node).visited();
         if target.action == Action::Delete && visited.is_some_and(|old| old.outlives_successor) {
             // In Terraform's code, a key follows the type and the name.
-            let has_key = matches!(&target.address.segments()[..], [.., Segment::Field(kind), _, _] if *kind == target.type_name);
-            let block = parent(&target.address)
-                .filter(|_| has_key)
-                .unwrap_or_else(|| target.address.clone());
+            let has_key = matches!(
+            &target.address.segments()[..],
+            [.., Segment::Field(kind), _, _] if *kind == target.type_name
+            );
+            let block = match parent(&target.address) {
+                Some(block) if has_key => block,
+                _ => target.address.clone(),
+            };
             blocks
                 .entry(block)
                 .or_default()
@@ -229,17 +237,18 @@ fn order_inputs(
     destroyed_first: &HashSet<Address>,
     late_readers: &HashSet<Address>,
 ) -> Vec<OrderInput> {
-    let input = |PlannedAction {
-                     node,
-                     target,
-                     deposed,
-                 }: &PlannedAction| {
+    let input = |action: &PlannedAction| {
+        let PlannedAction {
+            node,
+            target,
+            deposed,
+        } = action;
         // The stored edges of a late reader would make the deletions wait for it.
-        let mut stored = stored
-            .get(node)
-            .filter(|_| !late_readers.contains(&target.address))
-            .cloned()
-            .unwrap_or_default();
+        let mut stored = if late_readers.contains(&target.address) {
+            Dependencies::default()
+        } else {
+            stored.get(node).cloned().unwrap_or_default()
+        };
         // Its old object is deleted last, so anything that has to be destroyed first cannot wait
         // for that.
         if target.action == Action::CreateThenDelete && !destroyed_first.is_empty() {

@@ -55,11 +55,12 @@ impl<'a> Uses<'a> {
         for (node, _) in self.upstream(changes, Self::references) {
             // The apply makes the other reads itself.
             if node.kind == Kind::Data && !node.has_action() {
-                let digest = node.body_digest;
-                basis
-                    .reads
-                    .extend(digest.map(|digest| (node.address.clone(), digest)));
-                reads.extend((!node.is_pure).then_some(node));
+                if let Some(digest) = node.body_digest {
+                    basis.reads.push((node.address.clone(), digest));
+                }
+                if !node.is_pure {
+                    reads.push(node);
+                }
             }
         }
         basis.read_dependencies =
@@ -129,7 +130,8 @@ impl<'a> Uses<'a> {
         edges: fn(&Self, &Node) -> Dependencies,
     ) -> Vec<(&'a Node, &'a Node)> {
         let mut found = Vec::new();
-        let (mut seen, mut junctions) = (HashSet::new(), HashSet::new());
+        let mut seen = HashSet::new();
+        let mut junctions = HashSet::new();
         for (start, first) in starts {
             let mut open = vec![first];
             while let Some(set) = open.pop() {
@@ -138,7 +140,9 @@ impl<'a> Uses<'a> {
                     if seen.insert(id) {
                         let node = self.graph.node(id);
                         found.push((node, start));
-                        open.extend((node.kind != Kind::Resource).then(|| edges(self, node)));
+                        if node.kind != Kind::Resource {
+                            open.push(edges(self, node));
+                        }
                     }
                 }
             }
