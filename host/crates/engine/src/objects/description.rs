@@ -11,16 +11,16 @@ use crate::hints::names::apparent_name;
 use crate::providers::subject::Subject;
 use crate::records::{Object, Record};
 
-/// Which of an address's objects is described.
+/// Which of the objects at an address is described.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(crate) enum Side {
-    /// The one that it has before the apply, or imports.
+    /// The object that the address has before the apply, or that it imports.
     Prior,
-    /// The one that its provider has planned.
+    /// The object that the provider has planned.
     Planned,
-    /// The one that its body asks for, if no provider has planned that.
+    /// The object that the body asks for, if no provider has planned the resource.
     Declared,
-    /// One that an unfinished replacement has left behind.
+    /// An object that an unfinished replacement has left behind.
     Deposed,
 }
 
@@ -41,6 +41,7 @@ pub(crate) enum ObjectName {
     Apparent(String),
 }
 
+/// The facts that identify a real object and relate it to other objects.
 #[derive(Clone)]
 pub(crate) struct Description {
     pub(crate) address: Address,
@@ -64,7 +65,8 @@ pub(crate) struct Description {
 }
 
 impl Description {
-    /// `subject` only supplies the type. `instance` is that of the [`Family`].
+    /// Describes the object with the attributes `value`. `subject` only supplies the type, and
+    /// `instance` becomes [`Family::instance`].
     pub(crate) fn new(
         address: &Address,
         side: Side,
@@ -80,6 +82,7 @@ impl Description {
             _ if schema.identity.is_empty() => apparent_name(value).map(ObjectName::Apparent),
             _ => subject.identity(value).map(ObjectName::Identity),
         };
+
         let contents = schema
             .contains
             .as_ref()
@@ -90,6 +93,7 @@ impl Description {
         } else {
             None
         };
+
         Self {
             address: address.clone(),
             side,
@@ -117,7 +121,7 @@ impl Description {
         }
     }
 
-    /// One of the objects of a record. `subject` must be that of the record.
+    /// Describes one of the objects of `record`. `subject` must be the record's own subject.
     pub(crate) fn stored(subject: &Subject, record: &Record, side: Side, object: &Object) -> Self {
         Self::new(
             &record.address,
@@ -129,7 +133,7 @@ impl Description {
         )
     }
 
-    /// The current object of a record, and the deposed ones.
+    /// Describes the current object of a record, and then its deposed objects.
     pub(crate) fn all_stored(subject: &Subject, record: &Record) -> impl Iterator<Item = Self> {
         let current = record.object.iter().map(|object| (Side::Prior, object));
         let deposed = record
@@ -149,12 +153,13 @@ impl Description {
                 || self.place.is_comparable(&other.place))
     }
 
-    /// Whether its type says anything that relates it to other objects.
+    /// Whether the object is in a service, and its type declares an identity or a relation to other
+    /// objects.
     pub(crate) fn has_declarations(&self) -> bool {
         self.is_in_service && (!self.keys.is_empty() || self.identity().is_some())
     }
 
-    /// Whether a declared identity tells it from all other objects.
+    /// Whether a declared identity or key tells this object from all other objects.
     pub(crate) fn is_identified(&self) -> bool {
         self.identity().is_some()
             || !self.is_in_service && self.keys.has(Relation::Overlaps)

@@ -6,6 +6,8 @@ use pravo_model::Address;
 
 use super::{Description, Index, Side, Tie, losses};
 
+/// The addresses of the other objects that an update of `object` may change: those that are the
+/// same object, are inside it or overlap with it.
 pub(crate) fn touched_by_update(index: &Index, object: &Description) -> Vec<Address> {
     let related = index.same(object).into_iter().chain(index.contents(object));
     // The settings of a server are not among the objects on it.
@@ -19,6 +21,7 @@ pub(crate) fn touched_by_update(index: &Index, object: &Description) -> Vec<Addr
         .collect()
 }
 
+/// The addresses whose objects may be removed or changed when the `deleted` objects are deleted.
 pub(crate) fn touched_by_deletions(index: &Index, deleted: &[Description]) -> BTreeSet<Address> {
     let lost_addresses = losses::find(index, deleted, |_| true).into_keys();
     let mut touched: BTreeSet<Address> = lost_addresses.collect();

@@ -1,5 +1,5 @@
-//! Lets the caller of an apply refuse each create, just before the provider is called. Only then are
-//! all names of the new object known.
+//! Lets the caller of an apply refuse each create, just before the provider is called. Only then
+//! are all names of the new object known.
 
 use async_trait::async_trait;
 use pravo_diag::Diagnostic;

@@ -1,7 +1,7 @@
-//! Objects by everything that may relate them to each other.
+//! An index of objects by their names, identities and relations.
 //!
-//! It holds only facts about the objects. What a plan does with them can still change, so callers
-//! look that up by the address.
+//! The index holds only facts about the objects. What a plan does with an object can still change,
+//! so callers look up the planned change by the object's address.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -12,12 +12,13 @@ use pravo_model::{Address, Value};
 use super::description::{Description, Family, ObjectName, Side};
 use super::{names, place};
 
+/// Finds the objects that are the same as a given object, inside it, or otherwise related to it.
 #[derive(Default)]
 pub(crate) struct Index {
     objects: Vec<Description>,
-    /// For the questions about one side.
+    /// Positions in `objects`, for the lookups that are limited to one side.
     positions: HashMap<(Side, Key), Vec<usize>>,
-    /// For the questions about all sides.
+    /// Positions in `objects`, for the lookups that cover all sides.
     related: HashMap<Shared, Vec<usize>>,
     /// By the keys of [`Relation::Identity`] and [`Relation::Link`], sorted so that a prefix can be
     /// looked up.
@@ -52,20 +53,21 @@ enum Shared {
     Host(String),
 }
 
-/// Why an object does not survive the deletion of another, the weakest reason first.
+/// Why an object does not survive the deletion of another object. The weakest reason comes first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Tie {
-    /// It is on the server that the other one is.
+    /// The deleted object is the server that this object is on.
     Served,
     Inside,
     /// Both are the same link, which holds no data.
     SameLink,
     Same,
-    /// It matches the pattern in the other's `contains` attribute.
+    /// The object matches the pattern in the `contains` attribute of the deleted object.
     Listed,
 }
 
 impl Index {
+    /// Adds an object under every key by which a lookup can find it.
     pub(crate) fn add(&mut self, object: Description) {
         let position = self.objects.len();
         let family = &object.family;
@@ -94,10 +96,11 @@ impl Index {
             let positions = self.positions.entry((object.side, key));
             positions.or_default().push(position);
         }
+
         if object.is_in_service && object.side != Side::Declared {
             self.relate(&object, position);
         } else {
-            // A local file has only these.
+            // A local file can only overlap with other objects.
             for key in declared(&object, Relation::Overlaps, Relation::Overlaps) {
                 self.related.entry(key).or_default().push(position);
             }
@@ -105,6 +108,8 @@ impl Index {
         self.objects.push(object);
     }
 
+    /// Indexes the object at `position`, which is in a service, by its identities, hosts, relations
+    /// and ID.
     fn relate(&mut self, object: &Description, position: usize) {
         for key in object
             .keys
@@ -116,6 +121,7 @@ impl Index {
                 .or_default()
                 .push(position);
         }
+
         let type_name = || Arc::clone(&object.family.type_name);
         let mut shared: Vec<_> = object.place.hosts().map(Shared::Host).collect();
         for relation in [Relation::GlobalId, Relation::Inside, Relation::Overlaps] {
@@ -131,6 +137,7 @@ impl Index {
         }
     }
 
+    /// The objects at the given positions, if there are any.
     fn at<'i>(
         &'i self,
         positions: Option<&'i Vec<usize>>,
@@ -141,10 +148,12 @@ impl Index {
             .filter_map(|position| self.objects.get(*position))
     }
 
+    /// The objects of all sides that have `key`.
     fn sharing(&self, key: Shared) -> impl Iterator<Item = &Description> {
         self.at(self.related.get(&key))
     }
 
+    /// The objects of one side that have `key`. Without a key, nothing is found.
     fn find(&self, side: Side, key: Option<Key>) -> impl Iterator<Item = &Description> {
         self.at(key.and_then(|key| self.positions.get(&(side, key))))
     }
@@ -160,7 +169,8 @@ impl Index {
             .filter(move |object| object.side == side)
     }
 
-    /// The objects of its family that have the identity which its schema declares.
+    /// The objects on `side` that have the family and the declared identity of `object`. Finds
+    /// nothing if its schema declares no identity.
     pub(crate) fn with_identity_of<'i>(
         &'i self,
         object: &Description,
@@ -176,7 +186,8 @@ impl Index {
         )
     }
 
-    /// The objects of its family that have its name, which may be only a guess.
+    /// The objects on `side` that have the family and the name of `object`. The name may be only a
+    /// guess.
     pub(crate) fn namesakes<'i>(
         &'i self,
         object: &Description,
@@ -196,8 +207,9 @@ impl Index {
         self.find(side, object.name.clone().map(key))
     }
 
-    /// The objects of its type and place that have its ID. That proves nothing by itself, because
-    /// some types have one constant ID, and others reuse a name that is unique only within a parent.
+    /// The objects that have the type and the ID of `object`, and may be in its location. An equal
+    /// ID proves nothing by itself, because some types have one constant ID, and others reuse a
+    /// name that is unique only within a parent.
     pub(crate) fn with_id_of<'i>(
         &'i self,
         object: &'i Description,
@@ -207,12 +219,14 @@ impl Index {
         found.filter(|other| object.place.may_be(&other.place))
     }
 
-    /// The objects that are declared to be this one, or to have a part in common with it. Like the
-    /// other questions about relations, this covers all sides, and may return an object twice.
+    /// The objects that are declared to be `object`, or to have a part in common with it. Like the
+    /// other lookups of relations, this covers all sides, and may return an object twice.
     pub(crate) fn same<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
         self.same_in(object, |_| true)
     }
 
+    /// Like [`Self::same`], but uses an identity or link key of `object` only if `counts` accepts
+    /// the key.
     fn same_in<'i>(
         &'i self,
         object: &Description,
@@ -227,6 +241,7 @@ impl Index {
                 found.extend(self.at(self.identities.get(key)).map(|other| (other, tie)));
             }
         }
+
         if let Some(identity) = object.identity() {
             let key = Shared::Identity(Arc::clone(&object.family.type_name), identity.to_vec());
             let same = self
@@ -234,6 +249,9 @@ impl Index {
                 .filter(|other| has_same_provider(object, other));
             found.extend(same.map(|other| (other, Tie::Same)));
         }
+
+        // An identity only means something within one location, whereas a global ID is valid
+        // anywhere.
         found.retain(|(other, _)| object.is_near(other));
         let anywhere = declared(object, Relation::GlobalId, Relation::GlobalId);
         found.extend(
@@ -244,7 +262,8 @@ impl Index {
         found
     }
 
-    /// The objects that are deleted because they are this one.
+    /// The objects that a deletion of `object` removes because they are the same real object. The
+    /// parts that the deletion keeps do not count.
     pub(crate) fn deleted_as<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
         if object.keys.is_kept() {
             return Vec::new();
@@ -252,8 +271,10 @@ impl Index {
         self.same_in(object, |key| !object.keys.keeps(key))
     }
 
-    /// The objects that are declared to be directly inside this one.
+    /// The objects that are declared to be directly inside `object`, each with the kind of that
+    /// relation.
     pub(crate) fn contents<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
+        // An object may name its container, or the container may name a prefix of its contents.
         let by_key = declared(object, Relation::Identity, Relation::Inside);
         let mut inside: Vec<_> = by_key.flat_map(|key| self.sharing(key)).collect();
         for prefix in object.keys.get(Relation::Contains) {
@@ -265,6 +286,7 @@ impl Index {
             .into_iter()
             .map(|other| (other, Tie::Inside))
             .collect();
+
         if let Some(pattern) = &object.contents {
             let of_type = self.sharing(Shared::Type(Arc::clone(&object.family.type_name)));
             let listed = of_type
@@ -272,6 +294,8 @@ impl Index {
             found.extend(listed.map(|other| (other, Tie::Listed)));
         }
         found.retain(|(other, _)| object.is_near(other));
+
+        // The objects on a server have the server as their location, so they are never near it.
         for server in object.keys.get(Relation::Serves) {
             let served = self
                 .sharing(Shared::Host(place::host(server)))
@@ -283,7 +307,7 @@ impl Index {
         found
     }
 
-    /// The objects that may change whenever this one is updated or deleted.
+    /// The objects that may change whenever `object` is updated or deleted.
     pub(crate) fn overlapping<'i>(
         &'i self,
         object: &'i Description,
@@ -293,7 +317,7 @@ impl Index {
             .filter(|other| object.is_near(other))
     }
 
-    /// The objects whose attributes reflect this one.
+    /// The objects whose attributes reflect `object`, according to its `Alters` relation.
     pub(crate) fn altered_by<'i>(
         &'i self,
         object: &'i Description,
@@ -310,7 +334,7 @@ impl Index {
         })
     }
 
-    /// The objects with an identity in the same family.
+    /// The objects on `side` that are in the family of `object` and have an identity.
     pub(crate) fn family_of<'i>(
         &'i self,
         object: &Description,
@@ -319,7 +343,8 @@ impl Index {
         self.find(side, Some(Key::Family(object.family.clone())))
     }
 
-    /// The objects whose identities are not known, and which may turn out to be this one.
+    /// The objects on `side` whose identities are not known, and whose configured names do not rule
+    /// out that they are `object`.
     pub(crate) fn may_be<'i>(
         &'i self,
         object: &'i Description,
@@ -339,7 +364,8 @@ impl Index {
         })
     }
 
-    /// The objects of its family that match the pattern of a container.
+    /// The objects on `side` that are in the family of `container` and match its pattern of
+    /// contents.
     pub(crate) fn listed_in<'i>(
         &'i self,
         container: &'i Description,
@@ -351,8 +377,8 @@ impl Index {
         })
     }
 
-    /// The objects that one of their family refers to, by their identity or by the pattern of their
-    /// contents.
+    /// The objects of `family` that `reference` names: those with that identity, and then the
+    /// containers with that pattern of contents.
     pub(crate) fn called<'i>(
         &'i self,
         family: &Family,
@@ -369,7 +395,8 @@ impl Index {
     }
 }
 
-/// The keys that an object has for one relation, to look up those that others have for another.
+/// Takes the keys that `object` has for the relation `own`, and turns them into lookups of the
+/// objects that have the same keys for the relation `theirs`.
 fn declared(object: &Description, own: Relation, theirs: Relation) -> impl Iterator<Item = Shared> {
     let keys = object.keys.get(own);
     keys.map(move |key| Shared::Declared(theirs, key.to_owned()))
@@ -379,6 +406,7 @@ fn has_same_provider(one: &Description, other: &Description) -> bool {
     one.binding.package == other.binding.package
 }
 
+/// Whether the identity of `object` matches a container's pattern of contents.
 fn is_listed(pattern: &str, object: &Description) -> bool {
     let identity = object.primary_identity();
     identity.is_some_and(|identity| names::matches(pattern, identity))

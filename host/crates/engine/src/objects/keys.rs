@@ -8,7 +8,8 @@ use pravo_model::schema::Relation;
 
 use crate::providers::subject::Subject;
 
-/// They may contain secrets, so they are never shown or stored.
+/// The keys of one object, by relation. Two objects are related if they have matching keys. Keys
+/// may contain secrets, so they are never shown or stored.
 #[derive(Clone, Default)]
 pub(crate) struct Keys {
     known: BTreeSet<(Relation, String)>,
@@ -17,6 +18,7 @@ pub(crate) struct Keys {
 }
 
 impl Keys {
+    /// Expands the key templates of the type of `subject` with the attributes of `object`.
     pub(crate) fn of(subject: &Subject, object: &Value) -> Self {
         if subject.is_local_file() {
             return Self::of_file(subject, object);
@@ -34,7 +36,8 @@ impl Keys {
         keys
     }
 
-    /// Another checkout may not have the file at all, so two resources with one path only overlap.
+    /// The keys of a local file, which are its normalised paths. Another checkout may not have the
+    /// file at all, so two resources with one path only overlap.
     fn of_file(subject: &Subject, object: &Value) -> Self {
         let templates = subject
             .relations()
@@ -58,6 +61,7 @@ impl Keys {
         }
     }
 
+    /// The known keys for one relation, in sorted order.
     pub(crate) fn get(&self, relation: Relation) -> impl Iterator<Item = &str> {
         self.known
             .range((relation, String::new())..)
@@ -92,7 +96,7 @@ impl Keys {
         self.known.contains(&(Relation::Keeps, identity.to_owned()))
     }
 
-    /// Whether both have an identity in common.
+    /// Whether both objects have an identity or link key in common.
     pub(crate) fn share_identity(&self, other: &Self) -> bool {
         self.known
             .intersection(&other.known)

@@ -14,8 +14,9 @@ pub(crate) struct Loss {
     pub(crate) tie: Tie,
 }
 
-/// The addresses whose objects are meant to stay, but go with the deleted ones. `stays` selects the
-/// objects that exist while the deletions run and are not deleted themselves.
+/// Finds the addresses whose objects are meant to stay, but are removed along with the `deleted`
+/// objects. `stays` selects the objects that exist while the deletions run and are not deleted
+/// themselves. If an object is lost for several reasons, the strongest is reported.
 pub(crate) fn find<'i>(
     index: &'i Index,
     deleted: impl IntoIterator<Item = &'i Description>,

@@ -1,8 +1,8 @@
 //! Tells whether two objects are the same, whether one is inside another, and whether they change
 //! together.
 //!
-//! The answers rest on what their types declare, and on their locations. Nothing is inferred about a
-//! type that declares nothing. The only exceptions are [`Index::namesakes`] and
+//! The answers rest on what their types declare, and on their locations. Nothing is inferred about
+//! a type that declares nothing. The only exceptions are [`Index::namesakes`] and
 //! [`Index::namesakes_in_provider`], which may order steps or suggest a move.
 //!
 //! | Question | Module |

@@ -1,4 +1,5 @@
-//! The configured values that a type declares as the name of its objects, and patterns of identities.
+//! The configured values that a type declares as the name of its objects, and patterns of
+//! identities.
 
 use pravo_model::Value;
 use pravo_model::schema::ResourceFeatures;
@@ -12,8 +13,8 @@ pub(crate) fn configured(features: &ResourceFeatures, object: &Value) -> Vec<Opt
         .collect()
 }
 
-/// The strings next to those values, such as a namespace, with their paths. They may tell apart
-/// objects of the same name.
+/// The string attributes next to the [`ResourceFeatures::named_by`] attributes, such as a
+/// namespace, as pairs of path and value. They may tell apart objects of the same name.
 pub(crate) fn qualifiers(features: &ResourceFeatures, object: &Value) -> Vec<(String, String)> {
     let mut found = Vec::new();
     for path in &features.named_by {
@@ -34,7 +35,8 @@ pub(crate) fn string_at<'v>(object: &'v Value, path: &str) -> Option<&'v str> {
     path.split('.').fold(object, Value::attribute).as_str()
 }
 
-/// Whether an identity starts with the segments of a pattern, in which `*` stands for any one.
+/// Whether `identity` starts with the segments of `pattern`. Segments are separated by `/`, and `*`
+/// stands for any single segment.
 pub(crate) fn matches(pattern: &str, identity: &str) -> bool {
     let mut segments = identity.split('/');
     pattern.split('/').all(|wanted| {

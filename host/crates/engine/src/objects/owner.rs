@@ -14,6 +14,7 @@ pub(crate) enum OwnerMark {
 }
 
 impl OwnerMark {
+    /// Reads the mark from the attribute that the type declares with [`Relation::Owner`].
     pub(crate) fn of(subject: &Subject, object: &Value) -> Self {
         let keys = Keys::of(subject, object);
         let mark = keys.get(Relation::Owner).next();
@@ -24,7 +25,7 @@ impl OwnerMark {
         }
     }
 
-    /// Whether it names another project than this one.
+    /// Whether there is a mark, and it does not name `project`.
     pub(crate) fn is_foreign(&self, project: &str) -> bool {
         matches!(self, Self::Present(mark) if project_of(mark) != Some(project))
     }

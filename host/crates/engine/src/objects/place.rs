@@ -8,16 +8,17 @@ use pravo_model::{Location, LocationOverride, Value};
 use crate::records::location::{is_same_address, is_same_setting};
 use crate::records::{Handle, Record};
 
-/// A provider package and, if it is known, a location.
+/// Where an object lives: its provider package and, if it is known, a location.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Place {
     package: String,
     /// Where the provider points.
     location: Option<Location>,
-    /// What the object itself says about parts of that address.
+    /// The parts of the address that the object's own attributes override, such as its region.
     own: BTreeMap<&'static str, Part>,
 }
 
+/// What an object says about one part of its provider's address.
 #[derive(Clone, Debug, PartialEq)]
 enum Part {
     /// It may be a secret, so it is never shown or stored.
@@ -43,7 +44,8 @@ impl Place {
         }
     }
 
-    /// The place of an object whose provider points here.
+    /// Adds the parts of the address that `object` chooses by itself, according to the `overrides`
+    /// of its type. An attribute that is not set falls back to the provider's setting.
     pub(super) fn of_object(mut self, overrides: &[LocationOverride], object: &Value) -> Self {
         let parts = overrides.iter().filter_map(|rule| match *rule {
             LocationOverride::Global(name) => Some((name, Part::Global)),
@@ -62,6 +64,7 @@ impl Place {
         self
     }
 
+    /// One part of the address that the provider points to.
     fn setting(&self, name: &str) -> Option<&str> {
         Some(self.location.as_ref()?.address.get(name)?)
     }
@@ -76,7 +79,8 @@ impl Place {
         self.location.iter().flat_map(servers).map(host)
     }
 
-    /// Whether it can be on the server at this address, whose host is one of its own.
+    /// Whether the port of this location does not contradict that of `server`. The caller has
+    /// already compared the hosts. An unknown port matches any other.
     pub(super) fn may_use_port_of(&self, server: &str) -> bool {
         let Some((location, wanted)) = self.location.as_ref().zip(port(server)) else {
             return true;
@@ -90,8 +94,8 @@ impl Place {
         self.location.is_some()
     }
 
-    /// Whether their locations are enough to tell that they are the same. Two logins to one address
-    /// may lead to different accounts.
+    /// Whether both locations are known well enough to conclude from equal addresses that they are
+    /// the same. Two logins to one address may lead to different accounts.
     pub(super) fn is_comparable(&self, other: &Self) -> bool {
         let Some((own, theirs)) = self.location.as_ref().zip(other.location.as_ref()) else {
             return false;
@@ -120,7 +124,8 @@ impl Place {
         !self.is_apart_from(other) && self.may_share_service(other)
     }
 
-    /// Its location, without the parts of the address that the two objects settle by themselves.
+    /// This location, prepared for a comparison with `other`: it lacks the parts of the address in
+    /// which the providers differ but which the objects' own attributes settle.
     fn location_next_to(&self, other: &Self) -> Option<Cow<'_, Location>> {
         let mut location = Cow::Borrowed(self.location.as_ref()?);
         for (one, another) in [(self, other), (other, self)] {
@@ -139,7 +144,8 @@ impl Place {
         Some(location)
     }
 
-    /// Like [`Self::may_be`], but this includes the places that their attributes could choose.
+    /// Whether the two providers may reach the same service. Unlike [`Self::may_be`], this ignores
+    /// a difference between the objects' own attributes.
     ///
     /// Within one provider, this holds unless the locations differ. Different providers name their
     /// settings differently, so they need a server or an account in common.
@@ -177,6 +183,7 @@ fn without_scheme(url: &str) -> &str {
         .trim_end_matches('/')
 }
 
+/// The port in a URL or in `host:port`, if there is one.
 fn port(server: &str) -> Option<&str> {
     let authority = without_scheme(server).split('/').next()?;
     Some(authority.rsplit_once(':')?.1)

@@ -35,6 +35,7 @@ impl ConfirmedAddresses {
         Ok(stored.unwrap_or_default())
     }
 
+    /// Applies the changes of a plan to the confirmed addresses.
     pub(crate) fn with_changes(mut self, changes: &AddressChanges) -> Self {
         for (instance, addresses) in changes {
             let server = addresses.clone().map(|addresses| Server {
@@ -49,7 +50,7 @@ impl ConfirmedAddresses {
         self
     }
 
-    /// The annotation that stores them, unless the state has the same ones.
+    /// The annotation that stores these addresses. `None` if the state already has the same ones.
     pub(crate) fn update(&self, state: &dyn StateView) -> Result<Option<Annotation>, StateError> {
         let value = if self.by_instance.is_empty() {
             None

@@ -28,13 +28,15 @@ pub(crate) struct Declared {
     pub(crate) is_read_only: bool,
 }
 
-/// The attributes and blocks of a type.
+/// Lists the attributes and blocks of a type, down to [`DEPTH`] levels.
 pub(crate) fn of(shape: Shape<'_>) -> Vec<Declared> {
     let mut found = Vec::new();
     add_shape(shape, "", DEPTH, &mut found);
     found
 }
 
+/// Adds the attributes and blocks of `shape` to `found`, down to `depth` levels. Each path starts
+/// with `prefix`.
 fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<Declared>) {
     let Some(depth) = depth.checked_sub(1) else {
         return;
@@ -57,6 +59,7 @@ fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<Decla
             ),
         }
     }
+
     for (name, nested) in shape.blocks() {
         found.push(Declared {
             path: format!("{prefix}{name}"),
@@ -72,6 +75,8 @@ fn add_shape(shape: Shape<'_>, prefix: &str, depth: usize, found: &mut Vec<Decla
     }
 }
 
+/// The paths of the object attributes within a value of the type `kind` at `path`, down to `depth`
+/// levels. Collections add nothing to a path.
 fn paths_in(kind: &Type, path: &str, depth: usize) -> Vec<String> {
     match kind {
         Type::List(element) | Type::Set(element) | Type::Map(element) => {
@@ -89,7 +94,8 @@ fn paths_in(kind: &Type, path: &str, depth: usize) -> Vec<String> {
     }
 }
 
-/// Whether every value at a path passes a test, in all elements of the collections on the way.
+/// Whether every value at the dotted `path` passes `test`, in all elements of the collections on
+/// the way. A path that the type does not have passes.
 pub(crate) fn all_at(kind: &Type, value: &Value, path: &str, test: fn(&Value) -> bool) -> bool {
     let (name, rest) = path.split_once('.').unwrap_or((path, ""));
     match (kind, value) {
@@ -115,7 +121,8 @@ struct Types {
     data_sources: BTreeMap<String, BTreeSet<String>>,
 }
 
-/// The annotation. It is parsed on first use, since most plans compare no objects.
+/// The value of [`AnnotationKey::KnownAttributes`]. It is parsed on first use, since most plans
+/// compare no objects.
 #[derive(Default)]
 pub(crate) struct KnownAttributes {
     stored: Option<Vec<u8>>,
@@ -139,7 +146,8 @@ impl KnownAttributes {
         })
     }
 
-    /// `None` if the type is not listed.
+    /// The paths of the attributes that a type had at the last apply. `None` if the type is not
+    /// listed.
     pub(crate) fn of(
         &self,
         package: &str,
@@ -154,8 +162,9 @@ impl KnownAttributes {
         }
     }
 
-    /// The annotation with the current attributes of the listed types and of those in `written`.
-    /// `None` if it would stay the same.
+    /// The annotation with the current attributes of the types that are already listed, and of the
+    /// types in `written`, each given as package, kind and type name. `None` if the annotation
+    /// would stay the same.
     pub(crate) fn updated<'a>(
         &self,
         providers: &dyn Providers,
@@ -176,6 +185,7 @@ impl KnownAttributes {
                     .map(|name| (package.as_str(), Kind::Data, name.as_str())),
             );
         }
+
         let mut packages: BTreeMap<&str, Types> = BTreeMap::new();
         for (package, kind, type_name) in used {
             let Ok(schema) = providers.schema(package) else {

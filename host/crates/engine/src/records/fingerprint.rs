@@ -6,7 +6,8 @@
 //! keyed with the state's own key, so a fingerprint reveals nothing about a secret.
 //!
 //! If pravo knows which settings only choose a provider's login, those go into the last bytes and
-//! into no others. So each record shows whether nothing but the login has changed since it was written.
+//! into no others. So each record shows whether nothing but the login has changed since it was
+//! written.
 
 use pravo_model::provider::InputFiles;
 use pravo_model::schema::{AttributeKind, Nesting};
@@ -67,12 +68,13 @@ pub(crate) type LoginDigest = [u8; 4];
 /// How the fingerprint of a record relates to its body.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) enum Match {
-    /// The record or the body has none.
+    /// The record or the body has no fingerprint.
     #[default]
     Unknown,
     Different,
+    /// The fingerprints differ only in the part that stands for the login.
     OtherLogin,
-    /// It is the one that releases up to 0.5 give this body with this login.
+    /// The record has the fingerprint that releases up to 0.5 give this body with this login.
     EarlierFormat,
     Same,
 }
@@ -89,6 +91,7 @@ pub(crate) struct Fingerprints {
 }
 
 impl Fingerprints {
+    /// Derives both fingerprints from the `exact` one and the body's `ignore_changes`.
     pub(crate) fn new(
         key: &[u8; 32],
         exact: Fingerprint,
@@ -113,7 +116,7 @@ impl Fingerprints {
         }
     }
 
-    /// Adds the files that the provider was seen to read.
+    /// Mixes the digest of the files that the provider was seen to read into both fingerprints.
     pub(crate) fn with_files(self, files: Option<&InputFiles>) -> Self {
         let Some(files) = files else { return self };
         let add = |fingerprint: Fingerprint| Fingerprint(short_hash(&files.digest, &fingerprint.0));
@@ -124,7 +127,8 @@ impl Fingerprints {
         }
     }
 
-    /// The one to record, depending on whether a difference was ignored.
+    /// The fingerprint to record, with the login in its last bytes. `ignored` is whether
+    /// `ignore_changes` has hidden a difference.
     pub(crate) fn select(self, ignored: bool) -> Fingerprint {
         let mut selected = if ignored { self.ignoring } else { self.exact };
         if let Some((end, login)) = selected.0.last_chunk_mut().zip(self.login) {
@@ -133,7 +137,8 @@ impl Fingerprints {
         selected
     }
 
-    /// Compares a record's fingerprint. Also returns whether that has ignored a difference.
+    /// Compares the fingerprint of a record with these. Also returns whether the record has the
+    /// variant for an ignored difference.
     pub(crate) fn compare(self, recorded: Fingerprint) -> (Match, bool) {
         let with_its_login = Self {
             login: self.login.and(recorded.0.last_chunk().copied()),
@@ -176,6 +181,7 @@ pub(crate) fn provider(
 /// An object without attributes.
 const NOTHING_SET: &[u8] = b"{}";
 
+/// The first 16 bytes of the keyed hash of `bytes`.
 fn short_hash(key: &[u8; 32], bytes: &[u8]) -> [u8; 16] {
     let mut short = [0; 16];
     short
@@ -207,7 +213,8 @@ pub(crate) fn digest<'v>(
     short_hash(key, &buffer)
 }
 
-/// Writes values unambiguously: a tag, a length, the contents.
+/// Encodes values unambiguously for hashing: a tag, a length, the contents. The methods that return
+/// an `Option` give `None` if they meet an unknown value.
 struct Writer<'b> {
     buffer: &'b mut Vec<u8>,
 }
@@ -228,7 +235,8 @@ impl Writer<'_> {
         self.buffer.extend_from_slice(bytes);
     }
 
-    /// Writes an object without its ephemeral values.
+    /// Writes an object without the values at the `ephemeral` paths. Returns `None` if the rest has
+    /// an unknown value.
     fn lasting(&mut self, shape: Shape<'_>, value: &Value, ephemeral: &[Path]) -> Option<()> {
         if ephemeral.is_empty() {
             return self.object(shape, value);
@@ -240,7 +248,8 @@ impl Writer<'_> {
         self.object(shape, &value)
     }
 
-    /// Writes an object. Nulls are left out, since null means unset.
+    /// Writes an object according to its schema. Nulls, write-only attributes and empty lists of
+    /// blocks are left out. Returns `None` if the rest has an unknown value.
     fn object(&mut self, shape: Shape<'_>, value: &Value) -> Option<()> {
         let entries = match value {
             Value::Unknown => return None,
@@ -275,6 +284,8 @@ impl Writer<'_> {
         Some(())
     }
 
+    /// Writes a nested attribute or block, whose objects have the schema `shape`. Returns `None` if
+    /// it has an unknown value.
     fn nested(&mut self, nesting: Nesting, shape: Shape<'_>, value: &Value) -> Option<()> {
         match (nesting, value) {
             (Nesting::Single | Nesting::Group, value) => self.object(shape, value),
@@ -320,6 +331,7 @@ impl Writer<'_> {
         }
     }
 
+    /// Writes a map, using `element` for each value. Stops as soon as `element` returns `None`.
     fn map(
         &mut self,
         entries: &Entries,
@@ -332,6 +344,7 @@ impl Writer<'_> {
         })
     }
 
+    /// Writes a value without a schema. Returns `None` if any part of it is unknown.
     fn known(&mut self, value: &Value) -> Option<()> {
         if !value.is_wholly_known() {
             return None;
@@ -340,6 +353,7 @@ impl Writer<'_> {
         Some(())
     }
 
+    /// Writes a value without a schema, including its unknown parts.
     fn any(&mut self, value: &Value) {
         match value {
             Value::Null => self.buffer.push(b'n'),
@@ -371,6 +385,7 @@ impl Writer<'_> {
     }
 }
 
+/// Whether the value of a nested block means that there is no such block.
 fn is_empty(value: &Value) -> bool {
     match value {
         Value::List(elements) => elements.is_empty(),

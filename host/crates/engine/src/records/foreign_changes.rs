@@ -1,7 +1,8 @@
 //! What Terraform has changed in a synced state.
 //!
-//! Only the code and the providers' schemas tell which other objects that may have affected, and an
-//! import has neither. So it lists its changes, and plans go by that list until a whole one is applied.
+//! Only the code and the providers' schemas tell which other objects such a change may have
+//! affected, and an import of Terraform's state has neither. So the import lists its changes in the
+//! state. Plans go by that list until a plan of the whole specification is applied.
 //!
 //! The records of the first import are planned before they are read. If the changes are not known,
 //! or a state that is not synced has caught up, all records count as never read.
@@ -24,18 +25,18 @@ pub struct ForeignChanges {
     pub serial: u64,
     /// The last transaction before the import, at which the history has the earlier records.
     pub after: u64,
-    /// They had no record.
+    /// The resources that had no record.
     pub added: BTreeSet<Address>,
-    /// They have kept their IDs, which a replacement may do too.
+    /// The resources that have changed but kept their IDs, which a replacement may do too.
     pub updated: BTreeSet<Address>,
-    /// They have other IDs.
+    /// The resources that have other IDs than before.
     pub replaced: BTreeSet<Address>,
-    /// They have no entry any more.
+    /// The resources that are no longer in Terraform's state.
     pub removed: BTreeSet<Address>,
 }
 
 impl ForeignChanges {
-    /// All that the state lists, the oldest first.
+    /// Reads the changes of all imports that the state lists, the oldest first.
     pub(crate) fn read(state: &dyn StateView) -> Result<Vec<Self>, StateError> {
         Ok(KEY.read_json(state)?.unwrap_or_default())
     }
@@ -50,14 +51,15 @@ impl ForeignChanges {
         self.removed.is_empty() && self.written().next().is_none()
     }
 
-    /// The annotation that adds them to the list. `None` if that is full.
+    /// The annotation that adds these changes to the state's list. `None` if the list is full.
     pub fn append(self, state: &dyn StateView) -> Result<Option<Annotation>, StateError> {
         let mut all = Self::read(state)?;
         all.push(self);
         Ok((all.len() <= MAX_IMPORTS).then(|| KEY.set_json(&all)))
     }
 
-    /// The annotation that takes those that a plan has `checked` off the list.
+    /// The annotation that takes the changes that a plan has `checked` off the state's list. `None`
+    /// if the list stays the same.
     pub(crate) fn remove(
         checked: &[Self],
         state: &dyn StateView,

@@ -19,8 +19,9 @@ pub(crate) struct ImportedLocations {
     pub(crate) by_instance: BTreeMap<Address, Location>,
 }
 
-/// Whether the state follows Terraform's. Its records lose their location whenever Terraform changes them,
-/// so one without a location is taken to be where the code points, as it is by Terraform.
+/// Whether the state follows Terraform's. Its records lose their location whenever Terraform
+/// changes them, so one without a location is taken to be where the code points, as it is by
+/// Terraform.
 pub(crate) fn is_synced(state: &dyn StateView) -> Result<bool, StateError> {
     Ok(AnnotationKey::TerraformSync.read(state)?.is_some())
 }
@@ -38,6 +39,7 @@ impl ImportedLocations {
             .is_some_and(|imported| site.check(imported).is_ok())
     }
 
+    /// The annotation that stores these locations. `None` if there are none.
     pub(crate) fn annotation(&self) -> Option<Annotation> {
         (!self.by_instance.is_empty()).then(|| AnnotationKey::ImportedLocations.set_json(self))
     }

@@ -1,8 +1,8 @@
 //! The local files that components have read to plan each resource.
 //!
-//! The state lists only their paths. The hash of their contents is part of the record's fingerprint,
-//! so a list that is missing or outdated makes the resource count as edited, and never hides an edit.
-//! That is why a list need not be written together with its record.
+//! The state lists only their paths. The hash of their contents is part of the record's
+//! fingerprint, so a list that is missing or outdated makes the resource count as edited, and never
+//! hides an edit. That is why a list need not be written together with its record.
 
 use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
@@ -41,6 +41,8 @@ impl FileLists {
         self.0.get(address).filter(|queries| !queries.is_empty())
     }
 
+    /// Notes the files that were read for a resource. Without `files`, its stored list will be
+    /// removed.
     pub(crate) fn set(&mut self, address: &Address, files: Option<&InputFiles>) {
         let queries = files.map(|files| Arc::clone(&files.queries));
         self.0.insert(address.clone(), queries.unwrap_or_default());
@@ -63,6 +65,7 @@ impl FileLists {
         for address in removes {
             lists.remove(address);
         }
+
         lists.extend(self.0.clone());
         lists.retain(|_, queries| !queries.is_empty());
         let lists = Some(Self(lists)).filter(|lists| !lists.is_empty());
@@ -113,6 +116,8 @@ impl CurrentFiles {
         }
     }
 
+    /// Hashes the files that the state lists for `address`, or returns the cached result. `None` if
+    /// no files are listed or the provider cannot query them.
     pub(crate) fn of(
         &mut self,
         providers: &dyn Providers,

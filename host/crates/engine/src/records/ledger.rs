@@ -1,4 +1,5 @@
-//! What an apply records about itself for a later undo, and for the plans that were saved before it.
+//! What an apply records about itself for a later undo, and for the plans that were saved before
+//! it.
 //!
 //! The history shows that a record appeared, changed or disappeared, but not why. So each apply
 //! stores, before its first change, what it is going to do at each address. It takes the changes
@@ -45,7 +46,8 @@ pub(crate) struct Ledger {
     /// For the objects that it has written from local files, the [`input_files`] at that time.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub(crate) input_files: BTreeMap<Address, String>,
-    /// The last configurations of the provider instances that it has removed, unless they have secrets.
+    /// The last configurations of the provider instances that it has removed, unless they have
+    /// secrets.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub(crate) instances: Vec<(Address, InstanceRecord)>,
     /// `None` if the apply or its plan comes from an earlier release.
@@ -67,7 +69,8 @@ pub(crate) struct AppliedCode {
     pub(crate) protected: Protected,
 }
 
-/// The resources with `prevent_destroy`. They rarely change, so most ledgers refer to an earlier one.
+/// The resources with `prevent_destroy`. They rarely change, so most ledgers refer to an earlier
+/// one.
 #[derive(Debug, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub(crate) enum Protected {
@@ -76,7 +79,8 @@ pub(crate) enum Protected {
 }
 
 impl Protected {
-    /// For the ledger of a transaction.
+    /// How the ledger of `transaction` stores the protected `addresses`: as a reference to an
+    /// earlier ledger if that has the same ones, and as a list otherwise.
     pub(crate) fn new(
         addresses: &BTreeSet<Address>,
         state: &dyn StateView,
@@ -95,7 +99,8 @@ impl Protected {
         Ok(Self::Addresses(addresses.clone()))
     }
 
-    /// `None` if the earlier ledger has been pruned.
+    /// The protected addresses, read from the earlier ledger if necessary. `None` if that ledger
+    /// has been pruned.
     pub(crate) fn resolve(
         self,
         state: &dyn StateView,
@@ -137,6 +142,7 @@ pub(crate) enum Extent {
 }
 
 impl Extent {
+    /// Widens this extent to include `other`.
     pub(crate) fn add(&mut self, other: Self) {
         match (self, other) {
             (Self::Attributes(names), Self::Attributes(more)) => names.extend(more),
@@ -173,7 +179,8 @@ impl Ledger {
         )
     }
 
-    /// The annotation that makes a change to the ledger of a transaction.
+    /// Applies `change` to the ledger of a transaction, or to an empty ledger, and returns the
+    /// annotation that stores the result.
     pub(crate) fn amend(
         state: &dyn StateView,
         transaction: TransactionId,

@@ -110,7 +110,8 @@ impl Site {
         }
     }
 
-    /// The site with all addresses of the server, if its own is one of them or is being confirmed.
+    /// Gives this site all confirmed addresses of `server`, provided that its own address is one of
+    /// them or is being confirmed by this plan.
     pub(crate) fn reaching(mut self, server: Option<&Server>) -> Self {
         if let Some((current, server)) = self.location.as_mut().zip(server)
             && (server.is_open || is_reached_by(&server.addresses, current))
@@ -155,11 +156,15 @@ impl Site {
         }
     }
 
-    /// Compares a recorded location with this one, as far as this one is known yet.
+    /// Checks that the provider points to the `recorded` location, as far as that is known yet.
+    ///
+    /// The addresses are compared first, and then the accounts. If there are no accounts to
+    /// compare, the logins take their place. The error describes each difference.
     pub(crate) fn check(&self, recorded: &Location) -> Result<(), Mismatch> {
         let Some(current) = &self.location else {
             return Ok(());
         };
+
         let mut lines = if is_reached_by(current, recorded) {
             Vec::new()
         } else {
@@ -169,12 +174,14 @@ impl Site {
         if lines.is_empty() {
             lines = detail_differences(recorded, current);
         }
+
         // A copy has the account of the original, so `--also-at` cannot go by that alone.
         if self.is_detour
             && let Some(line) = authority_difference(recorded, current)
         {
             return Err(Mismatch::Different(line));
         }
+
         match (&recorded.account, &current.account, &self.probe) {
             (Some(then), Some(now), _) => {
                 if then != now {
@@ -196,6 +203,7 @@ impl Site {
                 ));
             }
         }
+
         if lines.is_empty() {
             Ok(())
         } else {
@@ -203,7 +211,7 @@ impl Site {
         }
     }
 
-    /// Whether the provider's account could show that this is the recorded location.
+    /// Whether this site would match `recorded` if the provider named the recorded account.
     pub(crate) fn depends_on_account(&self, recorded: &Location) -> bool {
         recorded.account.is_some()
             && self
@@ -221,7 +229,9 @@ impl Site {
         self.clone().reaching(Some(&server)).check(recorded).is_ok()
     }
 
-    /// Checks that an object that is admitted here may also be deleted, or considered deleted.
+    /// Checks that an admitted object may also be deleted here, or considered deleted. That takes
+    /// the recorded address or a confirmed one, whereas the server's identity is enough for
+    /// [`Self::admit`].
     pub(crate) fn check_deletion(&self, handle: &Handle) -> Result<(), Mismatch> {
         let Some((recorded, current)) = handle.location().zip(self.location()) else {
             return Ok(());
@@ -237,11 +247,14 @@ impl Site {
         )))
     }
 
-    /// Checks that an object lives here. One without a location is admitted anywhere.
+    /// Checks that an object lives here, and returns what a call to the provider needs, with the
+    /// location to record afterwards. An object without a location is admitted anywhere.
     pub(crate) fn admit(&self, handle: &Handle) -> Result<Admitted, Mismatch> {
         let mut location = self.location.clone();
         if let (Some(recorded), Some(location)) = (handle.location(), &mut location) {
             self.check(recorded)?;
+
+            // At an address that nobody has confirmed, the record keeps its location.
             if self.check_deletion(handle).is_err() {
                 location.clone_from(recorded);
             }
@@ -343,6 +356,7 @@ pub(crate) fn unknown_account(provider: &str, reason: String) -> Diagnostic {
     )
 }
 
+/// Whether both locations name an account, and it is the same.
 fn is_same_server(one: &Location, other: &Location) -> bool {
     one.account.is_some() && one.account == other.account
 }
@@ -372,7 +386,8 @@ pub(crate) fn addresses_of(location: &Location) -> Location {
     addresses
 }
 
-/// Gives a server the first address of a location, unless it has that already.
+/// Adds the address of `location` to the other addresses of `server`, unless the server already has
+/// it.
 pub(crate) fn add_address(server: &mut Location, location: &Location) {
     if !is_reached_by(server, location) {
         let mut route = addresses_of(location);
@@ -385,7 +400,8 @@ fn is_same_route(one: &Location, other: &Location) -> bool {
     route_differences(one, other, None).is_empty()
 }
 
-/// How the ways to a server differ: the addresses, or else what a component's grants say.
+/// Describes how the addresses of two locations differ, one line for each part except `ignored`. If
+/// they are equal, compares the servers that a component may reach.
 fn route_differences(
     recorded: &Location,
     current: &Location,
@@ -398,7 +414,7 @@ fn route_differences(
     }
 }
 
-/// The details that both locations have, with different values.
+/// One line for each detail that both locations have with different values.
 pub(crate) fn detail_differences(recorded: &Location, current: &Location) -> Vec<String> {
     recorded
         .details
@@ -407,12 +423,14 @@ pub(crate) fn detail_differences(recorded: &Location, current: &Location) -> Vec
         .collect()
 }
 
+/// A line about the cluster's certificate authority, if both locations have one and they differ.
 fn authority_difference(recorded: &Location, current: &Location) -> Option<String> {
     let then = recorded.login.get(AUTHORITY)?;
     let now = current.login.get(AUTHORITY)?;
     difference(AUTHORITY, Some(then), Some(now))
 }
 
+/// Replaces a secret setting with a hash, which can be stored and compared.
 fn conceal(value: &str) -> String {
     format!(
         "{CONCEALED}{:.16}",
@@ -429,8 +447,8 @@ fn conceal_others(settings: &mut BTreeMap<String, String>, public: &BTreeMap<Str
     }
 }
 
-/// The settings that differ, or else the granted hosts that were replaced. Only adding grants, or
-/// only narrowing them, moves nothing.
+/// Describes the settings that differ, or else the granted hosts that were replaced. It is no
+/// difference if grants were only added, or only narrowed.
 fn server_differences(recorded: &Servers, current: &Servers) -> Vec<String> {
     let mut lines = differences(&recorded.settings, &current.settings, None);
     let removed = hosts_beyond(recorded, current);
@@ -450,6 +468,7 @@ fn hosts_beyond(servers: &Servers, other: &Servers) -> String {
     hosts.map(Host::to_string).collect::<Vec<_>>().join(", ")
 }
 
+/// One line for each setting that differs, sorted by name. The setting named `ignored` is skipped.
 fn differences(
     recorded: &BTreeMap<String, String>,
     current: &BTreeMap<String, String>,
@@ -465,6 +484,7 @@ fn differences(
         .collect()
 }
 
+/// The line `name: old -> new`, unless both values are set and equal.
 fn difference(name: &str, then: Option<&String>, now: Option<&String>) -> Option<String> {
     let is_same = then
         .zip(now)
@@ -478,6 +498,7 @@ pub(crate) fn is_same_setting(one: &str, other: &str) -> bool {
     one == other || hides(one, other) || hides(other, one)
 }
 
+/// Formats a setting for a message, without the hash of a concealed value.
 fn shown(setting: Option<&String>) -> String {
     match setting {
         None => "not set".to_owned(),

@@ -15,7 +15,8 @@ pub(crate) fn recorded_marks(record: Option<&Record>) -> &[Path] {
         .map_or(&[], |object| &object.sensitive)
 }
 
-/// The marks of a record, plus the places to which an upgrade or a read has moved their values.
+/// The sensitive paths of a record, plus the paths to which their values have moved. `before` is
+/// the recorded object after its upgrade, and `after` is what the provider has read.
 pub(crate) fn marks_after_read(
     record: Option<&Record>,
     before: &Value,
@@ -25,6 +26,8 @@ pub(crate) fn marks_after_read(
     let mut moved = object
         .map(|object| renamed(object, before))
         .unwrap_or_default();
+
+    // A read may reorder a list, so a secret is also looked for at the other indexes.
     for mark in recorded_marks(record)
         .iter()
         .filter(|mark| before.get(mark).is_some() && before.get(mark) != after.get(mark))
@@ -38,7 +41,8 @@ pub(crate) fn marks_after_read(
     union([recorded_marks(record), &moved])
 }
 
-/// The attributes of an upgraded object that hold the strings of marks which no longer fit it.
+/// Finds the secrets that a schema upgrade has moved. If a sensitive path of `object` no longer
+/// exists in `upgraded`, returns the attributes of `upgraded` that hold any of its strings.
 fn renamed(object: &Object, upgraded: &Value) -> Vec<Path> {
     let lost: Vec<_> = object
         .sensitive
@@ -51,6 +55,8 @@ fn renamed(object: &Object, upgraded: &Value) -> Vec<Path> {
     let Some(attributes) = upgraded.as_map() else {
         return Vec::new();
     };
+
+    // The old paths only fit the attributes as they are stored.
     let stored = json::parse(&object.attributes).unwrap_or_default();
     let mut open: Vec<_> = lost
         .into_iter()
@@ -73,6 +79,7 @@ fn renamed(object: &Object, upgraded: &Value) -> Vec<Path> {
             _ => {}
         }
     }
+
     attributes
         .iter()
         .filter(|(_, value)| texts(value).iter().any(|text| secrets.contains(text)))

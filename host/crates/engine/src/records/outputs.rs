@@ -68,7 +68,7 @@ impl StoredOutputs {
             .transpose()
     }
 
-    /// The annotation that stores them.
+    /// The annotation that stores these outputs.
     ///
     /// # Errors
     /// If an output could not be read back.
@@ -105,6 +105,7 @@ impl StoredOutputs {
         }
     }
 
+    /// Converts the stored form back to outputs. `None` if a value or a type cannot be parsed.
     fn decode(encoded: &Encoded) -> Option<Self> {
         let Value::Map(values) = from_json(&json::parse(encoded.attributes.as_bytes()).ok()?)
         else {

@@ -43,16 +43,16 @@ pub(crate) struct Head {
 pub(crate) enum LastRead {
     /// It is not known to have been read in its location, or not since another program has run.
     Never,
-    /// It was in Terraform's state when syncing began, and nothing has cast doubt on it since. It has
-    /// no location, unless it was updated without a read. The first apply of the whole
+    /// It was in Terraform's state when syncing began, and nothing has cast doubt on it since. It
+    /// has no location, unless it was updated without a read. The first apply of the whole
     /// specification reads the object.
     Assumed,
     /// Another change may have affected the object, or the record comes from a backup. The next
     /// plan reads it regardless of its refresh age.
     Unverified,
-    /// A step has failed on the object, or a read after the steps has not confirmed the record. That may
-    /// only be a slow service, so the same apply does not act on it. The next plan reads it, unless it
-    /// is told to read nothing.
+    /// A step has failed on the object, or a read after the steps has not confirmed the record.
+    /// That may only be a slow service, so the same apply does not act on it. The next plan reads
+    /// it, unless it is told to read nothing.
     Suspect,
     At(Timestamp),
 }
@@ -117,11 +117,12 @@ impl Record {
             .chain(self.deposed.iter().map(|deposed| &deposed.object))
     }
 
-    /// The locations of those objects.
+    /// The recorded locations of the current object and the deposed ones.
     pub(crate) fn locations(&self) -> impl Iterator<Item = &Location> {
         self.objects().filter_map(|object| object.handle.location())
     }
 
+    /// Whether the record has a current object without a location.
     pub(crate) fn lacks_location(&self) -> bool {
         self.object
             .as_ref()
@@ -142,7 +143,8 @@ impl Record {
         self.stamp_as(self.head.is_unverified())
     }
 
-    /// The stamp that it would have with or without that mark.
+    /// The [stamp](Self::stamp) that this record would have if it were unverified, or if it were
+    /// not.
     pub(crate) fn stamp_as(&self, is_unverified: bool) -> [u8; 16] {
         let mut hasher = blake3::Hasher::new();
         let mut part = |bytes: &[u8]| {
@@ -173,7 +175,8 @@ impl Record {
         stamp
     }
 
-    /// Eight hexadecimal digits that none of its deposed objects has.
+    /// A key for a new deposed object: eight hexadecimal digits that no deposed object of this
+    /// record has.
     pub(crate) fn new_deposed_key(&self) -> String {
         let mut round = self.deposed.len() as u64;
         loop {
@@ -191,7 +194,8 @@ impl Record {
 }
 
 impl Head {
-    /// A hash of what [`Record::stamp`] leaves out: the fingerprint, the edges, and whether it is suspect.
+    /// A hash of what [`Record::stamp`] leaves out: the fingerprint, the edges, and whether it is
+    /// suspect.
     pub(crate) fn stamp(&self) -> u64 {
         let mut hasher = blake3::Hasher::new();
         hasher.update(&self.fingerprint.map_or([0; 16], |known| known.0));
@@ -226,7 +230,8 @@ impl Head {
 }
 
 impl LastRead {
-    /// A call that has failed may have done part of its work.
+    /// The status of a record after a call on its object has failed. Such a call may have done part
+    /// of its work.
     pub(crate) fn after_failure(self) -> Self {
         match self {
             Self::Unverified => self,
@@ -234,6 +239,8 @@ impl LastRead {
         }
     }
 
+    /// Whether the last read was more than `age` ago. A record without the time of a read is always
+    /// too old.
     pub(crate) fn is_older_than(self, age: Duration, now: Timestamp) -> bool {
         match self {
             Self::At(then) => u128::from(now.0.saturating_sub(then.0)) > age.as_millis(),

@@ -12,6 +12,7 @@ use pravo_model::state::{AnnotationKey, StateError, StateView};
 /// The types that were seen to renew, as provider package and type name.
 pub(crate) type Observed = BTreeSet<(String, String)>;
 
+/// Reads the types that earlier plans have seen to renew.
 pub(crate) fn observed(state: &dyn StateView) -> Result<Observed, StateError> {
     Ok(AnnotationKey::RenewingTypes
         .read_json(state)?

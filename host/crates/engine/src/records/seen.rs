@@ -14,8 +14,8 @@ pub struct SeenTransaction {
 }
 
 impl SeenTransaction {
-    /// Whether the history still has all of it. One that was pruned counts as present. No request is
-    /// sent to the store.
+    /// Whether the state's history still has this transaction, and has its end if that was seen. A
+    /// transaction that was pruned counts as present. No request is sent to the store.
     ///
     /// # Errors
     /// If the state cannot be read.

@@ -22,7 +22,7 @@ pub(crate) type ProviderSettings = BTreeMap<Address, Digests>;
 pub(crate) struct Digests(BTreeMap<String, u32>);
 
 impl Digests {
-    /// A name may have several values.
+    /// Mixes `value` into the digest of the setting `name`. A setting may be added several times.
     pub(crate) fn add(&mut self, name: &str, value: &Value) {
         let entry = self.0.entry(name.to_owned()).or_default();
         let [a, b, c, d, ..] = digest(&[0; 32], &[&entry.to_le_bytes()], [value]);

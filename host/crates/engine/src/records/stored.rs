@@ -18,10 +18,11 @@ const NEVER: Timestamp = Timestamp(0);
 const UNVERIFIED: Timestamp = Timestamp(1);
 /// Earlier releases take this for a very old read.
 const SUSPECT: Timestamp = Timestamp(2);
-/// And this too.
+/// Earlier releases take this for a very old read too.
 const ASSUMED: Timestamp = Timestamp(3);
 
-/// Taking this for "no location" would let any server be asked to delete the object.
+/// The error for a stored location that cannot be decoded. Treating it as "no location" would let
+/// any server be asked to delete the object.
 #[derive(Debug, PartialEq, thiserror::Error)]
 #[error("the location of an object is damaged, or was written by a newer version of pravo")]
 pub(crate) struct UnreadableLocation;
@@ -55,6 +56,7 @@ pub(crate) trait Load: StateView {
             .collect())
     }
 
+    /// The records that the transactions in the given range have written or removed.
     fn load_written(
         &self,
         after: TransactionId,
@@ -72,6 +74,7 @@ pub(crate) trait Load: StateView {
             .collect()
     }
 
+    /// The intents that killed runs have left open.
     fn load_abandoned(&self) -> Result<Vec<Intent>, StateError> {
         let convert = |intent: state::Intent| {
             Ok(Intent {
@@ -93,6 +96,8 @@ fn decode(record: Option<state::Record>) -> Result<Option<Record>, StateError> {
 }
 
 impl Handle {
+    /// The bytes that the state stores for this handle: the location, if there is one, and then the
+    /// provider's own bytes.
     pub(crate) fn encode(&self) -> Vec<u8> {
         // A provider's own bytes must not be mistaken for a location.
         if self.location.is_none() && !self.private.starts_with(LOCATION) {
@@ -221,6 +226,7 @@ impl From<Object> for state::Object {
 }
 
 impl UnreadableLocation {
+    /// The error for the record at `address`.
     pub(crate) fn at(self, address: &Address) -> StateError {
         StateError {
             kind: StateErrorKind::Damaged,

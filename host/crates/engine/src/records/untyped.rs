@@ -30,6 +30,7 @@ pub fn from_json(json: &Json) -> Value {
     from_json_at(json, 0)
 }
 
+/// Converts JSON that is nested `depth` levels deep.
 fn from_json_at(json: &Json, depth: usize) -> Value {
     match json {
         _ if depth > MAX_DEPTH => Value::Null,

@@ -29,7 +29,8 @@ pub(crate) fn deletes_any(draft: &Draft<'_>) -> bool {
         .any(|(old, deletion)| old.contents.is_some() || reports_contents(deletion, &warned))
 }
 
-/// Refuses to delete a container whose contents are to stay.
+/// Refuses to delete a container whose contents are to stay. Also finds the providers' warnings
+/// about contents whose deletion the plan shows anyway.
 pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
     let Draft { graph, objects, .. } = draft;
     let warned = warned_paths(draft);
@@ -42,6 +43,7 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
             }
             None => continue,
         };
+
         let reported = objects
             .family_of(container, Side::Prior)
             .take_while(|_| container.contents.is_none())
@@ -56,11 +58,15 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
                 lost.insert(old.address.clone());
             }
         }
+
+        // An object that is created in the container survives only if the container is created
+        // again.
         for (new, change) in graph.changes(objects.listed_in(container, Side::Planned)) {
             if successor.is_none() || !change.creates() {
                 lost.insert(new.address.clone());
             }
         }
+
         if !lost.is_empty() {
             let lost: Vec<_> = lost.into_iter().collect();
             findings
@@ -68,12 +74,14 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
                 .push(refusal(&container.address, successor, &lost, language));
         }
     }
+
     findings
         .errors
         .sort_by(|one, other| one.path.cmp(&other.path));
     findings
 }
 
+/// The paths of all warnings that the plan has so far.
 fn warned_paths<'d>(draft: &'d Draft<'_>) -> BTreeSet<&'d str> {
     draft
         .report
@@ -83,8 +91,9 @@ fn warned_paths<'d>(draft: &'d Draft<'_>) -> BTreeSet<&'d str> {
         .collect()
 }
 
-/// An object can also take others with it that no pattern describes, such as those that it owns. Its
-/// provider then warns about them.
+/// Whether the provider has warned that `deletion` takes other objects with it. It does so for
+/// contents that no pattern describes, such as the objects that the deleted object owns. `warned`
+/// has the paths of all warnings.
 fn reports_contents(deletion: &Visited, warned: &BTreeSet<&str>) -> bool {
     let subject = &deletion.subject;
     subject.schema().contains.as_ref().is_some_and(|attribute| {
@@ -94,14 +103,16 @@ fn reports_contents(deletion: &Visited, warned: &BTreeSet<&str>) -> bool {
     })
 }
 
-/// A provider cannot tell which of a container's contents are still managed, so it may warn about
-/// each at `contains[identity]`. The warning is dropped if the plan shows that deletion anyway.
+/// The path `contains[identity]` at which the provider of `container` would warn about the object
+/// `inside`. A provider cannot tell which contents are still managed, so it may warn about each.
 fn warning_path(container: &Visited, inside: &Description) -> Option<String> {
     let attribute = Path::attribute(container.subject.schema().contains.clone()?);
     let path = attribute.then(PathStep::Key(inside.primary_identity()?.into()));
     Some(container.subject.reporter.path(&path))
 }
 
+/// The error for deleting the container at `address`, which would also delete the `lost` objects.
+/// `successor` is the resource that creates the container again, if there is one.
 pub(crate) fn refusal(
     address: &Address,
     successor: Option<&Address>,

@@ -18,8 +18,8 @@ use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::consent;
 use crate::providers::subject::Subject;
 
-/// The types whose unchanged records have to be in the index, because an arriving object may already
-/// exist. A forecast shows that it does not, since the provider's dry run could create it.
+/// The types whose unchanged records have to be in the index, because an arriving object may
+/// already exist. A forecast shows that it does not, since the provider's dry run could create it.
 pub(crate) fn types_to_compare(draft: &Draft<'_>) -> HashSet<Arc<str>> {
     let may_exist = arriving(draft)
         .filter(|(_, new)| new.import.is_some() || !new.subject.has_forecast(&new.after));
@@ -28,7 +28,8 @@ pub(crate) fn types_to_compare(draft: &Draft<'_>) -> HashSet<Arc<str>> {
         .collect()
 }
 
-/// `interrupted` are the objects of the interrupted creates that the plan leaves out.
+/// Finds the resources that share an object, and the imports that the same plan deletes or
+/// replaces. `interrupted` are the objects of the interrupted creates that the plan leaves out.
 pub(crate) fn check(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -60,11 +61,13 @@ fn arriving<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Description, 
         })
 }
 
+/// Whether a resource imports an object, or may get one with a different identity.
 fn arrives(visited: &Visited) -> bool {
     visited.import.is_some() || !visited.keeps_identity()
 }
 
-/// Arriving objects that another resource has, or was the first to ask for.
+/// An error for each object that is new at its address, if another resource already has that object
+/// or was the first to ask for it.
 fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
     let is_unchanged = |object: &&Description| {
@@ -92,7 +95,7 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
     errors
 }
 
-/// Files that two changes write. Their types are not exclusive, so this is only a warning.
+/// Warns about files that two resources write. Their types are not exclusive, so this is no error.
 fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
     let warning = |(file, _): (&Description, &Visited)| {
@@ -112,8 +115,8 @@ fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
         .collect()
 }
 
-/// Arriving objects whose create was interrupted at an address that the plan leaves out. The next
-/// plan would find them there, and give them a second record.
+/// Refuses to give a resource the object `begun`, whose create was interrupted at an address that
+/// the plan leaves out. The next plan would find the object there, and give it a second record.
 fn begun_elsewhere(draft: &Draft<'_>, begun: &Description) -> Vec<Diagnostic> {
     let same = draft.objects.with_identity_of(begun, Side::Planned);
     let refusal = |(new, _): (&Description, _)| {
@@ -148,7 +151,7 @@ pub(crate) fn check_left_out(draft: &Draft<'_>) -> Option<Diagnostic> {
     )
 }
 
-/// Objects that the plan imports at one address and deletes at another.
+/// An error for each object that the plan imports at one address and deletes at another.
 fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
     let Draft { graph, objects, .. } = draft;
     let imports = graph
@@ -171,6 +174,7 @@ fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
     errors
 }
 
+/// The error for a resource that imports the object which another resource deletes.
 fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
     let old = deleter.subject.address();
     let new = importer.subject.address();
@@ -193,7 +197,8 @@ fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
         .with_help(help)
 }
 
-/// `--adopt` relies on providers to report that an object exists, and most cannot.
+/// Warns about the created types for which `--adopt` has no effect. The option relies on providers
+/// to report that an object exists, and most cannot.
 pub(crate) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
     let created = graph
         .iter()
@@ -226,8 +231,8 @@ pub(crate) fn unadoptable_types(graph: &Graph) -> Option<Diagnostic> {
     )
 }
 
-/// Turns the warnings that an object already exists into errors. Those that a move or `--adopt`
-/// resolves are gone by now.
+/// Returns `warnings`, with each warning that a new object already exists turned into an error. The
+/// cases that a move or `--adopt` resolves are gone by now.
 pub(crate) fn refuse_existing(graph: &Graph, warnings: Vec<Diagnostic>) -> Vec<Diagnostic> {
     let created = graph
         .iter()
@@ -246,6 +251,7 @@ pub(crate) fn refuse_existing(graph: &Graph, warnings: Vec<Diagnostic>) -> Vec<D
     warnings.into_iter().map(judge).collect()
 }
 
+/// The error for a `second` resource that plans the same object as `owner`.
 fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
     let address = second.subject.address();
     let id = second
@@ -264,6 +270,7 @@ fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
     )
 }
 
+/// The error for an object that would be imported and then replaced.
 fn replaced_import(visited: &Visited) -> Diagnostic {
     let address = visited.subject.address();
     // A longer path could show a key of a sensitive map.

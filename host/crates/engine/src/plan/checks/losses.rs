@@ -31,7 +31,8 @@ pub(crate) fn find(draft: &Draft<'_>, actions: &[PlannedAction]) -> BTreeMap<Add
     })
 }
 
-/// Refuses the losses that nobody can want or that `prevent_destroy` forbids, and warns about the rest.
+/// Refuses the losses that nobody can want or that `prevent_destroy` forbids, and warns about the
+/// rest.
 pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     let mut listed = BTreeMap::<_, Vec<_>>::new();
@@ -61,8 +62,8 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
     findings
 }
 
-/// Whether the plan only removes one of two records of an object. Two instances with one address may
-/// still log in to different accounts, which must not stop the plan.
+/// Whether the plan only removes one of two records of an object. Two instances with one address
+/// may still log in to different accounts, which must not stop the plan.
 fn is_second_record(draft: &Draft<'_>, removed: &Address, kept: &Address) -> bool {
     let object = |address| draft.objects.get(address, Side::Prior);
     draft
@@ -77,6 +78,8 @@ fn is_second_record(draft: &Draft<'_>, removed: &Address, kept: &Address) -> boo
             })
 }
 
+/// One warning for all `lost` objects, each given with the address whose deletion removes it.
+/// `None` if there are none.
 fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
     if lost.is_empty() {
         return None;
@@ -165,6 +168,7 @@ fn may_be_lost_with(draft: &Draft<'_>, referrer: &Node, cause: &Address) -> bool
     change.deletes() && old.is_in_service && !moves_on && !is_declared
 }
 
+/// The error for the loss of the object at `address`, which has `prevent_destroy`.
 pub(crate) fn protected(address: &Address, Loss { cause, tie }: &Loss) -> Diagnostic {
     let summary =
         format!("deleting {cause} would also delete {address}, which has prevent_destroy");
@@ -179,6 +183,7 @@ pub(crate) fn protected(address: &Address, Loss { cause, tie }: &Loss) -> Diagno
         .with_help(help)
 }
 
+/// The error for importing an object at `address` that the deletion of `cause` would remove.
 fn imported(address: &Address, cause: &Address) -> Diagnostic {
     let summary = format!("{address} imports an object that deleting {cause} would also delete");
     Diagnostic::error("plan.duplicate", summary)
@@ -188,6 +193,7 @@ fn imported(address: &Address, cause: &Address) -> Diagnostic {
         ))
 }
 
+/// The error for deleting `old` while the record of `kept` has the same object.
 fn shared(old: &Address, kept: &Address, language: Language) -> Diagnostic {
     let summary =
         format!("deleting {old} would delete the object of {kept}, which has the same ID or path");

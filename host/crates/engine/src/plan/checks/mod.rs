@@ -1,7 +1,7 @@
 //! Looks at the changes together, and refuses or warns.
 //!
-//! A check gets the draft by shared reference and returns what it has found, so it cannot change the
-//! plan. It relies only on declared facts.
+//! A check gets the draft by shared reference and returns what it has found, so it cannot change
+//! the plan. It relies only on declared facts.
 //!
 //! | Question | Module |
 //! |---|---|

@@ -17,6 +17,8 @@ use crate::plan::resource::decide::Rules;
 use crate::records::ledger::Ledger;
 use crate::run::options::Departures;
 
+/// An error for each address in `--replace`, `--retry` or `pravo import` that names nothing, or
+/// something that the option cannot apply to.
 pub(crate) fn check_options(
     graph: &Graph,
     Rules { options, mode, .. }: Rules<'_>,
@@ -33,6 +35,7 @@ pub(crate) fn check_options(
             .iter()
             .any(|(_, node)| name.contains(&node.address) || name.contains(node.stored_address()))
     };
+
     let unknown_retries = options
         .retry
         .iter()
@@ -43,6 +46,8 @@ pub(crate) fn check_options(
         .filter(|name| !exists(name))
         .chain(unknown_retries);
     let unknown: Vec<&Address> = unknown.collect();
+
+    // A name without a node may still be a group or an alias, for which there is better advice.
     let prefixes: Prefixes = unknown.iter().copied().collect();
     let members = LazyCell::new(|| {
         prefixes.group(graph.iter().map(|(_, node)| (&node.address, &node.address)))
@@ -54,6 +59,7 @@ pub(crate) fn check_options(
                 .unwrap_or_else(|| names_nothing(name))
         })
         .collect();
+
     errors.extend(
         options
             .replace
@@ -66,6 +72,8 @@ pub(crate) fn check_options(
     errors
 }
 
+/// An error for each address in `--relocate` that matches no resource and no provider instance in
+/// use. Only the first round checks this.
 pub(crate) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic> {
     let is_used = |name: &Address| {
         graph.iter().any(|(_, node)| {
@@ -91,8 +99,9 @@ pub(crate) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic
         .collect()
 }
 
-/// A resource that is forgotten but is still in the specification would be created again. A name
-/// that has never had a record may be misspelled.
+/// Checks the entries of `$forget`. It is an error if the resource is still in the specification,
+/// since it would be created again. An entry that has never had a record gets a warning if another
+/// record is about to be deleted, since it may be misspelled.
 pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     let left = || draft.prior.unclaimed.keys();
@@ -106,6 +115,7 @@ pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec
     let recorded = departures.forgotten().matched(left());
     let doomed = LazyCell::new(|| left().filter(|address| !departures.forgets(address)).min());
     let applied = LazyCell::new(|| forgotten_earlier(draft.prior.view));
+
     for (named, span) in &departures.forget {
         if let Some(node) = walked.of(named).first() {
             let error = Diagnostic::error(
@@ -141,8 +151,8 @@ pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec
     findings
 }
 
-/// The addresses that earlier applies have forgotten. If the history cannot be read, there is only a
-/// warning too many.
+/// The addresses that earlier applies have forgotten. If the history cannot be read, there is only
+/// a warning too many.
 fn forgotten_earlier(state: &dyn StateView) -> Vec<Address> {
     let transactions = state.transactions().unwrap_or_default().into_iter();
     let ledgers = transactions.filter_map(|one| Ledger::read(state, TransactionId(one.id)).ok()?);
@@ -163,6 +173,7 @@ fn names_group_or_alias<'a>(
     }
 }
 
+/// The error for a `--replace` that names a data source or an ephemeral.
 fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
     let what = match graph.node(graph.find(name)?).kind {
         Kind::Resource => return None,
@@ -175,6 +186,8 @@ fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
     ))
 }
 
+/// The error for a `pravo import` at `name`, unless that is a resource in the specification that
+/// has no object yet.
 fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> Option<Diagnostic> {
     let walked = graph
         .find(name)
@@ -186,6 +199,7 @@ fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> O
     {
         return Some(error);
     }
+
     let (why, help) = match walked {
         Some(node) if node.kind != Kind::Resource => (
             "is not a resource: only resources can be imported",

@@ -10,14 +10,17 @@ use crate::objects::owner::OwnerMark;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::Node;
 
+/// Refuses changes to objects that another project has adopted, and warns about deleting containers
+/// that may hold such objects.
 pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
     let mut findings = changes_to_adopted(draft, language);
     findings.extend(unlisted_contents(draft));
     findings
 }
 
-/// To a provider that does not know the mark, it looks like drift. Without it, either project could
-/// delete the object.
+/// Refuses to delete an object that has another project's owner mark, or to remove that mark in an
+/// update. To a provider that does not know the mark, it looks like drift. Without the mark, either
+/// project could delete the object.
 fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
     let project = draft.prior.view.project_id();
     let refusal = |node: &Node| {
@@ -57,6 +60,7 @@ fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> 
         .collect()
 }
 
+/// Warns about each deleted container whose contents its provider cannot list.
 fn unlisted_contents<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
     draft
         .deleted()

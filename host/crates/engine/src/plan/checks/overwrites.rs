@@ -9,6 +9,8 @@ use crate::objects::{Description, Side, Tie};
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::Visited;
 
+/// Reports the new objects that have the declared identity of another object, or of the object that
+/// they replace.
 pub(crate) fn check(draft: &Draft<'_>) -> Vec<Diagnostic> {
     overwrites(draft)
         .chain(replacements_in_place(draft))
@@ -21,8 +23,9 @@ pub(crate) fn may_overwrite(new: &Description, change: &Visited) -> bool {
     new.keys.has(Relation::Identity) && !change.subject.features().identifies_objects
 }
 
-/// Two resources may share an object on purpose, for example during a handover, so only
-/// `prevent_destroy` makes that an error.
+/// Reports each create that would overwrite the object of another resource. Two resources may share
+/// an object on purpose, for example during a handover, so only `prevent_destroy` makes that an
+/// error.
 fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
     let created = draft
         .created()
@@ -36,11 +39,14 @@ fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd
             let node = draft.graph.node(draft.graph.find(&other.address)?);
             Some((node.is_protected && draft.stays(other), &node.address))
         });
+
+        // If there are several holders, a protected one is reported.
         let (is_protected, holder) = holders.max()?;
         Some(overwrite(&new.address, holder, is_protected))
     })
 }
 
+/// Whether `other`, which has the identity of `new`, stays in place or is created by the same plan.
 fn is_in_the_way(draft: &Draft<'_>, other: &Description, new: &Description) -> bool {
     // Of two new objects, only the second is reported.
     let is_created_too = other.side == Side::Planned
@@ -69,7 +75,8 @@ fn overwrite(new: &Address, holder: &Address, is_protected: bool) -> Diagnostic 
         .with_help("give one of them another name, path or key")
 }
 
-/// The replacements that create first, although the new object is the old one.
+/// Warns about the replacements that create first, although the new object has the identity of the
+/// old one.
 fn replacements_in_place<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
     let is_in_place = |(new, change): &(&Description, &Visited)| {
         let old = draft.objects.get(&new.address, Side::Prior);

@@ -19,6 +19,7 @@ use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::subject::Subject;
 use crate::secrets::marks;
 
+/// The resources that directly refer to an object that the plan updates or deletes.
 #[derive(Default)]
 pub(crate) struct Referrers {
     of_updates: Vec<NodeId>,
@@ -29,6 +30,7 @@ pub(crate) struct Referrers {
 }
 
 impl Referrers {
+    /// Converts the nodes to the addresses that a plan stores.
     pub(crate) fn into_stored(self, graph: &Graph) -> plan::Referrers {
         let addresses = |ids: Vec<NodeId>| {
             ids.into_iter()
@@ -42,6 +44,7 @@ impl Referrers {
     }
 }
 
+/// Finds the resources in services that refer to an object which `actions` update or delete.
 pub(crate) fn find(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -71,16 +74,19 @@ pub(crate) fn find(
         {
             continue;
         }
+
         let none = Dependencies::default();
         let stored = node.head.as_ref().map_or(&none, |head| &head.dependencies);
         // Without a body that was evaluated, only the record says what it refers to.
         let has_body = node.walked && !dispatcher.rules.mode.is_destroy();
         let references = if has_body { &node.references } else { stored };
+
         // A new object comes after the update, so that cannot have changed it.
         let is_new = node.visited().is_some_and(|change| change.creates());
         if !is_new && updated.intersects(references) {
             referrers.of_updates.push(id);
         }
+
         if deleted.intersects(references) || has_body && deleted.intersects(&node.depends_on) {
             referrers.of_deletions.push(id);
         } else if !node.has_action()
@@ -97,6 +103,7 @@ pub(crate) fn find(
 /// The deleted objects by their IDs and names, in lower case.
 pub(crate) type Names<'d> = HashMap<String, Vec<&'d Address>>;
 
+/// Indexes the addresses of the `deleted` objects by their IDs and names, in lower case.
 pub(crate) fn names_of<'d>(deleted: &[&'d Description]) -> Names<'d> {
     let mut names = Names::new();
     for old in deleted {
@@ -114,8 +121,9 @@ pub(crate) fn names_of<'d>(deleted: &[&'d Description]) -> Names<'d> {
     names
 }
 
-/// A deleted object that a record depends on, and whose name or ID it holds, alone or at the start of
-/// a path. The dependency alone proves nothing: it may be that of a whole block, or a `depends_on`.
+/// Finds a deleted object whose name or ID the record of `node` holds, alone or at the start of a
+/// path, and which is among the record's `stored` dependencies. The dependency alone proves
+/// nothing: it may be that of a whole block, or a `depends_on`.
 pub(crate) fn held_name(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -145,6 +153,7 @@ pub(crate) fn held_name(
     }))
 }
 
+/// How many bytes of a string are compared with the names of deleted objects.
 const LONGEST_NAME: usize = 2048;
 
 /// A set of addresses that many sets of dependencies are compared with.
@@ -169,6 +178,7 @@ impl<'g> Members<'g> {
         }
     }
 
+    /// Whether any of `dependencies` is in this set. The answer for each junction is cached.
     pub(crate) fn intersects(&mut self, dependencies: &Dependencies) -> bool {
         match dependencies.parts() {
             Parts::Addresses(addresses) => addresses.iter().any(|one| self.addresses.contains(one)),

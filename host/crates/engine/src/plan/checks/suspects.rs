@@ -1,5 +1,6 @@
-//! Finds the objects that the changes may leave different from their records, although no declaration
-//! says so. The apply reads them without drawing any conclusion but that the next plan has to.
+//! Finds the objects that the changes may leave different from their records, although no
+//! declaration says so. The apply reads them without drawing any conclusion but that the next plan
+//! has to.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -18,6 +19,9 @@ use crate::providers::subject::Subject;
 use crate::records::Load;
 use crate::secrets::marks;
 
+/// The addresses that the apply has to read after its steps: objects that providers with unknown
+/// effects write, objects that refer to a new object, and objects that have the type of one that
+/// such a provider deletes and refer to the same instance.
 pub(crate) fn find(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -59,6 +63,7 @@ pub(crate) fn find(
         let instances = referenced_instances(draft, &dispatcher.pool, &objects)?;
         shared.push((type_name, Members::of_nodes(instances)));
     }
+
     let staying = nodes().filter(|node| {
         node.kind == Kind::Resource
             && node.storage == Storage::Service
@@ -86,9 +91,11 @@ pub(crate) fn find(
     Ok(suspects)
 }
 
-/// What deleted objects refer to. They may have no body, and their stored edges may lead to whole blocks.
-/// So among dependencies of one type, those count that a value of the deleted objects singles out. If
-/// there is no such value, all of them do.
+/// The resources that the `deleted` objects refer to.
+///
+/// A deleted object may have no body, and its stored edges may lead to whole blocks. So among the
+/// dependencies of one type, only those count that a value of the deleted objects singles out. If
+/// there is no such value, all of them count.
 fn referenced_instances<'d>(
     draft: &'d Draft<'_>,
     pool: &Pool,
@@ -117,6 +124,8 @@ fn referenced_instances<'d>(
                 .push((node, matching));
         }
     }
+
+    // A string that all candidates of a type have singles out none of them.
     let mut instances = Vec::new();
     for mut candidates in by_type.into_values() {
         let sets = candidates.iter().map(|(_, texts)| texts.clone());

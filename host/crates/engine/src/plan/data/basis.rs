@@ -96,7 +96,8 @@ pub(crate) fn instance_digest(key: &[u8; 32], instance: &InstanceRecord) -> [u8;
     digest(key, &parts.map(String::as_bytes), [])
 }
 
-/// The part of the open intents that an apply compares.
+/// The address and the transaction of each open intent, sorted. The apply compares these with the
+/// state.
 pub(crate) fn abandoned<'i>(intents: impl Iterator<Item = &'i Intent>) -> Vec<(Address, u64)> {
     let mut abandoned: Vec<(Address, u64)> = intents
         .map(|intent| (intent.address.clone(), intent.transaction.0))

@@ -35,6 +35,7 @@ pub enum PlanFileError {
     Damaged(String),
 }
 
+/// The contents of a plan file, after its first line and its hash.
 #[derive(Serialize, Deserialize)]
 struct File {
     changes: Vec<StoredChange>,
@@ -70,6 +71,7 @@ struct Junctions {
 }
 
 impl Junctions {
+    /// The stored form of a set of dependencies. A junction is added to the table if it is new.
     fn half(&mut self, dependencies: &Dependencies) -> Half {
         match dependencies.parts() {
             Parts::Addresses(addresses) => Half::Addresses(addresses.to_vec()),
@@ -77,6 +79,8 @@ impl Junctions {
         }
     }
 
+    /// The index of a junction in the table. A new junction is added after the junctions in its
+    /// halves.
     fn number(&mut self, junction: &Junction) -> usize {
         if let Some(number) = self.numbers.get(&junction.id()) {
             return *number;
@@ -88,7 +92,8 @@ impl Junctions {
         number
     }
 
-    /// Moves the large sets of addresses out of the content.
+    /// Moves the large sets of addresses out of the content. Returns pairs of a position in
+    /// [`Content::dependencies_mut`] and the index of the junction that was there.
     fn take(&mut self, content: &mut Content) -> Vec<(usize, usize)> {
         let mut shared = Vec::new();
         for (at, dependencies) in content.dependencies_mut().into_iter().enumerate() {
@@ -300,6 +305,7 @@ impl Plan {
         let mut junctions = Junctions::default();
         let mut content = self.content;
         let shared = junctions.take(&mut content);
+
         let file = File {
             changes: document
                 .changes
@@ -328,6 +334,7 @@ impl Plan {
             shared,
             content,
         };
+
         let content = rmp_serde::to_vec_named(&file)
             .map_err(|error| PlanFileError::Damaged(error.to_string()))?;
         Ok([MAGIC, blake3::hash(&content).as_bytes(), &content].concat())
@@ -355,6 +362,7 @@ impl Plan {
                 "its checksum does not match".to_owned(),
             ));
         }
+
         let mut file: File = rmp_serde::from_slice(content)
             .map_err(|error| PlanFileError::Damaged(error.to_string()))?;
         let steps = file.content.steps.len();
@@ -370,6 +378,7 @@ impl Plan {
                 "a step refers to something that does not exist".to_owned(),
             ));
         }
+
         put_back(&mut file.content, file.junctions, file.shared).ok_or_else(|| {
             PlanFileError::Damaged(
                 "a dependency refers to something that does not exist".to_owned(),

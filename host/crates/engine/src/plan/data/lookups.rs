@@ -9,13 +9,14 @@ use super::plan::{Content, Plan, Work};
 
 #[doc(hidden)]
 impl Plan {
-    /// The records that it removes without a change, such as those whose objects are gone.
+    /// The records that the plan removes without a change, such as those whose objects are gone.
     pub fn dropped_records(&self) -> &[Address] {
         &self.content.removes
     }
 
-    /// The steps whose failure would leave an object destroyed and not replaced: the creation in each
-    /// replacement that destroys first, and whatever that waits for apart from its own deletion.
+    /// The steps whose failure would leave an object destroyed and not replaced: the creation in
+    /// each replacement that destroys first, and whatever that waits for apart from its own
+    /// deletion.
     ///
     /// Each has its address, its provider instance, and `Create`, `Update` or `Delete`.
     pub fn steps_to_recreate(&self) -> Vec<(&Address, &Address, Action)> {
@@ -24,6 +25,7 @@ impl Plan {
             let task = steps.get(step)?.task.as_ref()?;
             Some((targets.get(task.target)?, &task.work))
         };
+
         let mut creations = BTreeSet::new();
         let mut open = Vec::new();
         for (index, step) in steps.iter().enumerate() {
@@ -36,6 +38,7 @@ impl Plan {
                 open.extend(step.needs.iter().copied().filter(|need| !is_own(*need)));
             }
         }
+
         let mut awaited = BTreeSet::new();
         while let Some(index) = open.pop() {
             if awaited.insert(index)
@@ -44,6 +47,7 @@ impl Plan {
                 open.extend(&step.needs);
             }
         }
+
         let described = creations.union(&awaited).filter_map(|index| {
             let (target, work) = task(*index)?;
             let action = match work {

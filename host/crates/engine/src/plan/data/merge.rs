@@ -40,11 +40,14 @@ enum Key<'v> {
 }
 
 impl Ancestor {
-    /// For two structs of named values.
+    /// Hashes a struct of named values as the plan has found it, and as the plan is going to leave
+    /// it.
     pub(crate) fn new(key: &[u8; 32], before: &Value, planned: &Value) -> Self {
         Self::at(0, key, Some(before), Some(planned))
     }
 
+    /// Hashes both versions of a value that is nested `depth` levels deep, and their parts if both
+    /// have the same shape.
     fn at(depth: usize, key: &[u8; 32], before: Option<&Value>, planned: Option<&Value>) -> Self {
         let shape = shape(before).filter(|one| depth < MAX_DEPTH && shape(planned) == Some(*one));
         let part = |part: Key<'_>| {
@@ -74,6 +77,8 @@ impl Ancestor {
         ancestor.is_some_and(|ancestor| ancestor.conflicts(key, part.of(Some(stored))))
     }
 
+    /// Whether the plan and another run, which has left `stored`, make different changes to one
+    /// part of this value.
     fn conflicts(&self, key: &[u8; 32], stored: Option<&Value>) -> bool {
         if self.before == self.planned || [self.before, self.planned].contains(&hash(key, stored)) {
             return false;
@@ -89,12 +94,15 @@ impl Ancestor {
             .any(|(part, ancestor)| ancestor.conflicts(key, stored.get(part).copied().flatten()))
     }
 
-    /// The struct with the changes of both the other runs and this apply. There must be no conflict.
+    /// The struct with the changes of both the other runs and this apply. There must be no
+    /// conflict.
     pub(crate) fn merge(&self, key: &[u8; 32], stored: &Value, evaluated: &Value) -> Value {
         self.merged(key, Some(stored), Some(evaluated))
             .unwrap_or_default()
     }
 
+    /// Merges one value, part by part if the shapes allow it. `stored` is what other runs have
+    /// left, and `evaluated` is the result of this apply. `None` stands for no value.
     fn merged(
         &self,
         key: &[u8; 32],
@@ -119,8 +127,9 @@ impl Ancestor {
                 ),
             });
         }
-        // A provider may change more than it has planned. But where another run has been, this
-        // checkout may be outdated.
+
+        // A provider may change more than it has planned, so the evaluated value also wins if
+        // nobody else has touched this part. Where another run has, this checkout may be outdated.
         let is_ours = self.before != self.planned
             || hash(key, stored) == self.before && evaluated.is_none_or(Value::is_wholly_known);
         if is_ours {
@@ -130,6 +139,8 @@ impl Ancestor {
         }
     }
 
+    /// The ancestors of the parts of this value, if all `values` have the shape that the plan has
+    /// seen.
     fn parts_for<const N: usize>(
         &self,
         values: [Option<&Value>; N],
@@ -141,6 +152,7 @@ impl Ancestor {
 }
 
 impl<'v> Key<'v> {
+    /// The entry or element that `value` has at this key.
     fn of(self, value: Option<&Value>) -> Option<&Value> {
         match (self, value?) {
             (Self::Name(name), Value::Map(entries)) => entries.get(name),

@@ -33,11 +33,13 @@ pub(crate) struct PlannedOutputs {
     secret: BTreeSet<Name>,
     /// A digest of the stored outputs that the plan replaces.
     replaced: Option<[u8; 16]>,
-    /// `None` for a destroy, and in older plan files.
+    /// The common ancestor for a merge with other runs. `None` for a destroy, and in older plan
+    /// files.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     ancestor: Option<Ancestor>,
 }
 
+/// Evaluates the outputs of a Terraform project and compares them with the stored ones. Returns
 /// `None` if the plan leaves the outputs alone.
 pub(crate) fn plan(
     content: &Content,
@@ -54,6 +56,7 @@ pub(crate) fn plan(
     {
         return Ok(None);
     }
+
     let evaluated = if mode.is_destroy() {
         ProjectOutputs::new()
     } else {
@@ -73,6 +76,7 @@ pub(crate) fn plan(
         replaced: if is_whole { stored } else { None },
         ..PlannedOutputs::default()
     };
+
     let before = baseline(state)?;
     let Some(after) = planned.updated(before.as_ref(), evaluated, true) else {
         return Ok(Some(planned));
@@ -99,7 +103,9 @@ pub(crate) fn plan(
 }
 
 impl PlannedOutputs {
-    /// For the plan file of an earlier version, whose apply must not leave outdated outputs.
+    /// The outputs to assume for a plan file of an earlier version, which has none, so that its
+    /// apply does not leave outdated outputs. `None` unless the plan is a saved plan of a Terraform
+    /// project.
     pub(crate) fn assumed(content: &Content, specification: &dyn Conversation) -> Option<Self> {
         (content.saved().is_some() && is_project(specification)).then(|| Self {
             is_whole: covers_all(content),
@@ -108,7 +114,9 @@ impl PlannedOutputs {
         })
     }
 
-    /// The outputs after a run. `None` if it would keep some, but those are not known.
+    /// The outputs after a run. A complete run of the whole project replaces all of them. Any other
+    /// run updates the outputs whose resources it covers, and gives `None` if the outputs `before`
+    /// it are not known.
     pub(crate) fn updated(
         &self,
         before: Option<&StoredOutputs>,
@@ -128,7 +136,8 @@ impl PlannedOutputs {
         Some(outputs)
     }
 
-    /// All outputs that the plan covers. `evaluated` supplies only what neither the plan nor the
+    /// All outputs that the plan covers, with their planned values if they change and their
+    /// `stored` values if they do not. `evaluated` supplies only what neither the plan nor the
     /// state has.
     pub(crate) fn completed(
         &self,
@@ -146,6 +155,7 @@ impl PlannedOutputs {
                 output.value.clone_from(&change.after);
             }
         }
+
         for (name, stored) in unchanged.0 {
             outputs
                 .0
@@ -186,6 +196,7 @@ impl PlannedOutputs {
             return evaluated;
         };
         let merged = ancestor.merge(key, &stored.to_struct().value, &evaluated.to_struct().value);
+
         let output = |(name, value): (&Name, &Value)| {
             let theirs = stored.0.get(name);
             let ours = evaluated.0.get(name);
@@ -195,6 +206,7 @@ impl PlannedOutputs {
             {
                 return Some((name.clone(), theirs?.clone()));
             }
+
             let output = StoredOutput {
                 value: value.clone(),
                 ty: match ours.filter(|ours| ours.value == *value) {
@@ -205,6 +217,7 @@ impl PlannedOutputs {
             };
             Some((name.clone(), output))
         };
+
         StoredOutputs(
             merged
                 .as_map()
@@ -241,6 +254,7 @@ fn is_project(specification: &dyn Conversation) -> bool {
     specification.settings().language == Language::Terraform
 }
 
+/// Whether neither the options nor an earlier round limit the plan to a part of the specification.
 fn covers_all(content: &Content) -> bool {
     let remaining = content.remaining.as_ref();
     !content.partial && remaining.is_none_or(|left| left.scope.is_none())
@@ -251,7 +265,8 @@ fn stored_digest(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> 
     Ok(bytes.map(|bytes| digest(&state.key(), &[&bytes], [])))
 }
 
-/// As in Terraform, an output that is null counts as absent.
+/// The change that a plan shows for one output, if there is any. As in Terraform, an output that is
+/// null counts as absent.
 fn change(
     name: &Name,
     before: Option<&StoredOutput>,

@@ -149,7 +149,8 @@ impl Plan {
         self.content.provenance = Some(provenance);
     }
 
-    /// The record of what the providers did while a saved plan was made. The engine only carries it.
+    /// The record of what the providers did while a saved plan was made. The engine only carries
+    /// it.
     #[doc(hidden)]
     pub fn activity(&self) -> Option<&str> {
         self.content.activity.as_deref()
@@ -174,8 +175,8 @@ impl Plan {
         self.content.credential_inputs = inputs;
     }
 
-    /// Whether a string is a user name or a credential of a provider, or a write-only value, or is a
-    /// substantial part of one. A plan file does not know that.
+    /// Whether a string is a user name or a credential of a provider, or a write-only value, or is
+    /// a substantial part of one. A plan file does not know that.
     #[doc(hidden)]
     pub fn logs_in_with(&self, text: &str) -> bool {
         let logins = &self.logins;
@@ -208,7 +209,7 @@ impl Plan {
             && content.instances.is_empty())
     }
 
-    /// What the conversation of its apply is for.
+    /// The purpose with which the apply of this plan evaluates the specification.
     pub(crate) fn apply_purpose(&self) -> Purpose {
         if self.content.destroy {
             return self.in_apply(Purpose::inspect(Demand::Meta));
@@ -220,7 +221,8 @@ impl Plan {
         self.in_apply(purpose)
     }
 
-    /// The records that its changes start from.
+    /// The records that the plan's changes start from: those of `state`, with the plan's moves,
+    /// removals and refreshed records applied.
     pub(crate) fn prior_records(
         &self,
         state: &dyn StateView,
@@ -233,6 +235,8 @@ impl Plan {
                 records.insert(to.clone(), record);
             }
         }
+
+        // A removed record stays if a change still shows its object as the old value.
         let changes = self.document.changes.iter();
         let existing: HashSet<&Address> = changes
             .filter(|change| !change.before.is_null())
@@ -243,6 +247,7 @@ impl Plan {
                 records.remove(address);
             }
         }
+
         let puts = self.content.unsealed_puts(&state.key());
         records.extend(puts.map_err(Failure::of)?.into_iter().map(keyed));
         Ok(records)
@@ -253,6 +258,7 @@ impl Plan {
         self.in_apply(Purpose::inspect(Demand::Nothing))
     }
 
+    /// Marks `purpose` as part of an apply, which sees the time of the plan.
     fn in_apply(&self, mut purpose: Purpose) -> Purpose {
         purpose.is_apply = true;
         match self.content.planned_at {
@@ -277,7 +283,7 @@ impl Plan {
         &self.content.tags
     }
 
-    /// Checks it against policies, and adds their findings to the violations.
+    /// Checks the plan against policies, and adds their findings to its violations.
     pub fn judge(&mut self, policies: &[Arc<dyn Policy>]) {
         for (index, policy) in policies.iter().enumerate() {
             let judged = policy.judge(&self.document);
@@ -391,7 +397,8 @@ pub(crate) struct Content {
     /// `None` in the plan files of earlier versions.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(crate) referrers: Option<Referrers>,
-    /// The objects that are [suspect](crate::records::LastRead::Suspect) until the apply has read them.
+    /// The objects that are [suspect](crate::records::LastRead::Suspect) until the apply has read
+    /// them.
     #[serde(default, skip_serializing_if = "BTreeSet::is_empty")]
     pub(crate) suspects: BTreeSet<Address>,
     /// `None` in the plan files of earlier versions.
@@ -428,8 +435,8 @@ pub(crate) struct Content {
     pub(crate) credential_inputs: Vec<String>,
 }
 
-/// The resources that directly refer to a changing object, and which the apply reads afterwards. The
-/// stored dependencies would name more, since those of a `.tf` block are whole blocks.
+/// The resources that directly refer to a changing object, and which the apply reads afterwards.
+/// The stored dependencies would name more, since those of a `.tf` block are whole blocks.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Referrers {
     pub(crate) of_updates: BTreeSet<Address>,
@@ -475,8 +482,8 @@ impl Content {
             .filter(|provenance| provenance.is_saved)
     }
 
-    /// Identifies the files and the variables. The state stores this, so it leaves out credentials.
-    /// `key` is that of the state.
+    /// A digest of the plan's files, variables and lock file. The state stores it, so it leaves out
+    /// credentials. `key` is the state's key.
     pub(crate) fn code_digest(&self, key: &[u8; 32]) -> String {
         let inputs = self
             .inputs
@@ -489,7 +496,8 @@ impl Content {
         format!("{:032x}", u128::from_be_bytes(digest))
     }
 
-    /// All sets of addresses that something depends on.
+    /// Every set of dependencies in the content. Plan files refer to a set by its position in this
+    /// list.
     pub(crate) fn dependencies_mut(&mut self) -> Vec<&mut Dependencies> {
         let puts = self
             .puts
@@ -575,19 +583,20 @@ pub(crate) struct StepTarget {
 }
 
 impl StepTarget {
-    /// Whether it loses an object: its current one, also through a replacement, or a deposed one.
+    /// Whether this target deletes an object: its current one, also through a replacement, or a
+    /// deposed one.
     pub(crate) fn deletes(&self) -> bool {
         matches!(self.action, Action::Delete | Action::DeleteDeposed) || self.action.is_replace()
     }
 
-    /// `None` if its provider or type is no longer available.
+    /// Looks up the type of this target. `None` if its provider or type is no longer available.
     pub(crate) fn subject(&self, pool: &Pool) -> Option<Subject> {
         let binding = Arc::new(self.binding.clone());
         let type_name = self.type_name.as_str().into();
         Subject::new(pool, &binding, self.kind, &type_name, &self.address).ok()
     }
 
-    /// The object that it creates or updates.
+    /// Describes the object that this target creates or updates. `None` if it plans no object.
     pub(crate) fn describe(&self, subject: &Subject) -> Option<Description> {
         let place = Place::new(subject.package(), &self.handle);
         let instance = self.instance.clone();
@@ -611,6 +620,7 @@ impl StepTarget {
             .flatten()
     }
 
+    /// A target without planned values or dependencies, which the caller fills in.
     pub(crate) fn new(
         subject: &Subject,
         instance: &Address,

@@ -39,6 +39,7 @@ impl Plan {
                 _ => true,
             }
         };
+
         let targets: HashMap<_, _> = content
             .targets
             .iter()
@@ -50,6 +51,7 @@ impl Plan {
             exists: &exists,
             can_defer: &|address| can_defer(address, targets.get(address).copied()),
         };
+
         self.deferred.clear();
         for (index, policy) in policies.iter().enumerate() {
             let verdict = policy.check(&self.document, &circumstances);
@@ -60,6 +62,7 @@ impl Plan {
                 }));
             self.deferred.push(verdict.deferred);
         }
+
         // A saved plan keeps the numbers that it was made with.
         for (address, count) in self.deferring_policies(policies.len()) {
             let needed = self.content.deferring_policies.entry(address).or_default();
@@ -73,7 +76,7 @@ impl Plan {
         self.content.deferring_policies.keys()
     }
 
-    /// How many of the first policies check each address during the apply.
+    /// For each address, how many of the `first` policies check it during the apply.
     pub(crate) fn deferring_policies(&self, first: usize) -> BTreeMap<Address, usize> {
         let mut counts = BTreeMap::new();
         for address in self.deferred.iter().take(first).flatten() {
@@ -83,6 +86,8 @@ impl Plan {
     }
 }
 
+/// Checks that a rule about `address` may wait for the apply: the resource is planned again then,
+/// and is not deleted before that. The error explains why it may not.
 fn can_defer(address: &Address, target: Option<&StepTarget>) -> Result<(), String> {
     match target {
         Some(target) if target.action == Action::DeleteThenCreate => Err(format!(

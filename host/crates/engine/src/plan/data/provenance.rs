@@ -117,6 +117,7 @@ impl Provenance {
         if self.place.is_same(place) && self.has_other_import(state)? {
             return Err(Failure::of(stale(OTHER_IMPORT)));
         }
+
         let planned = &self.state;
         let here = place.name();
         let (summary, detail) = match (&self.version, state.last_transaction()?) {
@@ -154,6 +155,7 @@ impl Provenance {
                 "",
             ),
         };
+
         let help = "select the state as the plan job did, or create a new plan for this one";
         Err(Failure::of(
             Diagnostic::error("plan.state", summary)
@@ -162,7 +164,8 @@ impl Provenance {
         ))
     }
 
-    /// The reason why the plan is stale regardless of its records, if there is one.
+    /// The error for a plan that is stale regardless of its records, for example because it was
+    /// already applied or the state was restored from a backup. `None` if there is no such reason.
     pub(crate) fn staleness(
         &self,
         state: &dyn StateView,
@@ -184,6 +187,7 @@ impl Provenance {
                 .with_help(help),
             ));
         }
+
         let why = match (&self.version, state.last_transaction()?) {
             _ if self.has_other_import(state)? => OTHER_IMPORT,
             (None, Some(_)) => "there was no state when it was made, and there is one now",
@@ -205,8 +209,8 @@ impl Provenance {
         Ok(Some(stale(why)))
     }
 
-    /// Whether the plan was made from a provisional transaction, and another import has taken its place or
-    /// followed it.
+    /// Whether the plan was made from a provisional transaction, and another import has taken its
+    /// place or followed it.
     fn has_other_import(&self, state: &dyn StateView) -> Result<bool, StateError> {
         let Some(planned) = self.version.as_ref().and_then(|one| one.import.as_ref()) else {
             return Ok(false);
@@ -235,6 +239,7 @@ impl Provenance {
 }
 
 impl Version {
+    /// The last transaction that the plan has seen, for a comparison with the state's history.
     fn seen(&self, basis: &Basis) -> SeenTransaction {
         // A provisional transaction begins anew when it is stored.
         let is_stored = self.import.is_none();
@@ -255,6 +260,7 @@ impl AppliedPlans {
         ))
     }
 
+    /// Adds an applied plan, and drops the oldest ones beyond [`REMEMBERED`].
     fn add(&mut self, id: String, transaction: u64) {
         self.plans.push_back((id, transaction));
         let excess = self.plans.len().saturating_sub(REMEMBERED);
@@ -266,6 +272,7 @@ impl AppliedPlans {
     }
 }
 
+/// Whether the state has been moved to another place after the version `since`.
 fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError> {
     Ok(state.transactions()?.iter().any(|transaction| {
         transaction.id > since.transaction
@@ -273,6 +280,7 @@ fn has_moved(state: &dyn StateView, since: &Version) -> Result<bool, StateError>
     }))
 }
 
+/// A digest of the values that the state publishes. `None` if it has none.
 fn published(state: &dyn StateView) -> Result<Option<[u8; 16]>, StateError> {
     Ok(AnnotationKey::Published
         .read(state)?

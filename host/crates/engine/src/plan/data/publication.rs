@@ -72,7 +72,8 @@ pub struct Publication {
 }
 
 impl Publication {
-    /// `None` means a root that publishes nothing.
+    /// Compares the published values before and after an apply. `None` stands for a root that
+    /// publishes nothing.
     pub fn between(before: Option<&Output>, after: Option<&Output>) -> Self {
         let mut expected = after
             .and_then(|after| after.value.as_map())
@@ -82,6 +83,8 @@ impl Publication {
             .and_then(|before| before.value.as_map())
             .cloned()
             .unwrap_or_default();
+
+        // If not even the names are known, any value may change, and new ones may appear.
         if after.is_some_and(|after| after.value.is_unknown()) {
             expected = before_entries
                 .keys()
@@ -90,6 +93,7 @@ impl Publication {
                 .map(|name| (name, Value::Unknown))
                 .collect();
         }
+
         let names: BTreeSet<&Name> = before_entries.keys().chain(expected.keys()).collect();
         let marks_before = MarksByName::new(before);
         let marks_after = MarksByName::new(after);
@@ -115,6 +119,7 @@ impl Publication {
             })
         };
         let changes = names.into_iter().filter_map(change).collect();
+
         Self {
             changes,
             expected: Value::Map(expected),
@@ -125,8 +130,8 @@ impl Publication {
         }
     }
 
-    /// Lets the apply keep the values that other runs publish in the meantime. `key` is that of the
-    /// state.
+    /// Keeps hashes of the values `before` the plan, so that the apply can keep the values that
+    /// other runs publish in the meantime. `key` is the state's key.
     pub(crate) fn allow_merge(&mut self, key: &[u8; 32], before: Option<&Output>) {
         let before = as_struct(before);
         let has_known_names = self.expected.attribute(PUBLISH).is_null();
@@ -164,6 +169,7 @@ impl Publication {
         else {
             return;
         };
+
         self.expected = ancestor.merge(key, &theirs, &self.expected);
         let value = ancestor.merge(key, &theirs, &as_struct(evaluated.as_ref()));
         let [theirs, ours] =
@@ -224,6 +230,7 @@ impl Publication {
     }
 }
 
+/// The struct of published values, which is empty if there are none.
 fn as_struct(values: Option<&Output>) -> Value {
     values.map_or_else(
         || Value::Map(Default::default()),
@@ -239,6 +246,7 @@ struct MarksByName<'a> {
 }
 
 impl<'a> MarksByName<'a> {
+    /// Groups the sensitive paths of `values` by their first step.
     fn new(values: Option<&'a Output>) -> Self {
         let mut marks = Self::default();
         for mark in values.into_iter().flat_map(|values| &values.sensitive) {
@@ -255,6 +263,7 @@ impl<'a> MarksByName<'a> {
         marks
     }
 
+    /// The sensitive paths within the value `name`.
     fn of(&self, name: &Name) -> Vec<Path> {
         marks::union([
             &self.of_all,
@@ -263,6 +272,7 @@ impl<'a> MarksByName<'a> {
     }
 }
 
+/// Whether an `actual` value agrees with all that was known of it in the plan.
 fn fits(expected: &Value, actual: &Value) -> bool {
     match (expected, actual) {
         (Value::Unknown, _) => true,

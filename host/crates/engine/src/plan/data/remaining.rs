@@ -44,6 +44,8 @@ pub(crate) struct Remaining {
 }
 
 impl Remaining {
+    /// Keeps what the next round needs of the `options`, together with the addresses that are
+    /// `waiting` for it and those that are `held` for good.
     pub(crate) fn new(
         waiting: BTreeSet<Address>,
         held: BTreeSet<Address>,

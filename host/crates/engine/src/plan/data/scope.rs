@@ -45,8 +45,9 @@ pub(crate) struct Selection<'a> {
     pub(crate) inputs: &'a [Address],
 }
 
-/// Computes the scope. `needed` is what each address needs in order to be planned, and `edges` also
-/// has the dependencies in the state. A target does not select what it only used to depend on.
+/// Computes the addresses that the `named` targets and excludes select. `needed` is what each
+/// address needs in order to be planned, and `edges` also has the dependencies in the state. A
+/// target does not select what it only used to depend on.
 pub(crate) fn scope(needed: &Edges, edges: &Edges, named: Selection<'_>) -> Scope {
     let mut held: HashSet<Address> = match named.targets {
         None => edges.keys().cloned().collect(),
@@ -113,8 +114,9 @@ fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
         .collect()
 }
 
-/// Everything that depends on some addresses, directly or not.
+/// Everything that depends on one of the `start` addresses, directly or not.
 pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
+    // Reverse the edges. A junction stays one vertex, whose halves are visited only once.
     let mut backwards: HashMap<Vertex<'_>, Vec<Vertex<'_>>> = HashMap::new();
     #[expect(clippy::iter_over_hash_type, reason = "the result is a set")]
     for (address, dependencies) in edges {
@@ -137,6 +139,7 @@ pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
             }
         }
     }
+
     let mut found = HashSet::new();
     let mut open: Vec<Vertex<'_>> = start.iter().map(Vertex::Address).collect();
     while let Some(next) = open.pop() {
@@ -149,6 +152,7 @@ pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
                 .filter(|other| found.insert(*other)),
         );
     }
+
     let addresses = found.into_iter().filter_map(|vertex| match vertex {
         Vertex::Address(address) => Some(address.clone()),
         Vertex::Junction(_) => None,

@@ -55,6 +55,7 @@ impl<'v> From<&'v Value> for BorrowedValue<'v> {
     }
 }
 
+/// Converts a deserialised value back. Fails if a number cannot be parsed.
 fn restore(read: OwnedValue) -> Result<Value, pravo_model::number::NumberError> {
     Ok(match read {
         OwnedValue::Null => Value::Null,

@@ -25,8 +25,8 @@ use crate::records::{CurrentObject, Load, recorded_marks};
 use crate::secrets::marks;
 
 impl Plan {
-    /// Removes the tags whose values may be in such secrets or contain one, and returns their
-    /// names. The apply has to be given them again.
+    /// Removes the tags whose values may be in a secret that a sensitive rule marks, or contain
+    /// such a secret, and returns their names. The apply has to be given them again.
     pub fn withhold_tags(&mut self) -> Vec<String> {
         let withheld = self.content.tags.extract_if(.., |tag| {
             tag.split_once('=')
@@ -37,7 +37,8 @@ impl Plan {
             .collect()
     }
 
-    /// The plan as it is saved.
+    /// A copy of the plan for a plan file, in which the secrets of types with sensitive rules, of
+    /// published values and of outputs are left out or encrypted.
     ///
     /// # Errors
     /// If a record cannot be read or encoded.
@@ -49,6 +50,9 @@ impl Plan {
         let mut plan = self.clone();
         let pool = Pool::new(providers);
         let ruled = |record: &Record| Subject::of_record(&pool, record).ok().filter(has_rules);
+
+        // Planned secrets become unknown, so that the apply plans them again. `types` collects the
+        // types with rules that the plan touches.
         let mut types = HashSet::new();
         for target in &mut plan.content.targets {
             let subject = Subject::new(
@@ -71,6 +75,7 @@ impl Plan {
             }
             types.insert(subject.type_name);
         }
+
         for record in std::mem::take(&mut plan.content.puts) {
             match ruled(&record) {
                 Some(subject) => {
@@ -80,6 +85,8 @@ impl Plan {
                 None => plan.content.puts.push(record),
             }
         }
+
+        // A record that is only removed or moved is still shown in the document.
         for address in plan
             .content
             .removes
@@ -96,6 +103,7 @@ impl Plan {
                     .map(|subject| subject.type_name),
             );
         }
+
         for change in plan
             .document
             .changes
@@ -124,6 +132,10 @@ impl Plan {
 }
 
 impl Content {
+    /// Adds `record` to the records that the apply writes, without its secrets in plain text.
+    ///
+    /// A data source is read again by the apply instead. An import that a step overwrites is stored
+    /// without its secrets. The objects of any other record are encrypted with `key`.
     fn withhold(
         &mut self,
         mut record: Record,
@@ -143,6 +155,7 @@ impl Content {
             &subject.sensitive(&value),
             planned,
         ]);
+
         // Data sources and imports must work without the key, because a first plan has them too,
         // and there is no state yet.
         let is_overwritten = target.is_some()
@@ -194,6 +207,7 @@ impl Content {
         Ok(())
     }
 
+    /// Adds a step in which the apply reads the data source of `record` again.
     fn read_again(&mut self, subject: &Subject, record: Record, sensitive: Vec<Path>) {
         self.steps.push(Step {
             task: Some(Task {
@@ -211,7 +225,8 @@ impl Content {
         }));
     }
 
-    /// The records to write, with their objects.
+    /// The records that the apply writes first, with their objects decrypted. Fails if `key` is not
+    /// the key of the state that the plan was made from.
     pub(crate) fn unsealed_puts(&self, key: &[u8; 32]) -> Result<Vec<Record>, Diagnostic> {
         let mut puts = self.puts.clone();
         for EncryptedObjects {
@@ -253,7 +268,8 @@ fn unusable() -> Diagnostic {
     .with_help("run pravo apply without a saved plan")
 }
 
-/// Replaces both sides with placeholders, which differ if the sides did.
+/// Replaces the values at `paths` with placeholders on both sides of a change. The placeholders
+/// differ if the values did.
 pub(crate) fn mask(before: &mut Value, after: &mut Value, paths: &[Path]) {
     for path in paths {
         let word = if before.get(path) == after.get(path) {
@@ -266,6 +282,8 @@ pub(crate) fn mask(before: &mut Value, after: &mut Value, paths: &[Path]) {
     }
 }
 
+/// Replaces the part of `value` at `steps` with `by`. Nulls, unknowns and missing parts are left
+/// alone. If a step does not fit the kind of a value, that whole value is replaced.
 pub(crate) fn replace(value: &mut Value, steps: &[PathStep], by: Value) {
     let (inner, rest) = match (value, steps) {
         (Value::Null | Value::Unknown, _) => return,

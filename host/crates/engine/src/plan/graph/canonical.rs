@@ -18,7 +18,7 @@ pub(crate) struct KnownProviders<'a> {
     pub(crate) instances: &'a Instances,
 }
 
-/// A provider package and the settings of a location.
+/// A provider package, and the address and the login of a location.
 type Site = (String, BTreeMap<String, String>, BTreeMap<String, String>);
 
 /// Maps each instance to the first one that was seen with the same provider and location.
@@ -29,7 +29,8 @@ pub(crate) struct CanonicalInstances {
 }
 
 impl CanonicalInstances {
-    /// For a type that does not identify its objects, each instance stands for itself.
+    /// The instance that stands for `instance` and all others with the same location. For a type
+    /// that does not identify its objects, each instance stands for itself.
     pub(crate) fn of(
         &mut self,
         providers: KnownProviders<'_>,
@@ -53,6 +54,7 @@ impl CanonicalInstances {
     }
 }
 
+/// Where a provider instance points. `None` if it cannot be configured or has no address.
 fn site(
     providers: KnownProviders<'_>,
     instance: &Address,
@@ -66,6 +68,7 @@ fn site(
         .site(&slot)
         .location()
         .filter(|location| !location.address.is_empty())?;
+
     let mut address = location.address.clone();
     address.extend(
         location
@@ -73,6 +76,7 @@ fn site(
             .iter()
             .flat_map(|servers| servers.settings.clone()),
     );
+
     // Within one run, an address leads to one cluster, however its certificate is checked.
     let mut login = location.login.clone();
     login.remove(AUTHORITY);

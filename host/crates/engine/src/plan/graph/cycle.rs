@@ -51,7 +51,7 @@ pub(crate) fn through(graph: &Graph, locator: &dyn Locator) -> Option<Diagnostic
     }))
 }
 
-/// `cycle: a -> b -> a`, starting with the smallest address.
+/// The error `cycle: a -> b -> a` for the addresses on a cycle, starting with the smallest.
 pub(crate) fn diagnostic(cycle: &[Address]) -> Diagnostic {
     let smallest = cycle
         .iter()
@@ -65,6 +65,7 @@ pub(crate) fn diagnostic(cycle: &[Address]) -> Diagnostic {
         .take(cycle.len() + 1)
         .collect();
     let text: Vec<&str> = turned.iter().map(|address| address.as_str()).collect();
+
     let nested = turned
         .iter()
         .zip(turned.iter().skip(1))
@@ -89,6 +90,7 @@ fn find(
     vertices: impl Iterator<Item = Vertex>,
     edges: impl Fn(Vertex) -> Vec<Vertex>,
 ) -> Option<Vec<Vertex>> {
+    // In this depth-first search, a vertex maps to `false` while it is on the current path.
     let mut finished: HashMap<Vertex, bool> = HashMap::new();
     for start in vertices {
         if finished.contains_key(&start) {

@@ -98,11 +98,14 @@ impl Graph {
         node.dependencies = dependencies;
     }
 
-    /// Whether one of some dependencies of a node changes. They must be decided.
+    /// Whether any of `dependencies`, which belong to the node `id`, changes. They must all be
+    /// decided.
     pub(crate) fn any_changes(&mut self, id: NodeId, dependencies: &Dependencies) -> bool {
         self.wait(Vertex::Node(id), dependencies).upstream.changes
     }
 
+    /// Registers `waiter` with each undecided member of `dependencies`. Returns how many those are,
+    /// and a summary of the decided members.
     fn wait(&mut self, waiter: Vertex, dependencies: &Dependencies) -> Waits {
         let mut waits = Waits::default();
         match dependencies.parts() {
@@ -133,7 +136,8 @@ impl Graph {
         waits
     }
 
-    /// The index of a junction's vertex, which waits for everything in the junction.
+    /// The index of a junction's vertex. A new vertex is made to wait for everything in the
+    /// junction.
     fn enter_junction(&mut self, junction: &Arc<Junction>) -> usize {
         if let Some(number) = self.shared.numbers.get(&junction.id()) {
             return *number;
@@ -164,6 +168,8 @@ impl Graph {
             .into_iter()
             .map(|waiter| (waiter, upstream))
             .collect();
+
+        // `released` is a queue, to which a junction adds its own waiters once it is complete.
         let mut ready = Vec::new();
         let mut next = 0;
         while let Some((waiter, upstream)) = released.get(next).copied() {
@@ -192,7 +198,8 @@ impl Graph {
         ready
     }
 
-    /// The nodes that some nodes depend on, directly or not.
+    /// The nodes that can be reached along `edges` from the nodes that `is_start` selects. A start
+    /// is included only if it is reached too.
     pub(crate) fn upstream<'g>(
         &'g self,
         is_start: impl Fn(&Node) -> bool,
@@ -271,6 +278,8 @@ impl Graph {
         if let Some(known) = junction.and_then(|id| self.shared.without_ephemerals.get(&id)) {
             return known.clone();
         }
+
+        // An ephemeral may read further ephemerals, so the list grows while it is processed.
         let mut without_ephemerals = dependencies.clone();
         let mut more = Vec::new();
         let mut ephemerals: Vec<Address> = dependencies
@@ -293,6 +302,7 @@ impl Graph {
                 }
             }
         }
+
         let without_ephemerals = without_ephemerals.union(&more.into_iter().collect());
         if let Some(id) = junction {
             self.shared

@@ -15,6 +15,7 @@ use crate::plan::data::plan::Content;
 use crate::records::Record;
 use crate::records::fingerprint::Match;
 
+/// A plan under construction: the state that it starts from, and everything that is decided so far.
 pub(crate) struct Draft<'a> {
     pub(crate) prior: Prior<'a>,
     pub(crate) graph: Graph,
@@ -38,11 +39,13 @@ impl<'a> Draft<'a> {
         })
     }
 
+    /// Loads the record of a node, and makes the plan depend on that record.
     pub(crate) fn load(&mut self, id: NodeId) -> Result<Option<Record>, Diagnostic> {
         self.prior.load(self.graph.node(id))
     }
 
-    /// The outcome for a record that nothing reached. Only its edges may have changed.
+    /// Settles a node whose record nothing has reached, and notes whether its head has to be
+    /// written again.
     pub(crate) fn unchanged(&mut self, id: NodeId) -> NodeOutcome {
         let node = self.graph.node_mut(id);
         match (node.matched, &node.head) {
@@ -51,13 +54,16 @@ impl<'a> Draft<'a> {
             (Match::EarlierFormat, _) => node.head_changed = true,
             _ => {}
         }
-        // A move renames the stored edges to its record, although the body may now mean the address.
+        // A move renames the stored edges to its record, although the body may now mean the
+        // address.
         node.head_changed |= node.head.as_ref().is_some_and(|head| {
             head.dependencies != node.edges || self.prior.has_moved_any(&head.dependencies)
         });
         NodeOutcome::Recorded
     }
 
+    /// Holds back a node whose create was interrupted. If an intent is still open, the apply stores
+    /// the uncertain `record` in its place.
     pub(crate) fn block_uncertain(
         &mut self,
         id: NodeId,

@@ -7,7 +7,9 @@ use super::dependencies::Graph;
 use super::node::{Hold, NodeId, NodeOutcome};
 use crate::plan::data::scope::{Edges, dependents};
 
-/// Takes nodes that were already decided out of the plan, together with what depends on them.
+/// Takes `nodes`, which were already decided, out of the plan, together with everything that
+/// depends on them. A node that is already held keeps its reason, unless that is temporary and
+/// `why` is not.
 pub(crate) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
     if nodes.is_empty() {
         return;

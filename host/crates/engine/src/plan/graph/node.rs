@@ -25,7 +25,7 @@ pub(crate) struct NodeId(pub(crate) u32);
 pub(crate) struct Node {
     pub(crate) address: Address,
     pub(crate) kind: Kind,
-    /// Whether it is in the specification.
+    /// Whether the specification has a body at this address.
     pub(crate) walked: bool,
     pub(crate) role: Role,
     pub(crate) storage: Storage,
@@ -81,7 +81,8 @@ pub(crate) struct Node {
     pub(crate) reading: Reading,
     /// Whether its refresh age and `-refresh` allow a read at all.
     pub(crate) may_read: bool,
-    /// Where its object was found as recorded, if the record has no location and nothing else to store.
+    /// Where its object was found as recorded, if the record has no location and nothing else to
+    /// store.
     pub(crate) found_at: Option<Box<Location>>,
     /// The digest of its body. A resource that matches its record has none.
     pub(crate) body_digest: Option<[u8; 16]>,
@@ -162,7 +163,7 @@ pub(crate) enum RecordWrite {
     Remove,
 }
 
-/// A visited node.
+/// What the plan has found out about a node that it has read or planned, including its change.
 pub(crate) struct Visited {
     pub(crate) subject: Subject,
     /// The address of its provider instance.
@@ -252,6 +253,7 @@ impl From<Visited> for NodeOutcome {
 }
 
 impl Node {
+    /// An undecided node without a body or a record.
     pub(crate) fn new(address: Address, kind: Kind) -> Self {
         Self {
             address,
@@ -299,7 +301,8 @@ impl Node {
         self.previous.as_ref().unwrap_or(&self.address)
     }
 
-    /// Whether it is skipped, and pravo has never read its object in a service.
+    /// Whether the plan has skipped this node, although pravo has never read its object in a
+    /// service.
     pub(crate) fn is_assumed(&self) -> bool {
         self.reading == Reading::Skipped && self.awaits_first_read()
     }
@@ -331,7 +334,7 @@ impl Node {
         }
     }
 
-    /// Whether something waits for it even though it is not in the specification.
+    /// Whether something waits for this node even though it is not in the specification.
     pub(crate) fn is_dangling(&self) -> bool {
         !self.walked
             && self.outcome.is_none()
@@ -378,21 +381,23 @@ impl Node {
 /// A summary of the decided dependencies of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Upstream {
-    /// One failed.
+    /// A dependency has failed.
     pub(crate) failed: bool,
-    /// The most permanent reason for which one is held back.
+    /// The most permanent reason for which a dependency is held back.
     pub(crate) blocked: Option<Hold>,
-    /// One is held back because its own creation, or that of a dependency, was interrupted.
+    /// A dependency is held back because its own creation, or one further upstream, was
+    /// interrupted.
     pub(crate) uncertain: bool,
-    /// One changes.
+    /// A dependency changes.
     pub(crate) changes: bool,
-    /// One [passes on a wait](Node::passes_on_wait).
+    /// A dependency [passes on a wait](Node::passes_on_wait).
     pub(crate) defers: bool,
-    /// One is ephemeral.
+    /// A dependency is ephemeral.
     pub(crate) ephemeral: bool,
 }
 
 impl Upstream {
+    /// Combines the summaries of two sets of dependencies.
     pub(crate) fn with(self, other: Self) -> Self {
         Self {
             failed: self.failed || other.failed,
@@ -422,7 +427,7 @@ impl Waits {
         }
     }
 
-    /// Notes that one more is decided. Returns whether it was the last.
+    /// Notes that one more dependency is decided. Returns whether it was the last.
     pub(crate) fn release(&mut self, upstream: Upstream) -> bool {
         self.open = self.open.saturating_sub(1);
         self.upstream = self.upstream.with(upstream);

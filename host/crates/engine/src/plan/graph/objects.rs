@@ -52,7 +52,8 @@ impl Draft<'_> {
         }
     }
 
-    /// Adds the objects of the visited resources, once all nodes are decided.
+    /// Adds the prior and the planned object of each visited resource to the index. All nodes must
+    /// be decided.
     pub(crate) fn index_visited(
         &mut self,
         providers: KnownProviders<'_>,
@@ -130,8 +131,9 @@ impl Draft<'_> {
         Ok(())
     }
 
-    /// Adds the objects of the other records whose types are wanted. This loads all of them, so
-    /// it is only for plans that may affect one.
+    /// Adds the objects of the resources that were not visited to the index, if `is_wanted` accepts
+    /// their types. This loads all their records, so it is only for plans that may affect such an
+    /// object.
     pub(crate) fn index_records(
         &mut self,
         providers: KnownProviders<'_>,
@@ -179,7 +181,8 @@ impl Draft<'_> {
         found
     }
 
-    /// The record of a node as the apply will find it. Reading it does not make the plan depend on it.
+    /// The record of a node as the apply will find it. Reading it does not make the plan depend on
+    /// it.
     pub(crate) fn refreshed_record(&self, node: &Node) -> Result<Option<Record>, StateError> {
         let record = match node.visited().map(|visited| &visited.write) {
             Some(RecordWrite::Put(record)) => Some((**record).clone()),
@@ -198,6 +201,8 @@ impl Draft<'_> {
         }))
     }
 
+    /// Describes the current object of `record` as a prior object of its canonical provider
+    /// instance.
     pub(crate) fn describe_record(
         &mut self,
         providers: KnownProviders<'_>,
@@ -216,8 +221,8 @@ impl Draft<'_> {
         )
     }
 
-    /// Whether this is an existing object that the plan does not delete. An update may point it
-    /// somewhere else, so only its planned values count.
+    /// Whether `object` exists and the plan does not delete it. An update may point a resource
+    /// somewhere else, so in that case only the planned object stays.
     pub(crate) fn stays(&self, object: &Description) -> bool {
         match (object.side, self.graph.change(&object.address)) {
             (Side::Prior, Some(change)) => !change.deletes() && change.action != Action::Update,

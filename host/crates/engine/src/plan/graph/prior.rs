@@ -43,6 +43,8 @@ pub(crate) struct Stamps {
 }
 
 impl<'a> Prior<'a> {
+    /// Reads the heads and the open intents of a state. An interrupted create without a record gets
+    /// an uncertain head.
     pub(crate) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
         let unclaimed = view.load_heads()?.into_iter().collect();
         let mut prior = Self {
@@ -56,6 +58,7 @@ impl<'a> Prior<'a> {
             passed: PassedInstances::default(),
             with_copy: HashSet::new(),
         };
+
         for intent in view.load_abandoned()? {
             if let (IntentAction::Create, Entry::Vacant(entry), Some(record)) = (
                 intent.action,
@@ -101,6 +104,8 @@ impl<'a> Prior<'a> {
         }
     }
 
+    /// The open intents for the record of `node`. If that record has moved to another node, so have
+    /// its intents.
     pub(crate) fn intents_of(&self, node: &Node) -> &[Intent] {
         let has_lost_record = node.previous.is_none() && self.vacated.contains(&node.address);
         if has_lost_record {
@@ -111,8 +116,9 @@ impl<'a> Prior<'a> {
             .map_or(&[], Vec::as_slice)
     }
 
-    /// The record of a node, under the address that it has after its move, and with the original
-    /// of its provider instance.
+    /// Loads the record of a node, and notes its stamps so that the plan depends on it. The result
+    /// has the address after any move, and names the original of its provider instance instead of a
+    /// copy.
     pub(crate) fn load(&mut self, node: &Node) -> Result<Option<Record>, Diagnostic> {
         let stored = node.stored_address();
         if self.begun.contains(stored) {
@@ -121,6 +127,7 @@ impl<'a> Prior<'a> {
         let Some(head) = &node.head else {
             return Ok(None);
         };
+
         let record = self
             .view
             .load_with(stored, head)

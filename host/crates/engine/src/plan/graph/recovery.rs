@@ -18,7 +18,9 @@ pub(crate) enum Recovery {
     Uncertain(Record),
 }
 
+/// Combines the record at `address` with the `intents` that a killed run has left open there.
 pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Intent]) -> Recovery {
+    // The intent of a create carries the future record, which takes the place of the stored one.
     let create = intents
         .iter()
         .find(|intent| intent.action == IntentAction::Create)
@@ -48,6 +50,7 @@ pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
             Recovery::Uncertain(record)
         };
     }
+
     let was_changing = intents
         .iter()
         .any(|intent| matches!(intent.action, IntentAction::Update | IntentAction::Delete));

@@ -46,7 +46,8 @@ pub(crate) struct Report {
     pub(crate) input_files: BTreeMap<Address, Option<InputFiles>>,
 }
 
-/// A record without a location. Its account is taken to be that of the other records of its instance.
+/// A record without a location. Its account is taken to be that of the other records of its
+/// instance.
 pub(crate) struct Unlocated {
     pub(crate) id: NodeId,
     /// The instance in the record.

@@ -12,6 +12,7 @@ use pravo_model::{Address, Dependencies, JunctionId};
 use super::dependencies::Graph;
 use crate::plan::data::scope::Edges;
 
+/// Resolves the dependencies in records: follows moves, and looks through data sources.
 pub(crate) struct StoredEdges<'a> {
     graph: &'a Graph,
     moves: &'a HashMap<Address, Address>,
@@ -37,8 +38,8 @@ impl<'a> StoredEdges<'a> {
         self
     }
 
-    /// The edges of a record with current addresses, extended through data sources. A shared set is
-    /// resolved once.
+    /// Translates the `stored` dependencies of a record to current addresses, and extends them
+    /// through data sources. A shared set is resolved only once.
     pub(crate) fn resolve(&mut self, stored: &Dependencies) -> Dependencies {
         let junction = match stored.parts() {
             Parts::Addresses(addresses) => {
@@ -62,7 +63,8 @@ impl<'a> StoredEdges<'a> {
         resolved
     }
 
-    /// The current form of an address and, if it is a data source, everything that it depends on.
+    /// The current address of `start` and, if it is a data source, everything that it depends on.
+    /// The result is cached.
     fn through(&mut self, start: &Address) -> Dependencies {
         let graph = self.graph;
         let moves = self.moves;

@@ -31,8 +31,9 @@ pub(crate) struct Moves {
 }
 
 impl Moves {
-    /// Gives a node the head of its record, from its own address or from the one that it moves
-    /// from. That move ends up in the body.
+    /// Gives a node the head of its record, from its own address or from the address that it moves
+    /// from. If the body lists several previous addresses, the chosen one is stored in
+    /// `body.meta.from`. Fails if the move contradicts another move or a body.
     pub(crate) fn claim(
         &mut self,
         draft: &mut Draft<'_>,
@@ -44,10 +45,13 @@ impl Moves {
         if body.kind == Kind::Resource && !previous.is_empty() {
             self.choose(draft, id, body, previous)?;
         }
+
         let (Draft { graph, prior, .. }, address) = (draft, &body.address);
         if let Some(new) = self.records.get(address).and_then(|new| graph.find(new)) {
             return Err(still_there("move.struct", graph.node(new), address).at(body.span, ""));
         }
+
+        // An earlier pass may have brought a record here, which takes precedence over `$from`.
         let own = prior.unclaimed.remove(address);
         if let Some(origin) = prior.origins.get(address) {
             let node = graph.node_mut(id);
@@ -62,6 +66,7 @@ impl Moves {
             graph.node_mut(id).head = own;
             return Ok(());
         };
+
         let refuse = |text: String, help: &str| {
             Err(Diagnostic::error("move.refused", text)
                 .at(*span, "")
@@ -79,6 +84,7 @@ impl Moves {
         }) {
             return Err(still_there("move.refused", graph.node(id), from).at(*span, ""));
         }
+
         let node = graph.node_mut(id);
         let old = if prior.origins.contains_key(from) {
             None
@@ -111,8 +117,9 @@ impl Moves {
         Ok(())
     }
 
-    /// Finds the previous address that has a record. If there were two, one object would be
-    /// destroyed.
+    /// Chooses the one of the `previous` addresses that has a record, and stores it in
+    /// `body.meta.from`. Fails if two have records, because one object would be destroyed. The
+    /// other addresses are kept for [`Self::check`].
     fn choose(
         &mut self,
         draft: &Draft<'_>,
@@ -124,6 +131,7 @@ impl Moves {
         let has_record = |from: &Address| {
             draft.prior.unclaimed.contains_key(from) || self.records.contains_key(from)
         };
+
         let mut recorded = previous
             .iter()
             .chain(&body.meta.from)
@@ -150,6 +158,7 @@ impl Moves {
                 .or_else(|| body.meta.from.as_ref()?.instance.clone());
             body.meta.from = Some(Move { instance, ..first });
         }
+
         let is_chosen = |moved: &Move| {
             body.meta
                 .from
@@ -165,7 +174,7 @@ impl Moves {
         Ok(())
     }
 
-    /// See [`moves_in_sequence`].
+    /// The moves of existing records, in the order of [`moves_in_sequence`].
     pub(crate) fn in_sequence(&self, prior: &Prior<'_>) -> Vec<(Address, Address)> {
         moves_in_sequence(
             self.records
@@ -194,6 +203,7 @@ impl Moves {
                 still_there("move.refused", draft.graph.node(*id), &moved.from).at(moved.span, ""),
             );
         }
+
         let orphans = Orphans::default();
         let groups = std::mem::take(&mut self.groups);
         let prefixes = Prefixes::from_iter(
@@ -219,6 +229,7 @@ impl Moves {
                 );
             }
         }
+
         for (id, from, span) in std::mem::take(&mut self.without_record) {
             if let Some(candidate) = orphans.of_same_type(draft, id) {
                 let address = &draft.graph.node(id).address;
@@ -259,13 +270,15 @@ pub(crate) fn moves_in_sequence(mut moves: Vec<(&Address, &Address)>) -> Vec<(Ad
     first
 }
 
-/// Removes the moves that would overwrite a record.
+/// Removes the `moves` that would overwrite a record which stays. Of several moves to one address,
+/// only the first is kept.
 pub(crate) fn drop_blocked_moves(
     moves: &mut BTreeMap<Address, Address>,
     has_record: impl Fn(&Address) -> bool,
 ) {
     let mut arriving = BTreeMap::new();
     moves.retain(|from, to| arriving.entry(to.clone()).or_insert_with(|| from.clone()) == from);
+
     let mut taken: Vec<_> = arriving
         .keys()
         .filter(|to| has_record(to) && !moves.contains_key(*to))
@@ -300,6 +313,7 @@ pub(crate) fn move_with_instance(
     let (Some(before), Some(head)) = (before, &mut node.head) else {
         return;
     };
+
     if let Some(ignored) = [false, true]
         .into_iter()
         .find(|ignored| head.fingerprint == Some(before.select(*ignored)))
@@ -378,6 +392,8 @@ fn suggest_spelling(
 struct Orphans(OnceCell<HashMap<String, Address>>);
 
 impl Orphans {
+    /// The first removed record that has the type of the node `id`. `None` if there is none, or if
+    /// the node was not visited.
     fn of_same_type(&self, draft: &Draft<'_>, id: NodeId) -> Option<&Address> {
         let type_name = &draft.graph.node(id).visited()?.subject.type_name;
         let first_by_type = self.0.get_or_init(|| {
@@ -424,6 +440,7 @@ impl Wording {
         }
     }
 
+    /// The error for a move from `old` to `new` while `old` is still in the specification.
     fn still_there(&self, code: &str, new: &Address, old: &Address) -> Diagnostic {
         let Self {
             one, declaration, ..

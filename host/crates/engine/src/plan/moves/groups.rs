@@ -1,5 +1,5 @@
-//! Groups that seem to have become other groups. Warnings use this to suggest one `$from` for a whole
-//! group. It never moves a record.
+//! Groups that seem to have become other groups. Warnings use this to suggest one `$from` for a
+//! whole group. It never moves a record.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -14,14 +14,16 @@ use crate::plan::graph::node::{Node, Visited};
 pub(crate) struct RenamedGroups(HashMap<Address, Address>);
 
 impl RenamedGroups {
-    /// A group is renamed if it is gone, the other one is new, and all `moves` out of the one and into
-    /// the other lead between the two.
+    /// Finds the renamed groups, given `moves` from old to new addresses. A group is renamed if it
+    /// is gone, its successor is new, and all moves out of the one and into the other lead between
+    /// the two.
     pub(crate) fn new(graph: &Graph, moves: &[(&Address, &Address)]) -> Self {
         let pairs: BTreeSet<_> = moves
             .iter()
             .flat_map(|(old, new)| enclosing_groups(old, new))
             .collect();
         let groups = Prefixes::from_iter(pairs.iter().flat_map(|(old, new)| [old, new]));
+
         let nodes = || graph.iter().map(|(_, node)| node);
         let declared = groups.matched(nodes().filter(|node| node.walked).map(|node| &node.address));
         let recorded = groups.matched(
@@ -31,6 +33,7 @@ impl RenamedGroups {
         );
         let destinations = groups.group(moves.iter().copied());
         let sources = groups.group(moves.iter().map(|(old, new)| (*new, *old)));
+
         let renamed = pairs.iter().filter(|(old, new)| {
             !declared.has(old)
                 && !recorded.has(new)

@@ -79,7 +79,8 @@ impl ImpliedMoves {
         Ok(changed)
     }
 
-    /// For each resource that gains an object, the resource that loses it.
+    /// Matches the objects that resources gain with those that other resources lose, by their
+    /// identities. Returns a map from the gaining node to the losing node.
     fn find(
         &self,
         draft: &mut Draft<'_>,
@@ -94,6 +95,7 @@ impl ImpliedMoves {
             })
             .map(|(id, _)| id)
             .collect();
+
         let mut sources = HashMap::new();
         for id in draft.graph.ids() {
             let node = draft.graph.node(id);
@@ -111,6 +113,7 @@ impl ImpliedMoves {
             let Ok(subject) = Subject::of_record(providers.pool, &record) else {
                 continue;
             };
+
             let read = node.visited().and_then(|old| subject.identity(&old.before));
             let mut object = draft.describe_record(providers, &subject, &record);
             object.name = read.map(ObjectName::Identity).or(object.name);
@@ -125,6 +128,7 @@ impl ImpliedMoves {
                 sources.insert(new, id);
             }
         }
+
         if sources.is_empty() && !arriving.is_empty() {
             return across_defaults(draft, providers, &arriving);
         }
@@ -159,8 +163,12 @@ fn with_displaced_records(graph: &Graph, sources: &HashMap<NodeId, NodeId>) -> V
     moves
 }
 
+/// Matches new and deleted objects by their configured names, and returns a map from the gaining
+/// node to the losing node. Fails if several deleted objects match.
+///
 /// An object whose configuration does not say where it is stays where it was created, but a new one
-/// goes to the provider's current default. So after a rename, the same configuration can have another identity.
+/// goes to the provider's current default. So after a rename, the same configuration can have
+/// another identity.
 fn across_defaults(
     draft: &Draft<'_>,
     providers: KnownProviders<'_>,
@@ -187,6 +195,7 @@ fn across_defaults(
             qualifiers,
         ))
     };
+
     let mut leaving = HashMap::<_, Vec<Address>>::new();
     for (object, old) in draft.graph.changes(draft.objects.all(Side::Prior)) {
         if gives_up_object(old)
@@ -195,6 +204,7 @@ fn across_defaults(
             leaving.entry(key).or_default().push(object.address.clone());
         }
     }
+
     let mut sources = HashMap::new();
     for (object, new) in draft.created() {
         let address = &object.address;
@@ -224,15 +234,18 @@ fn across_defaults(
     Ok(sources)
 }
 
+/// Whether a resource deletes or releases its object, without getting one of the same identity.
 fn gives_up_object(old: &Visited) -> bool {
     (old.deletes() || old.keeps_object) && !old.keeps_identity()
 }
 
+/// Whether a resource imports or creates an identified object that it did not have before.
 fn gains_object(new: &Visited) -> bool {
     new.subject.features().identifies_objects
         && (new.import.is_some() || new.creates() && !new.keeps_identity())
 }
 
+/// Whether the object of a node's record is free to move to another address.
 fn loses_object(node: &Node, departures: &Departures) -> bool {
     match &node.outcome {
         Some(NodeOutcome::Visited(old)) => gives_up_object(old),

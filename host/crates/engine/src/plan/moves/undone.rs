@@ -13,8 +13,8 @@ use crate::records::ledger::Ledger;
 /// How many of the latest transactions are searched.
 const MOST_SEARCHED: u64 = 100;
 
-/// For each new resource at one end of such a move, the record at the other, if the plan deletes
-/// it.
+/// Finds the new resources at one end of a move that a recent undo has reverted, if the plan
+/// deletes the record at the other end. Returns a map from the new node to the deleted one.
 pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
     let graph = &draft.graph;
     let state = draft.prior.view;
@@ -27,6 +27,7 @@ pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateEr
     if !has(Action::Delete) || !has(Action::Create) {
         return Ok(sources);
     }
+
     // An identity is better evidence, and has been looked at.
     let type_if = |address, action| {
         let change = graph.change(address).filter(|change| {
@@ -34,6 +35,7 @@ pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateEr
         })?;
         Some((graph.find(address)?, &change.subject.type_name))
     };
+
     let last = state.last_transaction()?.map_or(0, |last| last.id);
     let mut moves = Vec::new();
     for transaction in (last.saturating_sub(MOST_SEARCHED)..=last).rev() {
@@ -43,6 +45,7 @@ pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateEr
                 .moved_back,
         );
     }
+
     let mut used = HashSet::new();
     for (from, to) in moves
         .iter()

@@ -24,6 +24,8 @@ pub(crate) struct PlannedAction {
 }
 
 impl PlannedAction {
+    /// What this action does at its address, for the rules of blocks. `None` if it is neither a
+    /// visited change nor the deletion of a deposed object.
     pub(crate) fn touched<'g>(&'g self, graph: &'g Graph) -> Option<Touched<'g>> {
         let node = graph.node(self.node);
         let (creates, destroys) = if self.deposed.is_some() {
@@ -41,7 +43,8 @@ impl PlannedAction {
     }
 }
 
-/// All changes, sorted by address.
+/// Collects the changes of all decided nodes and the deletions of their deposed objects, sorted by
+/// address.
 pub(crate) fn planned_actions(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -59,6 +62,7 @@ pub(crate) fn planned_actions(
             .visited()
             .is_some_and(|one| one.deletes())
     });
+
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
         if let Some(visited) = node
@@ -92,6 +96,7 @@ pub(crate) fn planned_actions(
                 deposed: None,
             });
         }
+
         // The scope of an import includes what the resource reads, but it must delete nothing
         // there.
         let in_scope = dispatcher.may_delete(&node.address) && !dispatcher.rules.mode.is_import();
@@ -117,6 +122,7 @@ pub(crate) fn planned_actions(
             }
         }
     }
+
     actions.sort_by_cached_key(|action| (action.target.address.clone(), action.deposed.clone()));
     Ok(actions)
 }
@@ -136,6 +142,7 @@ pub(crate) fn deleted_objects<'d>(
     deleted.filter(|old| old.is_in_service).collect()
 }
 
+/// The action that deletes one deposed object of `record`.
 fn deposed_deletion(node: NodeId, record: &Record, deposed: &Deposed) -> PlannedAction {
     let target = StepTarget {
         address: record.address.clone(),

@@ -1,5 +1,5 @@
-//! Orders the new contents of a container after its successor, if the plan deletes the container and
-//! creates it again.
+//! Orders the new contents of a container after its successor, if the plan deletes the container
+//! and creates it again.
 
 use pravo_model::Address;
 
@@ -18,6 +18,8 @@ pub(crate) fn successor<'d>(draft: &'d Draft<'_>, container: &Description) -> Op
         .find_map(|(new, change)| change.creates().then_some(&new.address))
 }
 
+/// Makes each new object in a deleted container depend on the resource that creates the container
+/// again.
 pub(crate) fn order(draft: &mut Draft<'_>) {
     let mut edges = Vec::new();
     for (container, _) in draft.deleted() {

@@ -13,6 +13,8 @@ use crate::plan::graph::node::RecordWrite;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::run::failure::Failure;
 
+/// Finds the provider instances through which `actions` delete objects, and decides where the apply
+/// gets the configuration of each.
 pub(crate) fn deletion_instances(
     draft: &mut Draft<'_>,
     dispatcher: &mut Dispatcher<'_>,
@@ -93,6 +95,7 @@ pub(crate) fn deletion_instances(
         };
         list.insert(address);
     }
+
     deleters.inputs = if dispatcher.rules.mode.is_destroy() {
         std::mem::take(&mut dispatcher.provider_inputs)
     } else {

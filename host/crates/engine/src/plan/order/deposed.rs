@@ -17,8 +17,9 @@ use crate::plan::graph::node::{Node, NodeId};
 
 pub(crate) type FormerDependencies = HashMap<NodeId, Vec<Address>>;
 
-/// For each node that has a deposed object or is about to. An edge that would close a cycle is left
-/// out, because nothing on that cycle could be deleted.
+/// For each node that has a deposed object or is about to, the resources that its record depends on
+/// and its body does not. An edge that would close a cycle is left out, because nothing on that
+/// cycle could be deleted.
 pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
     let concerned: Vec<_> = graph
         .iter()
@@ -27,6 +28,7 @@ pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
     if concerned.is_empty() {
         return FormerDependencies::new();
     }
+
     let stored = stored_dependencies(graph);
     let all: Edges = graph
         .iter()
@@ -38,6 +40,7 @@ pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
             (node.address.clone(), edges)
         })
         .collect();
+
     let is_resource = |address: &Address| {
         graph
             .find(address)
@@ -58,6 +61,7 @@ pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
     concerned.into_iter().filter_map(former).collect()
 }
 
+/// Whether a resource in the specification has a deposed object, or gets one in this plan.
 fn has_old_object(node: &Node) -> bool {
     let creates_first = node
         .visited()

@@ -20,6 +20,8 @@ const MOST_LISTED: usize = 10;
 /// How many namesakes a new value is compared with. This keeps the search linear.
 const MOST_COMPARED: usize = 64;
 
+/// The warning about deleted generated values that look like new ones under another name, with the
+/// moves that would keep them. `None` if there are no such pairs.
 pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> Option<Diagnostic> {
     // A record that has moved before its deletion was in the way of another owner's value.
     let deleted: Vec<&Visited> = graph
@@ -35,6 +37,7 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> 
     if deleted.is_empty() {
         return None;
     }
+
     let moved = graph
         .iter()
         .filter_map(|(_, node)| Some((node.previous.as_ref()?, &node.address)));
@@ -56,6 +59,7 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> 
             format!("{} to {new}", language.spell(Remedy::MoveFrom(old)))
         })
         .collect();
+
     let more = if remedies.len() > MOST_LISTED {
         "\nand likewise for the others"
     } else {
@@ -76,8 +80,9 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> 
     Some(warning.with_path(new.to_string()))
 }
 
-/// The old address for each new one. It comes from a group that seems to be renamed, or else has the
-/// longest ending in common.
+/// Pairs new generated values with `deleted` ones, and returns the old address for each new
+/// address. The old value comes from a group that seems to be renamed, or else has equal attributes
+/// and the longest ending of its address in common.
 fn pair<'g>(
     graph: &'g Graph,
     deleted: &[&'g Visited],
@@ -92,6 +97,8 @@ fn pair<'g>(
                 .insert(old.subject.address(), old);
         }
     }
+
+    // The strongest evidence is tried first, since each deleted value can be paired only once.
     let mut attempts = Vec::new();
     for new in graph.iter().filter_map(|(_, node)| generates(node)) {
         let origin = groups.origin(new.subject.address());
@@ -114,6 +121,7 @@ fn pair<'g>(
         let Some(namesakes) = by_ending.get(&ending) else {
             continue;
         };
+
         let is_equal = |old: &&Visited| {
             known(&new.after).all(|(name, value)| old.before.attribute(name) == value)
         };
@@ -127,6 +135,7 @@ fn pair<'g>(
                     .find(is_equal)
             });
         let Some(old) = found else { continue };
+
         pairs.insert(address, old.subject.address());
         for ending in endings(old) {
             by_ending
@@ -138,7 +147,7 @@ fn pair<'g>(
     pairs
 }
 
-/// The type of a resource, with each ending of its address.
+/// Each suffix of a resource's address, the longest first, together with its type.
 fn endings(change: &Visited) -> impl Iterator<Item = (&str, Vec<Segment>)> {
     let segments = change.subject.address().segments();
     (0..segments.len()).map(move |start| {

@@ -39,6 +39,7 @@ pub(crate) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeI
     if addresses.is_empty() {
         return;
     }
+
     let warning = Diagnostic::warning(
         "plan.waiting",
         format!(

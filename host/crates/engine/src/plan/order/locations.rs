@@ -27,8 +27,8 @@ use crate::records::location::{self, DISPLACED, Mismatch, Site};
 use crate::records::{LastRead, Load, Record};
 use crate::run::failure::Failure;
 
-/// Holds back what must not happen in the wrong location, and warns. Returns the instances
-/// concerned.
+/// Holds back what must not happen in the wrong location, and warns. Returns the provider instances
+/// that point to a different location than their records.
 pub(crate) fn hold_displaced(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -45,6 +45,7 @@ pub(crate) fn hold_displaced(
     if displaced.is_empty() {
         return Ok(Vec::new());
     }
+
     let mut by_instance = BTreeMap::<Address, (Vec<Address>, Mismatch)>::new();
     for (node, mismatch) in displaced
         .iter()
@@ -59,6 +60,7 @@ pub(crate) fn hold_displaced(
             .or_insert_with(|| (Vec::new(), mismatch.clone()));
         addresses.push(node.address.clone());
     }
+
     // New objects would end up in a different location from the existing ones, and whatever data
     // sources found there would change other resources.
     let is_misled = |node: &Node| node.kind == Kind::Data || is_new(node);
@@ -113,9 +115,10 @@ pub(crate) fn hold_displaced(
     Ok(by_instance.into_keys().collect())
 }
 
-/// Credentials alone can select a different account, and no fingerprint shows that. So each
-/// provider that has started is compared with one of its skipped records. Returns the instances
-/// that this confirms.
+/// Compares each provider that has started with one of its skipped records, and reports all of
+/// those records as displaced if they differ. Returns the instances that the comparison confirms.
+///
+/// Credentials alone can select a different account, and no fingerprint shows that.
 fn compare_skipped_records(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -125,6 +128,7 @@ fn compare_skipped_records(
     if started.is_empty() {
         return Ok(confirmed);
     }
+
     let mut skipped = BTreeMap::<&Address, Vec<NodeId>>::new();
     for (id, node) in draft.graph.iter().filter(|(_, node)| {
         node.kind == Kind::Resource && matches!(node.outcome, Some(NodeOutcome::Recorded))
@@ -138,6 +142,7 @@ fn compare_skipped_records(
             skipped.entry(instance).or_default().push(id);
         }
     }
+
     for (instance, nodes) in skipped {
         let Some(provider) = started.get(instance) else {
             continue;
@@ -159,6 +164,7 @@ fn compare_skipped_records(
                 break;
             }
         }
+
         match found {
             Some(Ok(())) => _ = confirmed.insert(instance.clone()),
             Some(Err(mismatch)) => draft
@@ -181,6 +187,7 @@ fn compare_unlocated_records(
     }
     let mut accounts = recorded_accounts(draft)?;
     let started = dispatcher.instances.started(&dispatcher.pool);
+
     // A partial plan does not show that the other objects are missing, yet its apply would record
     // the account for them too.
     let left_out = draft.graph.iter().filter(|(_, node)| {
@@ -197,6 +204,7 @@ fn compare_unlocated_records(
             accounts.insert(instance.clone(), account);
         }
     }
+
     for one in &mut draft.report.unlocated {
         let instance = draft.graph.node(one.id).instance.as_ref();
         let Some(provider) = instance.and_then(|instance| started.get(instance)) else {
@@ -265,7 +273,8 @@ fn recorded_accounts(draft: &Draft<'_>) -> Result<BTreeMap<Address, String>, Fai
     Ok(accounts)
 }
 
-/// Checks the location of a record that the plan has not visited, as a visit would.
+/// Checks that the record of a node that the plan has not visited is at `site`. As in a visit, the
+/// record may follow its provider to another default, such as a region.
 fn compare(pool: &Pool, site: &Site, node: &Node, mut record: Record) -> Result<(), Mismatch> {
     let check = |record: &Record| record.locations().try_for_each(|one| site.check(one));
     if check(&record).is_err()
@@ -282,11 +291,13 @@ fn compare(pool: &Pool, site: &Site, node: &Node, mut record: Record) -> Result<
     check(&record)
 }
 
+/// Whether the plan creates or imports an object at a node that had none.
 fn is_new(node: &Node) -> bool {
     node.visited()
         .is_some_and(|visited| visited.action == Action::Create || visited.import.is_some())
 }
 
+/// Whether a node is a resource whose record is not that of an uncertain create.
 fn has_object(node: &Node) -> bool {
     node.kind == Kind::Resource
         && node
@@ -295,8 +306,9 @@ fn has_object(node: &Node) -> bool {
             .is_some_and(|head| head.status != Status::Uncertain)
 }
 
-/// A new object must end up where the recorded objects of its instance are, even if the plan has
-/// looked at none of them.
+/// Makes sure that new objects end up where the recorded objects of their instance are, even if the
+/// plan has looked at none of those. Compares the records that nothing else has checked, and holds
+/// back the new objects of a pending provider that already has objects.
 fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     let new: Vec<NodeId> = draft
         .graph
@@ -307,6 +319,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
     if new.is_empty() {
         return Ok(());
     }
+
     let started = dispatcher.instances.started(&dispatcher.pool);
     let rules = dispatcher.rules;
     let displaced: HashSet<NodeId> = draft.report.displaced.iter().map(|(id, _)| *id).collect();
@@ -319,6 +332,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
         if !is_unchecked || node.kind != Kind::Resource {
             continue;
         }
+
         let Some(record) = draft.prior.view.load(node.stored_address())? else {
             continue;
         };
@@ -367,7 +381,8 @@ fn unchanged_since_import(
         .collect())
 }
 
-/// The attribute of a held resource, such as `region`, if only its default has changed.
+/// The name of an attribute such as `region`, if the resource at `address` is held back only
+/// because its provider has another default for that attribute now.
 fn changed_default(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -400,7 +415,8 @@ fn changed_default(
     })
 }
 
-/// Whether `--also-at` may help, judging by the record of one resource that is held back.
+/// Whether `--also-at` may help, judging by the record of one resource that is held back. `None` if
+/// that record has no location, or its provider cannot be configured.
 fn may_be_same_server(
     draft: &Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -427,10 +443,12 @@ fn may_be_same_server(
     )
 }
 
-/// For a record without a location, an object is deleted or counts as deleted only if an object
-/// of its instance is known to be here. One that was only edited raises no doubt, but may be a
-/// namesake, so it does not remove any either. For the instances that are `unchanged` since their
-/// import, a missing object is drift.
+/// Reports records without a location as displaced if one of their instance's objects is missing or
+/// about to be deleted, and no object of that instance is known to be here.
+///
+/// `confirmed` are the instances that are already known to be in the right location. An object that
+/// was only edited raises no doubt, but may be a namesake, so it does not remove any either. For
+/// the instances that are `unchanged` since their import, a missing object is drift.
 fn doubt_missing_objects(
     draft: &mut Draft<'_>,
     mut confirmed: HashSet<Address>,
@@ -458,6 +476,7 @@ fn doubt_missing_objects(
             _ => {}
         }
     }
+
     let doubted = differing
         .into_iter()
         .filter(|(_, instance)| suspect.contains(instance) && !confirmed.contains(*instance));
@@ -467,7 +486,8 @@ fn doubt_missing_objects(
         .extend(doubted.map(|(id, _)| (id, Mismatch::not_found())));
 }
 
-/// Some types are "found" in any location, but without the values that every real object has.
+/// Whether a read has found no object, or one without a required value. Some types are "found" in
+/// any location, but without the values that every real object has.
 pub(crate) fn looks_missing(visited: &Visited) -> bool {
     let Visited {
         subject,
@@ -488,6 +508,7 @@ pub(crate) fn looks_missing(visited: &Visited) -> bool {
             })
 }
 
+/// The warning that `instance` points to another location than the records at `addresses`.
 fn warning(
     instance: &Address,
     addresses: &[Address],
@@ -508,6 +529,7 @@ fn warning(
     .with_path(instance.to_string())
 }
 
+/// Advice on how to confirm the new location of `instance`.
 fn help(instance: &Address, offers_also_at: bool) -> String {
     let advice = if offers_also_at {
         format!(

@@ -12,8 +12,9 @@ use crate::providers::subject::Subject;
 use crate::records::Load;
 use crate::run::failure::Failure;
 
-/// The account that the records of an instance name most often, if they name that of its running
-/// provider less often. A few may name another anywhere, such as those of shared objects.
+/// The account that the records of `instance` name most often, provided that they name the account
+/// of its running `provider` less often. A few records may name another account anywhere, such as
+/// those of shared objects.
 pub(crate) fn other_account(
     draft: &Draft<'_>,
     pool: &Pool,
@@ -24,6 +25,7 @@ pub(crate) fn other_account(
     let Some(current) = current.filter(|account| origin::is_account(account)) else {
         return Ok(None);
     };
+
     let mut counts = BTreeMap::<String, usize>::new();
     for (_, node) in draft.graph.iter() {
         if node.instance.as_ref() == Some(instance)
@@ -37,6 +39,7 @@ pub(crate) fn other_account(
             *counts.entry(account.to_owned()).or_default() += 1;
         }
     }
+
     let own = counts.get(current).copied().unwrap_or(0);
     let others = counts.into_iter().filter(|(_, count)| *count > own);
     Ok(others

@@ -36,6 +36,9 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
         ..
     } = draft;
     let waiting = waiting(graph, objects);
+
+    // A provider's warning about a prerequisite is dropped if the plan resolves it, and becomes an
+    // error otherwise. Its path may lead to a part of the attribute.
     for warning in std::mem::take(&mut report.warnings) {
         let ends = warning
             .path
@@ -79,6 +82,7 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
             lacking.insert(id);
         }
     }
+
     report.warnings.extend(
         missing
             .into_iter()
@@ -135,7 +139,8 @@ fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<
     entries.collect()
 }
 
-/// The warning has no path, since it is about several resources.
+/// The warning that the resources at `addresses` need a `prerequisite` which does not exist. It has
+/// no path, since it is about several resources.
 fn missing_warning(prerequisite: &str, mut addresses: Vec<Address>) -> Diagnostic {
     addresses.sort();
     let name = prerequisite.strip_suffix("/*").map_or_else(

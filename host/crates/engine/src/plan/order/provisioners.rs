@@ -17,6 +17,8 @@ use crate::plan::graph::node::Node;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::run::shell::{PROVISIONER_SKIPPED, about};
 
+/// Checks the provisioners of all `actions`, and notes in each deletion which provisioners run
+/// before it.
 pub(crate) fn plan(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -40,6 +42,7 @@ pub(crate) fn plan(
             guarded.insert(&node.address);
         }
     }
+
     // If a trigger tainted an object whose provisioner then failed, the next apply would destroy
     // it without another try.
     for action in actions {
@@ -48,6 +51,7 @@ pub(crate) fn plan(
             .replaces
             .retain(|address| !guarded.contains(address));
     }
+
     // A later round could refuse these only after this one has made its changes.
     let nodes = draft.graph.ids().map(|id| draft.graph.node(id));
     for node in nodes.filter(|node| node.hold().is_some()) {
@@ -65,6 +69,8 @@ struct Check<'a> {
 }
 
 impl<'a> Check<'a> {
+    /// If `node` creates an object, checks that all its provisioners are allowed, and rehearses
+    /// those that run after the create.
     fn creation(&mut self, node: &Node) {
         let Some(visited) = node.visited().filter(|visited| visited.creates()) else {
             return;
@@ -82,7 +88,8 @@ impl<'a> Check<'a> {
         }
     }
 
-    /// Returns the provisioners that will run.
+    /// Rehearses the destroy-time provisioners of a deletion, and returns those that will run.
+    /// Warns if the object is deleted without them.
     fn deletion(&mut self, node: &Node, target: &StepTarget) -> Vec<Pin> {
         let rules = &self.dispatcher.block_rules;
         let provisioners = rules.before_destroy(&node.address, Some(&target.type_name));
@@ -113,6 +120,7 @@ impl<'a> Check<'a> {
         provisioners.iter().map(|one| one.pin.clone()).collect()
     }
 
+    /// Reports each provisioner at `address` that is not allowed to run.
     fn admit_all(&mut self, address: &Address) {
         let rules = &self.dispatcher.block_rules;
         for provisioner in rules
@@ -126,7 +134,8 @@ impl<'a> Check<'a> {
         }
     }
 
-    /// Does everything but run the command.
+    /// Evaluates and checks the command of a provisioner without running it, and reports what is
+    /// wrong.
     fn rehearse(&mut self, provisioner: &'a Provisioner, owner: &Owner<'_>) {
         let finding = self
             .dispatcher
@@ -147,6 +156,7 @@ impl<'a> Check<'a> {
         }
     }
 
+    /// Adds a finding about a provisioner. Only the first error of each provisioner is kept.
     fn report(&mut self, address: &Address, provisioner: &'a Provisioner, found: Diagnostic) {
         let found = about(address, provisioner, found);
         if found.is_error() {

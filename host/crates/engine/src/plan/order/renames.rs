@@ -1,7 +1,7 @@
 //! Deletions and creations that may refer to the same object, as after a rename without `$from`.
 //!
-//! This relies on names, so it may only order steps and suggest a move. If it misses a pair, the new
-//! object is still read after the deletion.
+//! This relies on names, so it may only order steps and suggest a move. If it misses a pair, the
+//! new object is still read after the deletion.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -90,17 +90,20 @@ fn possible_predecessors<'d>(draft: &'d Draft<'_>, created: &Description) -> Vec
     }
 }
 
+/// Whether a change deletes its object without waiting for a successor.
 fn goes_first(old: &Visited) -> bool {
     old.action == Action::Delete && !old.outlives_successor
         || old.action == Action::DeleteThenCreate
 }
 
-/// Objects are possibly the same if they share a name, or if they share a type and one has no known
-/// name.
+/// Finds the deletions that should come before creations because their objects may be the same.
+/// Objects may be the same if they share a name, or if they share a type and one has no known name.
 pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
     let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
     let comes_last =
         |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
+
+    // Each name within a provider is handled once, for all objects that have it.
     let mut precedences = Vec::new();
     let mut seen = HashSet::new();
     for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
@@ -117,6 +120,9 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
             &same(Side::Planned, comes_last),
         ));
     }
+
+    // For each type, unnamed deletions precede all creations, and all deletions precede unnamed
+    // creations.
     let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
     for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
         let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
@@ -133,14 +139,17 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
             }
         }
     }
+
     precedences.extend(by_type.into_values().flatten());
     precedences.retain(|one| !one.deletions.is_empty() && !one.creations.is_empty());
     precedences
 }
 
-/// Every creation follows every deletion, except that replacements of different types which both keep
-/// the name do not wait for each other. Their objects have coexisted, and if one deletion failed, the
-/// other object would stay destroyed.
+/// Orders the deletions and creations of objects that all have the same name.
+///
+/// Every creation follows every deletion, except that replacements of different types which both
+/// keep the name do not wait for each other. Their objects have coexisted, and if one deletion
+/// failed, the other object would stay destroyed.
 fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Precedence> {
     let mut removed: BTreeSet<_> = deleted
         .iter()
@@ -157,6 +166,7 @@ fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Pr
             added.push(new.address.clone());
         }
     }
+
     let mut precedences = vec![
         Precedence {
             deletions: deleted.iter().map(|old| old.address.clone()).collect(),
@@ -174,6 +184,7 @@ fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Pr
     precedences
 }
 
+/// The provider package and the type name of an object.
 fn type_of(object: &Description) -> (&str, &str) {
     (&object.binding.package, &object.family.type_name)
 }
@@ -192,6 +203,7 @@ pub(crate) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
             .all
             .push((object, old));
     }
+
     let created = draft
         .created()
         .filter(|(_, new)| new.action == Action::Create && new.import.is_none());
@@ -231,6 +243,9 @@ type Deleted<'g> = (&'g Description, &'g Visited);
 type Key = (Option<ObjectName>, Vec<Value>);
 
 impl<'g> Candidates<'g> {
+    /// Finds a deleted object that looks like the `planned` one, and removes it from the index in
+    /// which it was found. An object with a name is compared by its naming attributes, and any
+    /// other by all its known attributes.
     fn take(&mut self, planned: &Description, new: &Visited) -> Option<&'g Visited> {
         let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)
@@ -250,6 +265,8 @@ impl<'g> Candidates<'g> {
                     .collect(),
             )
         };
+
+        // Candidates are stored in reverse, so that the first can be removed cheaply.
         if !self.indexes.contains_key(&compared) && self.indexes.len() < MOST_INDEXES {
             let mut index = HashMap::<Key, Vec<_>>::new();
             for &(prior, old) in self.all.iter().rev() {
@@ -260,6 +277,7 @@ impl<'g> Candidates<'g> {
             }
             self.indexes.insert(compared.clone(), index);
         }
+
         let candidates = self
             .indexes
             .get_mut(&compared)?
@@ -277,6 +295,8 @@ impl<'g> Candidates<'g> {
     }
 }
 
+/// The warning that the first of `renames` looks like a rename, with the move that would keep its
+/// object. `None` if there are no renames.
 pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
     let (Rename { old, new, .. }, others) = renames.split_first()?;
     let mut detail = vec![format!(
@@ -294,6 +314,7 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
             others.len() - MOST_LISTED
         ));
     }
+
     let language = graph.node(graph.find(new)?).language;
     let groups = enclosing_groups(old, new);
     // In Terraform's language, not every prefix of an address can be moved.
@@ -303,6 +324,7 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
         .map_or((old, new, "the object"), |(old, new)| {
             (old, new, "its objects")
         });
+
     let warning = Diagnostic::warning(
         "plan.rename",
         format!("{new} looks like {old} under a new name"),

@@ -10,8 +10,8 @@ use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::draft::Draft;
 use crate::plan::graph::node::{Node, NodeOutcome};
 
-/// Propagates `create_before_destroy` to replaced dependencies. Returns those that must destroy
-/// first.
+/// Propagates `create_before_destroy` to the replaced dependencies of each replacement that has it.
+/// Returns the dependencies that must destroy first all the same.
 pub(crate) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address> {
     let creates_first = |node: &Node| {
         node.visited()

@@ -23,8 +23,9 @@ pub(crate) struct Staged {
     pub(crate) waits: bool,
 }
 
-/// The changes of each canonical instance and type that has stages. `lacking` are the nodes whose
-/// prerequisite the plan does not provide.
+/// Assigns each change to its stages, and groups the changes by canonical instance and type. Types
+/// without stages are left out. `lacking` are the nodes whose prerequisite the plan does not
+/// provide, and `destroyed_first` are the deletions that make way for a successor.
 pub(crate) fn of(
     Draft { graph, objects, .. }: &Draft<'_>,
     actions: &[PlannedAction],
@@ -72,6 +73,7 @@ fn making_way(old: &Visited) -> Staged {
     }
 }
 
+/// The stages of a change, according to the orders that its type declares.
 fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
     let features = visited.subject.features();
     let deletes_last = matches!(visited.action, Action::Delete | Action::CreateThenDelete);
@@ -92,8 +94,8 @@ fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
     }
 }
 
-/// The first stage with a pattern that matches an object. `None` if there is none, or if the values
-/// that decide it are not known.
+/// The index of the first stage with a pattern that matches `object`, or else of the stage with the
+/// pattern `*`. `None` if there is neither, or if the values that decide the stage are not known.
 fn stage(features: &ResourceFeatures, stages: &[Vec<String>], object: &Value) -> Option<usize> {
     let parts = features.order_by.iter().map(|path| string_at(object, path));
     let key = parts.collect::<Option<Vec<_>>>()?.join("/");

@@ -81,6 +81,7 @@ struct Deletion {
     recreate: Option<usize>,
 }
 
+/// The steps of an apply while their order is worked out. A step is referred to by its index.
 #[derive(Default)]
 struct Steps<'t> {
     steps: Vec<DraftStep>,
@@ -99,6 +100,8 @@ struct Steps<'t> {
 }
 
 impl<'t> Steps<'t> {
+    /// Adds a step that waits for `needs`, and returns its index. Without a task, the step is a
+    /// barrier.
     fn add(&mut self, task: Option<Task>, needs: impl IntoIterator<Item = usize>) -> usize {
         self.steps.push(DraftStep {
             task,
@@ -107,6 +110,7 @@ impl<'t> Steps<'t> {
         self.steps.len() - 1
     }
 
+    /// Makes `step` wait for `other`, unless they are the same.
     fn need(&mut self, step: usize, other: usize) {
         if let Some(draft) = self.steps.get_mut(step)
             && step != other
@@ -115,6 +119,7 @@ impl<'t> Steps<'t> {
         }
     }
 
+    /// The steps that `step` waits for.
     fn needs(&self, step: usize) -> impl Iterator<Item = usize> {
         self.steps
             .get(step)
@@ -122,7 +127,7 @@ impl<'t> Steps<'t> {
             .flat_map(|draft| draft.needs.iter().copied())
     }
 
-    /// Adds the steps of one target.
+    /// Adds the steps of the target at `index`, which wait only for each other so far.
     fn begin(&mut self, index: usize, target: &'t OrderInput) {
         let task = |work| {
             Some(Task {
@@ -163,6 +168,7 @@ impl<'t> Steps<'t> {
             }
             (Action::NoOp | Action::Forget | Action::DeleteDeposed, None) => {}
         }
+
         if let Some(deletion) = deletion {
             self.deletions
                 .entry(&target.address)
@@ -174,6 +180,7 @@ impl<'t> Steps<'t> {
         }
     }
 
+    /// Adds the step that creates, updates or reads `target`, and returns its index.
     fn make(&mut self, target: &'t OrderInput, task: Option<Task>, after: Option<usize>) -> usize {
         let step = self.add(task, after);
         self.main.insert(&target.address, step);
@@ -209,6 +216,8 @@ impl<'t> Steps<'t> {
         }
     }
 
+    /// The step after which everything in `junction` has been created or updated, which is a
+    /// barrier if there are several such steps. `None` if there is none.
     fn junction_made(&mut self, junction: &Arc<Junction>) -> Option<usize> {
         if let Some(known) = self.made.get(&junction.id()) {
             return *known;
@@ -227,8 +236,9 @@ impl<'t> Steps<'t> {
         step
     }
 
-    /// Makes the deletions in a set wait for a step. If the step itself waits for a re-creation,
-    /// replacements that destroy first are exempt.
+    /// Makes the deletions of the objects in `dependencies` wait for `step`. `is_free` is false if
+    /// that step itself waits for a re-creation, and the replacements that destroy first are then
+    /// exempt.
     fn delete_after(&mut self, dependencies: &Dependencies, step: usize, is_free: bool) {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
@@ -252,6 +262,9 @@ impl<'t> Steps<'t> {
         }
     }
 
+    /// The barrier that the deletions in `junction` wait for, or `None` if it has no such
+    /// deletions. `dependencies` is the set that the junction stands for. See
+    /// [`Self::delete_after`] for `is_free`.
     fn junction_free(
         &mut self,
         dependencies: &Dependencies,
@@ -286,6 +299,7 @@ impl<'t> Steps<'t> {
             .collect()
     }
 
+    /// The steps as a graph, with an edge from each step to those that it waits for.
     fn graph(&self) -> DiGraph<(), ()> {
         DiGraph::from_edges((0..self.steps.len()).flat_map(|step| {
             self.needs(step)
@@ -307,7 +321,8 @@ impl<'t> Steps<'t> {
     }
 }
 
-/// The steps, in an order in which they can run one by one.
+/// Computes the steps for `targets`, in an order in which they can run one by one. Fails if they
+/// form a cycle.
 pub(crate) fn steps(
     targets: &[OrderInput],
     constraints: Constraints<'_>,
@@ -349,8 +364,9 @@ pub(crate) fn steps(
     })
 }
 
-/// An action waits for what it reads and for the one before it in its list, and runs before or
-/// after the step that triggers it.
+/// Adds a step for each invocation, whose targets are numbered from `first_target`. An action waits
+/// for what it reads and for the action before it in its list, and runs before or after the step
+/// that triggers it.
 fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps: &mut Steps<'_>) {
     let mut previous = None;
     for (target, invocation) in (first_target..).zip(invocations) {
@@ -369,6 +385,7 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
             needs,
         );
         previous = Some((trigger, step));
+
         match trigger
             .as_ref()
             .and_then(|(resource, trigger)| Some((*steps.main.get(resource)?, trigger)))
@@ -390,6 +407,7 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
     }
 }
 
+/// The targets that are not deposed objects.
 fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
     targets.iter().filter(|target| target.deposed.is_none())
 }
@@ -427,6 +445,7 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
             steps.delete_after(&target.stored, delete, true);
             continue;
         }
+
         let Some(main) = steps.main.get(&target.address).copied() else {
             continue;
         };
@@ -435,6 +454,7 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
         if is_free {
             continue;
         }
+
         // A dependency that stays is re-created before this update. One that is dropped waits for
         // it, unless that closes a cycle.
         for address in target.stored.difference(&target.dependencies) {
@@ -477,6 +497,8 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
     if updated.is_empty() {
         return;
     }
+
+    // Deletions with the same shared set of dependencies get one precedence together.
     let mut precedences = Vec::<Precedence>::new();
     let mut shared = HashMap::new();
     for target in own(targets)
@@ -500,6 +522,7 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
             }),
         }
     }
+
     precedences.retain(|precedence| !precedence.creations.is_empty());
     delete_before_creating(&precedences, steps);
 }
@@ -521,6 +544,7 @@ fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
             .collect(),
         &steps.dependents(),
     );
+
     for precedence in precedences {
         let early: Vec<usize> = precedence
             .deletions
@@ -539,6 +563,7 @@ fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
     }
 }
 
+/// The `start` steps, and all steps that wait for them, directly or not.
 fn reachable(start: Vec<usize>, dependents: &[Vec<usize>]) -> HashSet<usize> {
     let mut found: HashSet<usize> = start.iter().copied().collect();
     let mut open = start;

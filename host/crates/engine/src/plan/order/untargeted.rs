@@ -1,5 +1,5 @@
-//! Keeps the old objects of the resources that a targeted plan includes only as dependencies, as Terraform
-//! does. Resources outside of the plan may still use them.
+//! Keeps the old objects of the resources that a targeted plan includes only as dependencies, as
+//! Terraform does. Resources outside of the plan may still use them.
 
 use std::collections::HashSet;
 
@@ -12,7 +12,8 @@ use super::actions::PlannedAction;
 use crate::plan::data::plan::{Step, Work};
 use crate::plan::resource::dispatch::Dispatcher;
 
-/// Whether an address is in a targeted plan of Terraform's code only because a target depends on it.
+/// Whether an address is in a targeted plan of Terraform's code only because a target depends on
+/// it.
 pub(super) fn is_only_needed(dispatcher: &Dispatcher<'_>, address: &Address) -> bool {
     let rules = &dispatcher.rules;
     let targets = &dispatcher.rules.options.targets;
@@ -22,8 +23,9 @@ pub(super) fn is_only_needed(dispatcher: &Dispatcher<'_>, address: &Address) -> 
         && !targets.iter().any(|target| target.contains(address))
 }
 
-/// Drops the deletion that ends the replacement of such a resource, unless a remaining step waits for it.
-/// Returns a warning for each. `steps` are in an order in which they can run.
+/// Drops the deletion that ends the replacement of a resource that [is only needed](is_only_needed)
+/// by a target, unless a remaining step waits for that deletion. Returns a warning for each.
+/// `steps` are in an order in which they can run.
 pub(crate) fn leave_deposed(
     dispatcher: &Dispatcher<'_>,
     actions: &[PlannedAction],

@@ -35,6 +35,7 @@ pub(crate) struct Touched<'a> {
 }
 
 impl BlockRules {
+    /// Adds the pattern of a rule to the trie, with its effect at the end.
     pub(crate) fn add(&mut self, BlockRule { block, effect }: BlockRule) {
         let end = block.0.into_iter().fold(0, |place, step| {
             let new = self.steps.len() + 1;
@@ -83,7 +84,7 @@ impl BlockRules {
         })
     }
 
-    /// Those of the last rule that matches the whole address.
+    /// The provisioners that `of` extracts from the last such rule that matches the whole address.
     fn provisioners(
         &self,
         address: &Address,
@@ -133,6 +134,7 @@ impl BlockRules {
                 }
             }
         }
+
         let refusal = |(error, addresses): (&Diagnostic, Vec<Address>)| Diagnostic {
             summary: format!("{}: {}", some_of(&addresses), error.summary),
             path: addresses
@@ -147,6 +149,7 @@ impl BlockRules {
         refusals
     }
 
+    /// The effects of the rules that match `address` or a prefix of it, each with its index.
     fn matching(
         &self,
         address: &Address,
@@ -155,6 +158,7 @@ impl BlockRules {
         self.effects_at(self.places(address, type_name).concat())
     }
 
+    /// The effects whose patterns end at one of these places in the trie, each with its index.
     fn effects_at(&self, places: Vec<usize>) -> impl Iterator<Item = (usize, &Effect)> {
         let indexes = places
             .into_iter()
@@ -163,7 +167,8 @@ impl BlockRules {
         indexes.filter_map(|&index| Some((index, self.effects.get(index)?)))
     }
 
-    /// The places that each prefix of an address leads to, starting with the empty one.
+    /// For each prefix of `address`, starting with the empty one, the places in the trie that it
+    /// leads to.
     fn places(&self, address: &Address, type_name: Option<&str>) -> Vec<Vec<usize>> {
         if self.effects.is_empty() {
             return Vec::new();
@@ -185,7 +190,9 @@ impl BlockRules {
         reached
     }
 
-    /// Adds the places that can be reached without a segment.
+    /// The places in `open`, and all that can be reached from them without a further segment.
+    /// `consumed` is the number of segments so far, and `types` are the positions at which the
+    /// address may name its type.
     fn skipping(&self, mut open: Vec<usize>, consumed: usize, types: &[usize]) -> Vec<usize> {
         let steps = [
             PatternStep::OptionalKey,

@@ -104,7 +104,8 @@ pub(crate) struct Visit {
 }
 
 impl Rules<'_> {
-    /// Decides a resource. `load` returns its record, and is not called if nothing changed.
+    /// Decides whether a resource is unchanged or goes to its provider, and whether it is read
+    /// there. `load` returns its record, and is not called if the resource is unchanged.
     pub(crate) fn decide<E>(
         &self,
         facts: Facts<'_>,
@@ -138,6 +139,7 @@ impl Rules<'_> {
         let reached = cause.is_some()
             || !intents.is_empty()
             || head.is_none_or(|head| head.status != Status::Ready);
+
         let may_have_expired =
             facts.expires && body.meta.refresh.is_none() && self.options.refresh != Refresh::Off;
         let is_aged = |head: &Head| {
@@ -181,6 +183,7 @@ impl Rules<'_> {
             Recovery::Unverified(record) => (Some(record), Some(Reason::Configuration), true),
             Recovery::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
         };
+
         let reason = match record.as_ref().filter(|record| record.object.is_some()) {
             None => Some(Reason::New),
             // Replacing a tainted object is no part of going back.
@@ -205,6 +208,8 @@ impl Rules<'_> {
         }))
     }
 
+    /// Decides a resource whose create was interrupted. It is planned again if `--retry` names it,
+    /// if it imports its object, or if creating it twice does no harm.
     fn decide_uncertain(&self, facts: Facts<'_>, record: Record) -> Decision {
         let Facts {
             body,
@@ -269,6 +274,8 @@ impl Rules<'_> {
         self.is_due_at(body.meta.refresh, last_read, reached)
     }
 
+    /// Whether a record has to be read under the `-refresh` option. `own_age` is the resource's own
+    /// refresh age, and `reached` is whether the resource is planned anyway.
     fn is_due_at(&self, own_age: Option<RefreshAge>, last_read: LastRead, reached: bool) -> bool {
         let expired = match own_age.unwrap_or(self.default_age) {
             RefreshAge::Always => true,

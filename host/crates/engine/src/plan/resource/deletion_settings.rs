@@ -57,6 +57,8 @@ pub(crate) fn configured(features: &ResourceFeatures, config: &Value) -> Vec<(Na
     settings.filter(|(_, value)| !value.is_null()).collect()
 }
 
+/// A copy of `object` with those deletion settings of `config` that `applies` accepts. `None` if
+/// none of them differs. Fails if such a setting is not known yet.
 fn overlay(
     subject: &Subject,
     object: &CurrentObject,
@@ -73,6 +75,7 @@ fn overlay(
     let Some(attributes) = object.value.as_map() else {
         return Ok(None);
     };
+
     let mut attributes = attributes.clone();
     for name in changed {
         let value = config.attribute(name);

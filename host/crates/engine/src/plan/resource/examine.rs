@@ -126,7 +126,9 @@ pub(crate) struct ExaminedDeletion {
 }
 
 impl ResourceJob {
-    /// `key` is the plan's key, for digests.
+    /// Has the provider read and plan a resource. With `--adopt`, an existing object that is in the
+    /// way is imported. Fails on conflicts with other managers of the object, unless those are
+    /// forced. `key` is the plan's key, for digests.
     pub(crate) async fn resource(
         &mut self,
         services: &Services,
@@ -140,6 +142,7 @@ impl ResourceJob {
         {
             return Ok(examined);
         }
+
         let mut examined = self.examine(services, key, diagnostics).await?;
         if let Some(id) = self.object_to_adopt(&examined, diagnostics) {
             services.forget_read(self.subject.address());
@@ -148,12 +151,14 @@ impl ResourceJob {
             // Another pass starts without the import, and must not take this read for a refresh.
             services.forget_read(self.subject.address());
         }
+
         if let Some((slot, record)) = self.slot.as_ref().zip(self.visit.record.as_ref())
             && self.is_of_same_provider(record)
             && self.deletes(record, &examined)
         {
             services.pool.check_deletion(slot, record, diagnostics)?;
         }
+
         // A replacement does not overwrite anything.
         let is_update = examined
             .plan
@@ -169,8 +174,8 @@ impl ResourceJob {
         }
     }
 
-    /// Plans the record without reading its object. A change or an error may only mean that the record
-    /// is outdated, so neither is reported.
+    /// Plans the record without reading its object, and returns the result if that shows no change.
+    /// A change or an error may only mean that the record is outdated, so neither is reported.
     async fn unchanged_as_stored(
         &mut self,
         services: &Services,
@@ -235,6 +240,9 @@ impl ResourceJob {
             .map(|_| id)
     }
 
+    /// Checks the location of the record, obtains the current object, and has the provider validate
+    /// and plan the body. The result has no plan if the resource was only due for a read and needs
+    /// no change.
     async fn examine(
         &self,
         services: &Services,
@@ -255,6 +263,7 @@ impl ResourceJob {
                 .check_location(slot, record, diagnostics)
                 .await?;
         }
+
         let provider = services.pool.get(slot, diagnostics).await?;
         let mut calls = Calls {
             provider: &provider,
@@ -265,6 +274,7 @@ impl ResourceJob {
         let recorded = self.recorded(&mut calls).await?;
         let current = self.current(services, &mut calls, &recorded).await?;
         let prior = current.as_ref().unwrap_or(&recorded);
+
         // A record may already say that its object has expired, in which case a read finds no
         // difference.
         let needs_plan = || {
@@ -310,6 +320,7 @@ impl ResourceJob {
                 ..Examined::default()
             });
         }
+
         let mut disposal = Disposal::Delete;
         if plan.verdict == Verdict::Replace
             && !prior.value.is_null()
@@ -322,6 +333,7 @@ impl ResourceJob {
             )
             .await?;
         }
+
         // Its input files may change before the apply, so the provider has to be asked again then.
         let reads_files = plan.files.is_some()
             || services
@@ -349,6 +361,7 @@ impl ResourceJob {
         })
     }
 
+    /// Reads a data source.
     pub(crate) async fn data(
         &self,
         services: &Services,
@@ -368,6 +381,8 @@ impl ResourceJob {
         record.binding.package == self.subject.package()
     }
 
+    /// The recorded object, upgraded or converted to the current schema. Its value is null if the
+    /// job does not start from a record.
     async fn recorded(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
         let record = self.visit.record.as_ref();
         let object = record.and_then(|record| record.object.as_ref());
@@ -386,6 +401,8 @@ impl ResourceJob {
         }
     }
 
+    /// The object as it is now: imported, read or converted, and cached for later passes. `None` if
+    /// the `recorded` object is used as it is.
     async fn current(
         &self,
         services: &Services,
@@ -457,6 +474,7 @@ impl DeletionJob {
         let Some(object) = &record.object else {
             return Ok(ExaminedDeletion::default());
         };
+
         let is_current = object.schema_version == subject.schema().version;
         if is_current && !read && !subject.schema().plans_destroy && config.is_none() {
             return Ok(ExaminedDeletion {
@@ -465,6 +483,7 @@ impl DeletionJob {
                 ..ExaminedDeletion::default()
             });
         }
+
         let provider = services.pool.get(slot, diagnostics).await?;
         let mut calls = Calls {
             provider: &provider,
@@ -483,6 +502,7 @@ impl DeletionJob {
             });
             current = calls.read(current).await?;
         }
+
         let (disposal, handle) = if current.value.is_null() {
             (Disposal::Delete, current.handle.clone())
         } else {

@@ -28,6 +28,7 @@ pub(crate) struct Import {
 }
 
 impl Import {
+    /// The import that `body` asks for, if there is one.
     pub(crate) fn of(body: &Body, subject: &Subject) -> Option<Self> {
         let id = ImportKey::of(&body.meta)?.text();
         let may_be_secret = subject
@@ -82,8 +83,8 @@ pub(crate) fn warn_of_duplicates(
     }
 }
 
-/// `pravo import` imports an object and does nothing else. The record gets no fingerprint, so the
-/// next run plans whatever its configuration requires.
+/// Turns every planned change into a no-op, since `pravo import` imports an object and does nothing
+/// else. The record gets no fingerprint, so the next run plans whatever its configuration requires.
 pub(crate) fn only_adopt(graph: &mut Graph) {
     for id in graph.ids() {
         let node = graph.node_mut(id);

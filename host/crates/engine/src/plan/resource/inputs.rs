@@ -31,14 +31,17 @@ pub(crate) struct Inputs {
 }
 
 impl Inputs {
+    /// Notes that an unchanged resource is older than its refresh age.
     pub(crate) fn add_aged(&mut self, id: NodeId) {
         self.aged.insert(id);
     }
 
+    /// Notes that a node has answered a question, which matters only if it is aged.
     pub(crate) fn note_answer(&mut self, id: NodeId) {
         self.used.extend(self.aged.get(&id));
     }
 
+    /// Notes what the `count` or `for_each` of a block has read.
     pub(crate) fn add_expansion(&mut self, expansion: Expansion) {
         if expansion.may_have_moved {
             self.moved_expansions.push(expansion.references);
@@ -69,8 +72,8 @@ impl Inputs {
             .collect()
     }
 
-    /// A value can pass through the body of an unchanged resource, so references are followed all
-    /// the way.
+    /// The aged resources that were skipped, and whose values have gone into a change. A value can
+    /// pass through the body of an unchanged resource, so references are followed all the way.
     pub(crate) fn of_changes(&self, graph: &Graph, language: Language) -> Vec<NodeId> {
         if self.used.is_empty() {
             return Vec::new();
@@ -89,6 +92,7 @@ impl Inputs {
             (_, Some(visited)) => visited.action == Action::Update || visited.creates(),
             (_, None) => false,
         };
+
         let read = graph.upstream(
             |node| uses_values(node) || deletions.contains_key(&node.address),
             |node| deletions.get(&node.address).or(Some(&node.references)),

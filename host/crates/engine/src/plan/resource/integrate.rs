@@ -40,6 +40,7 @@ pub(crate) struct Integrator<'a> {
 }
 
 impl Integrator<'_> {
+    /// Derives the outcome of the node from the result of its job.
     pub(crate) fn integrate(&mut self, result: JobResult) -> Result<NodeOutcome, Diagnostic> {
         match result {
             JobResult::Resource(job, examined) => self.integrate_resource(*job, examined),
@@ -53,6 +54,8 @@ impl Integrator<'_> {
         }
     }
 
+    /// Derives the change of a resource from what its provider has reported, together with its
+    /// sensitive paths, its drift, its fingerprint, and the record to write before the first step.
     fn integrate_resource(
         &mut self,
         job: ResourceJob,
@@ -106,6 +109,7 @@ impl Integrator<'_> {
             &listed,
         ]);
         visited.sensitive_before = visited.subject.marks_of_object(&body, before, &inherited);
+
         match plan {
             Some(plan) if matches!(disposal, Disposal::Keep) => {
                 self.create_beside(&mut visited, plan)?
@@ -120,6 +124,7 @@ impl Integrator<'_> {
                 &body,
             ));
         }
+
         visited.sensitive_after = visited.subject.marks_of_object(
             &body,
             &visited.after,
@@ -156,6 +161,7 @@ impl Integrator<'_> {
         } else if current.is_some() {
             self.note_read(&visited, recorded.clone(), Some(&body));
         }
+
         // Nothing but time can explain a change of a resource whose configuration and object are as
         // recorded.
         if visit.reason.is_none()
@@ -170,6 +176,8 @@ impl Integrator<'_> {
                 body.type_name.to_string(),
             ));
         }
+
+        // The object that the record is to hold before the first step.
         let object = match (&disposal, &current) {
             (Disposal::Keep, _) => None,
             (Disposal::DeleteAs(object), _) | (_, Some(object)) => stored(&visited, object)?,
@@ -194,13 +202,14 @@ impl Integrator<'_> {
                 }),
             },
         };
+
         // An object that is to be changed or replaced stays with the instance that created it until
         // then.
         let rebinds = rebinds
             || visited.action == Action::NoOp
             || matches!(source, Source::Import(_) | Source::Converted(_));
-        // The setting orders the object's deletion once its block is gone. In CUE, a body does not show
-        // whether it inherits one.
+        // The setting orders the object's deletion once its block is gone. In CUE, a body does not
+        // show whether it inherits one.
         let create_before_destroy = match (record, visited.subject.language) {
             (_, Language::Terraform) if !self.rules.mode.is_import() => {
                 body.meta.create_before_destroy
@@ -236,6 +245,7 @@ impl Integrator<'_> {
             }
             _ => {}
         }
+
         let was_planned = reason.is_some() || files.is_some();
         if visited.action == Action::NoOp && was_planned {
             let fingerprints = self.instances.get(body.instance).and_then(|provider| {
@@ -257,6 +267,7 @@ impl Integrator<'_> {
         Ok(self.outcome(visited))
     }
 
+    /// Counts a recorded resource as read, skipped or within its refresh age.
     fn count(&mut self, visit: &Visit) {
         if visit.read {
             self.node.reading = Reading::Read;
@@ -269,7 +280,8 @@ impl Integrator<'_> {
         }
     }
 
-    /// Derives the change from the provider's plan.
+    /// Fills in the action and the planned values of `visited` from the provider's `plan`. Fails
+    /// for a replacement that `prevent_destroy` forbids.
     fn take_plan(
         &mut self,
         visited: &mut Visited,
@@ -332,6 +344,7 @@ impl Integrator<'_> {
         {
             return Err(kept_in_replacement(subject));
         }
+
         let address = subject.address();
         let old = subject
             .id(&visited.before)
@@ -350,6 +363,8 @@ impl Integrator<'_> {
         Ok(())
     }
 
+    /// Derives the outcome of a data source from the `value` that was read, and has the apply
+    /// record a new result.
     fn integrate_data(
         &mut self,
         job: ResourceJob,
@@ -372,6 +387,7 @@ impl Integrator<'_> {
         if visit.reason.is_none() && visited.before == value {
             return Ok(self.outcome(visited));
         }
+
         visited.sensitive_after = visited.subject.marks_of_object(
             &body,
             &value,
@@ -391,6 +407,7 @@ impl Integrator<'_> {
                 None,
             ));
         }
+
         let current = CurrentObject {
             value,
             handle: Handle::default(),
@@ -401,6 +418,8 @@ impl Integrator<'_> {
         Ok(self.outcome(visited))
     }
 
+    /// Derives the deletion of a record's object, or its release if the provider keeps the object.
+    /// A read or new deletion settings are recorded before the first step.
     fn integrate_destroy(
         &mut self,
         job: DeletionJob,
@@ -414,6 +433,7 @@ impl Integrator<'_> {
             handle,
             disposal,
         } = examined;
+
         let reason = self.rules.mode.deletion_reason();
         let before = current
             .as_ref()
@@ -433,11 +453,13 @@ impl Integrator<'_> {
             outlives_successor: record.create_before_destroy,
             ..Visited::new(subject, record.instance.clone())
         };
+
         if current.is_some() {
             self.node.reading = Reading::Read;
             self.report.counts.refreshed += 1;
             self.note_read(&visited, recorded, None);
         }
+
         match (disposal, current) {
             (Disposal::Keep, _) => {
                 visited.action = Action::Forget;
@@ -457,6 +479,7 @@ impl Integrator<'_> {
         Ok(visited.into())
     }
 
+    /// A visit of `body` that has found nothing to do yet.
     fn visited(&self, subject: Subject, body: &Body) -> Visited {
         let instance = self
             .instances
@@ -468,7 +491,7 @@ impl Integrator<'_> {
         }
     }
 
-    /// A visit that found no difference is not kept in memory.
+    /// The outcome for a finished visit. A visit that found no difference is not kept in memory.
     fn outcome(&mut self, visited: Visited) -> NodeOutcome {
         self.node.head_changed |= visited.action == Action::NoOp;
         if visited.reason.is_none() && visited.write == RecordWrite::Keep {
@@ -487,7 +510,8 @@ impl Integrator<'_> {
         }
     }
 
-    /// Notes a read, and its drift unless an earlier apply may have caused that.
+    /// Notes that the object was read, and reports how it differs from `recorded` as drift, unless
+    /// an earlier apply may have caused the difference.
     fn note_read(&mut self, visited: &Visited, recorded: Value, body: Option<&Body>) {
         let was_marked = self.node.head.as_ref().is_some_and(Head::is_marked);
         self.touch();
@@ -523,6 +547,7 @@ impl Integrator<'_> {
                 ..record.clone()
             };
         }
+
         let dependencies = self.node.edges.clone();
         let head = Head {
             fingerprint: None,
@@ -556,6 +581,7 @@ impl Integrator<'_> {
         if old == Some(&new) && !self.was_interrupted && !self.node.is_relocated {
             return RecordWrite::Keep;
         }
+
         new.head.last_read = self
             .node
             .head
@@ -577,6 +603,8 @@ fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, 
         .transpose()
 }
 
+/// The warning for a replacement that ignores `create_before_destroy` because both objects have the
+/// same identity.
 fn destroyed_first(subject: &Subject) -> Diagnostic {
     let address = subject.address();
     let identity = subject.schema().identity.join(", ");
@@ -591,7 +619,8 @@ fn destroyed_first(subject: &Subject) -> Diagnostic {
     .with_path(format!("{address}.$lifecycle.create_before_destroy"))
 }
 
-/// After an interrupted replacement, an import may find the previous object, which then stays.
+/// Removes the deposed objects that have the ID of the imported object. After an interrupted
+/// replacement, an import may find the previous object, which then stays.
 fn drop_imported(record: &mut Record, import: &Visited) {
     let id = import.before.attribute("id");
     record

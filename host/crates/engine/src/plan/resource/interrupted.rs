@@ -11,8 +11,9 @@ use crate::records::Intent;
 /// Checks that an object which was found after an interrupted create may be recorded.
 ///
 /// The service may have refused that create because somebody else's object has the name. This makes
-/// no difference for a type whose create can be repeated, and so would take the object anyway, unless
-/// that create is known to have failed. With consent, it returns a warning that names the object.
+/// no difference for a type whose create can be repeated, and so would take the object anyway,
+/// unless that create is known to have failed. With consent, it returns a warning that names the
+/// object.
 pub(crate) fn check_adoption(
     result: &JobResult,
     intents: &[Intent],
@@ -25,6 +26,7 @@ pub(crate) fn check_adoption(
         JobResult::Destroy(job, examined) => (&job.subject, &examined.current),
         _ => return Ok(None),
     };
+
     let mut creates = intents
         .iter()
         .filter(|intent| intent.action == IntentAction::Create);
@@ -37,6 +39,7 @@ pub(crate) fn check_adoption(
     if !was_found || !is_in_doubt {
         return Ok(None);
     }
+
     let address = subject.address();
     let ending = if has_failed {
         "failed"
@@ -51,6 +54,7 @@ pub(crate) fn check_adoption(
     // This command works before and after the adoption.
     let replace = (has_failed && keeps_object(result))
         .then(|| format!("pravo apply --adopt --replace '{address}'"));
+
     if consent.adopt {
         return Ok(Some(warning.with_help(match replace {
             Some(replace) => format!(
@@ -76,6 +80,7 @@ pub(crate) fn check_adoption(
     })
 }
 
+/// Whether a job has planned a resource without replacing its object.
 fn keeps_object(result: &JobResult) -> bool {
     let JobResult::Resource(_, examined) = result else {
         return false;

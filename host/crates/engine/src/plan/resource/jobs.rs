@@ -42,6 +42,7 @@ pub(crate) enum Job {
 }
 
 impl Job {
+    /// How many jobs may run at once when this one starts.
     fn concurrency(&self, parallelism: usize) -> usize {
         match self {
             Job::Resource(job) => job.subject.concurrency(parallelism),
@@ -116,11 +117,14 @@ impl Jobs {
         }
     }
 
+    /// Queues a job, which starts at the next call of [`Self::try_next`] at the latest. `node` is
+    /// the node that it decides.
     pub(crate) fn push(&mut self, node: Option<NodeId>, job: Job) {
         self.shared.board().queue.push_back((node, job));
     }
 
-    /// A finished job, without waiting.
+    /// Starts as many queued jobs as may run, and returns a finished job if there is one. Does not
+    /// wait.
     pub(crate) fn try_next(&mut self) -> Result<Option<Finished>, Failure> {
         while let Some(ended) = self.workers.try_join_next() {
             ended.map_err(panicked)?;
@@ -174,6 +178,8 @@ impl Shared {
         self.board.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Whether the first job in the queue may start: there is room for it, and no interrupt has
+    /// arrived.
     fn may_start(&self, board: &Board) -> bool {
         board
             .queue
@@ -182,6 +188,7 @@ impl Shared {
             && self.interrupt.level() == 0
     }
 
+    /// Takes the first job from the queue and counts it as running, if it may start.
     fn take_job(&self, board: &mut Board) -> Option<Queued> {
         if !self.may_start(board) {
             return None;
@@ -213,6 +220,7 @@ impl Shared {
     }
 }
 
+/// Makes the provider calls of one job. `key` is the plan's key, for digests.
 async fn run(
     services: &Services,
     key: &[u8; 32],

@@ -26,6 +26,7 @@ pub(crate) struct Shrinking {
 }
 
 impl LateReads {
+    /// Notes a data source, if any blocks can defer its read.
     pub(crate) fn add_reader(&mut self, body: &Body) {
         let blocks = &body.relations.deferring_blocks;
         if !blocks.is_empty() {
@@ -33,7 +34,7 @@ impl LateReads {
         }
     }
 
-    /// Every node must be decided.
+    /// The blocks that lose instances and that a data source waits for. Every node must be decided.
     pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<Shrinking> {
         if self.readers.is_empty() {
             return Vec::new();
@@ -55,6 +56,7 @@ impl LateReads {
                     .push(node.address.clone());
             }
         }
+
         if blocks.is_empty() {
             return Vec::new();
         }
@@ -81,7 +83,7 @@ impl LateReads {
     }
 }
 
-/// For an instance with a key, this is its block.
+/// The address without its last segment. For an instance with a key, this is its block.
 pub(crate) fn parent(address: &Address) -> Option<Address> {
     Address::from_segments(address.segments().split_last()?.1).ok()
 }

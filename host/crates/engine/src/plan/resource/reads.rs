@@ -80,13 +80,14 @@ impl Reads {
         to_read_now
     }
 
-    /// Has an address read that the current pass has yet to decide.
+    /// Requires a read of an address that the current pass has yet to decide.
     pub(crate) fn require(&mut self, address: &Address, cause: Cause) {
         self.note_cause(address, cause);
         self.required.insert(address.clone());
     }
 
-    /// Has a new pass read an address that the current pass has already decided.
+    /// Requires a read of an address that the current pass has already decided, and so a new pass
+    /// unless the read was required before.
     pub(crate) fn require_in_new_pass(&mut self, address: &Address, cause: Cause) {
         self.note_cause(address, cause);
         self.is_pass_outdated |= self.required.insert(address.clone());

@@ -80,6 +80,7 @@ impl Reuse {
         {
             return None;
         }
+
         let is_repeated = providers.repeats_results(&instance.binding);
         let reused = match body.meta.refresh {
             _ if is_repeated && self.is_pure(providers, instance, body) => Reused::Pure,
@@ -133,8 +134,8 @@ impl Reuse {
         }
     }
 
-    /// Makes sure that no change is based on an answer that may be out of date. Every node must be
-    /// decided.
+    /// Requires a read of each data source that was reused within its refresh age, if a change may
+    /// be based on its answer. Every node must be decided.
     pub(crate) fn check_changes(&self, graph: &Graph, reads: &mut Reads) {
         let mut recent: Vec<_> = self
             .reused
@@ -145,6 +146,7 @@ impl Reuse {
         if recent.is_empty() {
             return;
         }
+
         let changing = || {
             graph
                 .iter()
@@ -191,7 +193,8 @@ struct Closure {
 }
 
 impl Closure {
-    /// Returns the addresses that are new.
+    /// Adds the addresses in `start` and everything that they depend on. Returns the addresses that
+    /// are new.
     fn extend<'d>(
         &mut self,
         start: impl IntoIterator<Item = &'d Dependencies>,

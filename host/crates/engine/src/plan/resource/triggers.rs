@@ -67,6 +67,7 @@ impl Triggers {
     }
 }
 
+/// Whether the source of `trigger` changes in a way that replaces its resource.
 fn fires(graph: &Graph, trigger: &ReplaceTrigger) -> bool {
     let Some(source) = graph
         .find(&trigger.source)

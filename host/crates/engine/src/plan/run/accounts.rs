@@ -33,7 +33,8 @@ use crate::records::location::{Mismatch, UNKNOWN_ACCOUNT};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
-/// Providers keep retrying a login for many minutes, which a plan that can do without should not wait for.
+/// Providers keep retrying a login for many minutes, which a plan that can do without should not
+/// wait for.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An instance whose account is to be compared.
@@ -51,7 +52,9 @@ enum Answer {
     Unavailable(String),
 }
 
-/// Every node must be decided. Returns the instances whose accounts were compared.
+/// Asks the providers of skipped resources for their accounts, and compares those with the records.
+/// Returns the instances whose accounts were compared, or starts the plan over if resources have to
+/// be read after all. Every node must be decided.
 pub(super) async fn check(
     request: &PlanRun<'_>,
     planner: &mut Planner<'_>,
@@ -66,6 +69,7 @@ pub(super) async fn check(
     }
     let questions = questions(draft, dispatcher)?;
     restart_if_outdated(&dispatcher.reads)?;
+
     let pool = &*dispatcher.pool;
     let groups = by_login(pool, questions);
     let asking: Vec<_> = groups.iter().map(|group| ask(pool, group)).collect();
@@ -95,6 +99,7 @@ pub(super) async fn check(
     }
     draft.report.check()?;
 
+    // A record from another login cannot be skipped unless the answers have settled it.
     for (id, node) in draft.graph.iter() {
         if node.reading == Reading::Skipped
             && node.matched == Match::OtherLogin
@@ -107,8 +112,8 @@ pub(super) async fn check(
     Ok(compared)
 }
 
-/// The nodes of a kind that have records, by their provider instances and in the order of their addresses.
-/// `wanted` selects the instances.
+/// The nodes of a kind that have records, by their provider instances and in the order of their
+/// addresses. `wanted` selects the instances.
 pub(super) fn recorded(
     draft: &Draft<'_>,
     kind: Kind,
@@ -132,7 +137,9 @@ pub(super) fn recorded(
     found
 }
 
-/// Also requests the ephemerals that the providers log in with.
+/// Finds the provider instances to ask: those that have skipped resources and a recorded account,
+/// and that are running or may be started. Also requests the ephemerals that the providers log in
+/// with.
 fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Question>, Failure> {
     let pool = Arc::clone(&dispatcher.pool);
     let instances = &dispatcher.instances;
@@ -145,6 +152,7 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
                 .is_some_and(|one| one.connection(&pool).names_account)
         });
     let by_instance = recorded(draft, Kind::Resource, &able.collect());
+
     let mut questions = Vec::new();
     for (address, ids) in by_instance {
         let node = |id: &NodeId| draft.graph.node(*id);
@@ -162,6 +170,7 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
         else {
             continue;
         };
+
         // With another login, the provider would otherwise start in order to read.
         let may_start = dispatcher.rules.mode.is_first_round()
             && !provider.connection(&pool).is_untrusted
@@ -224,6 +233,7 @@ fn by_login(pool: &Pool, questions: Vec<Question>) -> Vec<Vec<Question>> {
     groups.into_values().collect()
 }
 
+/// Asks one provider of `group` for its account, preferably one that is already running.
 async fn ask(pool: &Pool, group: &[Question]) -> Answer {
     let running = group.iter().find(|one| one.slot.running().is_some());
     let Some(Question { provider, slot, .. }) = running.or(group.first()) else {
@@ -243,6 +253,8 @@ async fn ask(pool: &Pool, group: &[Question]) -> Answer {
             Err(reason) => Answer::Unavailable(reason.to_owned()),
         };
     }
+
+    // The provider has not started. Only its messages tell whether it has rejected the account.
     errors.retain(Diagnostic::is_error);
     let lines = errors
         .iter()
@@ -259,7 +271,9 @@ async fn ask(pool: &Pool, group: &[Question]) -> Answer {
     }
 }
 
-/// Returns the records of other logins that need no read: those in this account, or all if they are held back.
+/// Compares the provider's `account` with the recorded one, and reports the skipped resources as
+/// displaced if they differ. Returns the nodes that need no read even with another login: those in
+/// this account, or all if they are held back.
 fn compare(
     draft: &mut Draft<'_>,
     question: &Question,
@@ -291,7 +305,8 @@ fn compare(
     Ok(confirmed)
 }
 
-/// A provider that the plan has used gets an error instead, when the locations are compared.
+/// The warning that the account of the unused providers in `group` is not confirmed. A provider
+/// that the plan has used gets an error instead, when the locations are compared.
 fn warning(group: &[Question], reason: String) -> Option<Diagnostic> {
     let unused = group.iter().filter(|one| one.slot.in_use().is_none());
     let instances: Vec<_> = unused

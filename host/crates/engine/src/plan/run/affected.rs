@@ -1,7 +1,8 @@
 //! Finds the skipped objects that a change may affect, or that a change outside of pravo may have
 //! affected.
 //!
-//! An entry of Terraform's does not show whether its object was updated or replaced, so it counts as both.
+//! An entry of Terraform's does not show whether its object was updated or replaced, so it counts
+//! as both.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 
@@ -28,8 +29,8 @@ use crate::records::{Handle, Load, Record};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
-/// A colleague's `terraform apply` may have changed objects whose entries have stayed the same.
-/// Finds those of them that the pass has not read.
+/// Finds the unread objects that a colleague's `terraform apply` may have changed, although their
+/// entries in Terraform's state have stayed the same.
 pub(super) fn affected_by_terraform(
     pass: &DecidedPass<'_, '_>,
 ) -> Result<Vec<ReadRequest>, Failure> {
@@ -71,6 +72,8 @@ pub(super) fn note_checked_changes(
     Ok(())
 }
 
+/// The `candidates` that Terraform's `changes` may have affected, through a declared relation, a
+/// reference or a name. Returns all candidates if the changed objects are no longer known.
 fn affected_among<'g>(
     candidates: Vec<(NodeId, &'g Node)>,
     draft: &Draft<'_>,
@@ -239,6 +242,8 @@ pub(super) fn in_missing_containers(
         if read.is_empty() || !read.iter().all(|node| is_gone(node)) {
             continue;
         }
+
+        // A single missing object may be a coincidence, so only one more is read then.
         let count = if read.len() == 1 { 1 } else { usize::MAX };
         let skipped = contents
             .iter()
@@ -298,6 +303,7 @@ impl Objects<'_> {
         )
     }
 
+    /// Describes the current and deposed objects of a record, unless they exist only in the state.
     fn of_record(&self, subject: &Subject, record: &Record) -> Vec<Description> {
         if subject.storage() == Storage::State {
             return Vec::new();
@@ -334,8 +340,8 @@ impl Objects<'_> {
         Ok(index)
     }
 
-    /// The objects that Terraform has written, and those that it has deleted. `None` if one is no longer
-    /// known, as after a move or when the history was pruned.
+    /// The objects that Terraform has written, and those that it has deleted. `None` if one is no
+    /// longer known, as after a move or when the history was pruned.
     fn changed_by(
         &self,
         imports: &[ForeignChanges],
@@ -365,9 +371,11 @@ impl Objects<'_> {
                     }
                     continue;
                 };
+
                 let subject = self.subject(&record)?;
                 written.extend(self.of_record(&subject, &record));
-                // A remote history has to be downloaded, so it is used only where it can add something.
+                // A remote history has to be downloaded, so it is used only where it can add
+                // something.
                 let names_others =
                     subject.declares(Relation::Alters) || subject.declares(Relation::Overlaps);
                 if import.replaced.contains(address) && subject.storage() != Storage::State {

@@ -1,5 +1,6 @@
-//! The confirmed addresses that a plan goes by: those in the state, without the ones that
-//! `--relocate` replaces, and with room for the ones that `--also-at` adds.
+//! One server can have several addresses, such as a public and a private host name. The state lists
+//! those that the user has confirmed. This module applies `--relocate` and `--also-at` to that
+//! list.
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::StateView;
@@ -12,6 +13,8 @@ use crate::records::location::{add_address, addresses_of, is_reached_by};
 use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
+/// The confirmed addresses for a plan: those in the state, without the ones of the instances in
+/// `relocate`. The servers of the instances in `also_at` are opened for one more address.
 pub(super) fn addresses(
     state: &dyn StateView,
     also_at: &[Address],
@@ -20,6 +23,8 @@ pub(super) fn addresses(
 ) -> Result<ConfirmedAddresses, Failure> {
     let is_relocated = |instance: &Address| relocate.iter().any(|named| named.contains(instance));
     let mut confirmed = ConfirmedAddresses::read(state)?;
+
+    // What was confirmed for the copy of an instance holds for its original.
     for (copy, original) in passed.iter() {
         if let Some(server) = confirmed.by_instance.remove(copy) {
             let own = confirmed.by_instance.entry(original.clone());
@@ -32,6 +37,7 @@ pub(super) fn addresses(
     if also_at.is_empty() {
         return Ok(confirmed);
     }
+
     let records = state.load_all()?;
     let imported = ImportedLocations::read(state)?;
     for instance in also_at {
@@ -47,6 +53,7 @@ pub(super) fn addresses(
         if recorded.is_empty() {
             recorded.extend(imported.by_instance.get(instance));
         }
+
         let addresses = merged(confirmed.by_instance.get(instance), &recorded)
             .ok_or_else(|| Failure::of(without_address(instance, own().next().is_some())))?;
         let server = Server {
@@ -58,8 +65,9 @@ pub(super) fn addresses(
     Ok(confirmed)
 }
 
-/// The addresses in the records, and those that were confirmed for the same server before. Records
-/// have several if objects were created at an address that only the server's identity vouched for.
+/// Combines the `recorded` addresses with those of the `known` server, if that is the same one.
+/// `None` if nothing is recorded. Records have several addresses if objects were created at an
+/// address that only the server's identity vouched for.
 fn merged(known: Option<&Server>, recorded: &[&Location]) -> Option<Location> {
     let known = known
         .map(|server| &server.addresses)
@@ -79,6 +87,7 @@ fn contradiction(instance: &Address) -> Diagnostic {
     .with_help("use --also-at to keep its earlier addresses, or --relocate to replace them")
 }
 
+/// The error for an `--also-at` whose instance has no recorded address.
 fn without_address(instance: &Address, has_records: bool) -> Diagnostic {
     if has_records {
         Diagnostic::error(

@@ -47,6 +47,7 @@ pub(super) async fn decide_all(
             .front_end
             .start(&request.provisioning(rules.mode, scope.as_ref()))?;
     }
+
     // Kept records are decided first, since bodies may wait for them.
     for address in &departures.keep {
         planner.plan_deletion(address, false, None);
@@ -84,6 +85,7 @@ pub(super) async fn decide_all(
     ));
     report.errors.extend(options::check_relocated(graph, rules));
     report.check()?;
+
     // An import makes none of the changes that were planned, so nothing must be derived from them.
     if rules.mode.is_import() {
         only_adopt(&mut planner.draft.graph);

@@ -9,8 +9,9 @@ use crate::records::addresses::ConfirmedAddresses;
 use crate::records::location::addresses_of;
 use crate::run::failure::Failure;
 
-/// An address is confirmed only if the provider has started there, and the instance is not among
-/// the `displaced` ones.
+/// Has the apply store the addresses that `--also-at` confirms, and drop those that `--relocate`
+/// replaces. An address is confirmed only if the provider has started there, and the instance is
+/// not among the `displaced` ones.
 pub(super) fn confirm(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,

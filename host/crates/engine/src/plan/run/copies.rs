@@ -15,7 +15,8 @@ use crate::records::addresses::ConfirmedAddresses;
 use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 
-/// Evaluates nothing if neither can name a copy.
+/// Surveys the specification for the provider instances that are copies of others. Evaluates
+/// nothing if neither an option nor a confirmed address can name a copy.
 pub(super) async fn find(request: &PlanRun<'_>) -> Result<PassedInstances, Failure> {
     let state = request.state;
     if request.relocate.is_empty() && request.also_at.is_empty() && !may_confirm_copy(state)? {

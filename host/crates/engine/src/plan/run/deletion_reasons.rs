@@ -21,6 +21,8 @@ use crate::secrets::marks;
 /// How often a string may be compared with a secret, for all reasons of a plan together.
 const MOST_COMPARISONS: u64 = 100_000_000;
 
+/// Finds out why the resources that `plan` deletes have left the specification.
+///
 /// Call this last, since the conversation is of no use afterwards. The reasons only add to what a
 /// plan shows, so a plan without them is still complete.
 pub(super) fn explain(
@@ -68,6 +70,7 @@ pub(super) fn explain(
     reasons
 }
 
+/// The explanation for generated values that are deleted because their owners are gone.
 fn without_owner(values: Vec<DeletedResource>) -> Explanation {
     let step = ReasonStep {
         depth: 0,
@@ -108,6 +111,7 @@ impl<'a> SecretCheck<'a> {
         }
     }
 
+    /// Whether `text` overlaps with any secret of the plan. Answers are cached.
     fn is_secret(&self, text: &str) -> bool {
         let mut answers = self.answers.borrow_mut();
         if let Some(known) = answers.get(text) {

@@ -53,6 +53,7 @@ pub(super) async fn decide_all(
         inputs,
         warnings,
     } = configuring.run(specification, collect).await?;
+
     planner.secrets = Some(secrets);
     for (copy, original) in passed.iter() {
         planner.add_passed(copy, original);
@@ -67,6 +68,7 @@ pub(super) async fn decide_all(
             specification.locator(),
         )?);
     }
+
     planner.dispatcher.provider_inputs.extend(inputs);
     planner.draft.report.warnings.clone_from(&warnings);
     plan_deletions(planner, &surveyed)
@@ -78,6 +80,7 @@ pub(super) async fn decide_all(
         })
 }
 
+/// Plans the deletion of every record in the scope, first those that have a body and then the rest.
 /// No object is read before `prevent_destroy` is checked.
 async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Result<(), Failure> {
     let mut bodies: Vec<(&Address, &Body)> = surveyed
@@ -113,6 +116,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
                 .map_err(Failure::of)?;
             draft.index_declared(address, &subject, &provider.instance.address, body);
         }
+
         if let Some(head) = draft
             .prior
             .unclaimed
@@ -128,6 +132,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
     }
     planner.plan_orphans();
     planner.wait_for_all().await?;
+
     planner
         .draft
         .index_visited(planner.dispatcher.providers())?;
@@ -165,6 +170,8 @@ fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Opt
     )
 }
 
+/// Fails if the destroy covers a recorded resource with `prevent_destroy`. Each body comes with the
+/// address of its record.
 fn check_prevent_destroy(
     planner: &Planner<'_>,
     bodies: &[(&Address, &Body)],

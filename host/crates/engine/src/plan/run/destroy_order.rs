@@ -11,7 +11,9 @@ use crate::bodies::Body;
 use crate::plan::data::scope::{Edges, dependents, with_dependencies};
 use crate::plan::graph::prior::Prior;
 
-/// All edges of the records whose own are outdated. Each body comes with the address of its record.
+/// Adds the dependencies that bodies have gained to the stored edges, and removes stored edges that
+/// contradict them. Returns all edges of the records that this changes. Each body comes with the
+/// address of its record.
 pub(super) fn corrected_edges(
     surveyed: &Surveyed,
     prior: &Prior<'_>,
@@ -29,6 +31,7 @@ pub(super) fn corrected_edges(
         if new.is_empty() {
             continue;
         }
+
         if leads_to(&new, address, &edges) {
             let remaining = specified.without_contradictions(address, &new, &edges);
             edges.extend(remaining.clone());
@@ -44,6 +47,7 @@ pub(super) fn corrected_edges(
     corrected
 }
 
+/// Whether `end` is among the `start` addresses or what they depend on, directly or not.
 fn leads_to<'a>(
     start: impl IntoIterator<Item = &'a Address>,
     end: &Address,
@@ -82,6 +86,7 @@ impl<'a> Specified<'a> {
         specified
     }
 
+    /// What a body reads or waits for, and what its provider's configuration reads.
     fn dependencies(&self, body: &Body) -> Dependencies {
         let own = body.references.union(&body.depends_on);
         match self.surveyed.instances.get(&body.instance) {
@@ -90,7 +95,8 @@ impl<'a> Specified<'a> {
         }
     }
 
-    /// The records of some bodies. One that has none stands for what it depends on.
+    /// The addresses of the records of the bodies at `addresses`. A body without a record stands
+    /// for what it depends on.
     fn records(&self, addresses: Vec<Address>) -> HashSet<Address> {
         with_dependencies(addresses, &self.unrecorded)
             .iter()

@@ -19,6 +19,8 @@ use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 use crate::secrets::marks;
 
+/// Builds what the plan shows. This moves the values out of the visited nodes, and the drift and
+/// the warnings out of the report.
 pub(super) fn document(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -33,6 +35,8 @@ pub(super) fn document(
             change,
         );
     }
+
+    // Moves, imports and forgotten records are shown although they have no action.
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
         let is_shown = node
@@ -55,6 +59,7 @@ pub(super) fn document(
             changes.insert(key, change);
         }
     }
+
     let held_back = held_back(draft, dispatcher);
     count(draft, dispatcher, &held_back);
     let changes: Vec<ResourceChange> = changes.into_values().collect();
@@ -72,6 +77,7 @@ pub(super) fn document(
     })
 }
 
+/// Whether the plan warns that a provider points to another location than its records.
 fn is_displaced(draft: &Draft<'_>) -> bool {
     draft
         .report
@@ -80,8 +86,8 @@ fn is_displaced(draft: &Draft<'_>) -> bool {
         .any(|one| one.code == DISPLACED)
 }
 
-/// The sorted addresses. Another location holds back a whole instance, but a partial plan lists only its
-/// own part, if it has one.
+/// The sorted addresses that are held back. Another location holds back a whole instance, but a
+/// partial plan lists only its own part, if it has one.
 fn held_back(draft: &Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
     let blocked = draft
         .graph
@@ -98,6 +104,8 @@ fn held_back(draft: &Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
     held_back
 }
 
+/// Completes the counts in the report: how many addresses the plan covers, and how many of them it
+/// has planned. `held_back` must be sorted.
 fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Address]) {
     let options = dispatcher.rules.options;
     let mut planned = 0;
@@ -126,6 +134,7 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Addres
             total += 1;
         }
     }
+
     draft.report.counts.planned = planned;
     draft.report.counts.total = total;
     if is_displaced(draft) {
@@ -141,6 +150,7 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Addres
     }
 }
 
+/// The change that is shown for `action`.
 fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> ResourceChange {
     if action.deposed.is_none()
         && let Some(change) = change_of(draft.graph.node_mut(action.node))
@@ -166,6 +176,8 @@ fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> Resourc
     }
 }
 
+/// The attributes and the sensitive paths of the deposed object that `action` deletes. The value is
+/// null if the object cannot be loaded.
 fn deposed_value(
     draft: &Draft<'_>,
     pool: &Pool,
@@ -241,7 +253,8 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
         return None;
     };
     if matches!(visited.action, Action::Create | Action::Read) {
-        // Neither an object that is kept nor the last result of a data source is part of the change.
+        // Neither an object that is kept nor the last result of a data source is part of the
+        // change.
         visited.before = Value::Null;
     }
     // A path is hidden while either side is sensitive.
@@ -271,6 +284,8 @@ fn change_of(node: &mut Node) -> Option<ResourceChange> {
     })
 }
 
+/// Counts the imports, additions, changes and deletions. A replacement counts as both an addition
+/// and a deletion.
 fn summary(changes: &[ResourceChange]) -> Summary {
     let mut summary = Summary::default();
     for change in changes {

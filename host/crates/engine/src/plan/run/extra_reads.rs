@@ -14,7 +14,9 @@ use crate::records::fingerprint::Match;
 use crate::records::settings::ProviderSettings;
 use crate::run::options::Refresh;
 
-/// Also has the apply store the providers' settings, except for the `displaced` instances.
+/// Counts the reads that no edit explains by their cause, and stores the counts in the plan. Also
+/// has the apply store the providers' settings, except for the changed settings of a partial plan
+/// or of the `displaced` instances.
 pub(super) fn explain(
     draft: &mut Draft<'_>,
     dispatcher: &Dispatcher<'_>,
@@ -24,6 +26,7 @@ pub(super) fn explain(
     if rules.mode.is_destroy() {
         return Ok(());
     }
+
     let stored: Option<ProviderSettings> =
         AnnotationKey::ProviderSettings.read_json(draft.prior.view)?;
     let has_settings = stored.is_some();
@@ -69,6 +72,7 @@ pub(super) fn explain(
         };
         *counts.entry(key).or_default() += 1;
     }
+
     draft.content.extra_reads = counts
         .into_iter()
         .map(|((reason, settings), count)| ExtraReads {

@@ -74,6 +74,8 @@ impl PlanRun<'_> {
         request.run_with(&passed).await
     }
 
+    /// Computes the plan and checks it against the policies. `passed` are the provider instances
+    /// that are copies of others. Ephemerals are closed even if planning fails.
     async fn run_with(self, passed: &PassedInstances) -> Result<Plan, Failure> {
         let mode = match self.remaining {
             Some(remaining) => Mode::NextRound(remaining),
@@ -107,6 +109,8 @@ impl PlanRun<'_> {
     }
 }
 
+/// Makes passes over the specification until one of them has learned nothing too late, and builds
+/// the plan from that pass.
 async fn plan(
     request: &PlanRun<'_>,
     mode: Mode<'_>,
@@ -147,6 +151,7 @@ async fn plan(
             )
             .await
         };
+
         match decided {
             Err(Halt::Failed(failure)) => {
                 if failure.interrupted
@@ -208,6 +213,7 @@ fn complete(
         )
         .map_err(|failure| located(failure, specification.as_ref()))?;
     }
+
     let secrets = planner.secrets.take().unwrap_or_default();
     let mut credentials = ConfiguredSecrets::default();
     if planner.draft.graph.iter().any(|(_, node)| !node.walked) {
@@ -220,6 +226,7 @@ fn complete(
         .publishes(mode)
         .then(|| values_to_publish(specification.as_mut(), &secrets))
         .transpose()?;
+
     // Only now has the evaluation read all its files.
     let inputs = specification.inputs().hashes();
     let mut plan = finish::finish(planner, invocations)
@@ -227,6 +234,7 @@ fn complete(
     check_deletions(&plan, specification.as_ref())?;
     locate(&mut plan.document.warnings, specification.locator());
     locate(&mut plan.blocked, specification.locator());
+
     plan.content.inputs = inputs;
     plan.content.planned_at = Some(request.planned_at);
     plan.targets = resolve_aliases(&options.targets, &Edges::new(), specification.locator());
@@ -237,6 +245,7 @@ fn complete(
         })
     };
     plan.content.secret_tags = options.tags.iter().filter(is_secret).cloned().collect();
+
     plan.content.publication = request.publishing_in(mode).map(|publishing| {
         let mut publication = Publication::between(publishing.published, values.as_ref());
         if !mode.is_destroy() {
@@ -252,6 +261,7 @@ fn complete(
         &secrets,
     )
     .map_err(|failure| located(failure, specification.as_ref()))?;
+
     plan.sources = specification.sources().clone();
     plan.content.deletion_reasons =
         deletion_reasons::explain(&plan, specification.as_mut(), &[&secrets, &credentials]);
@@ -278,6 +288,7 @@ fn check_deletions(plan: &Plan, specification: &dyn Conversation) -> Result<(), 
         })
 }
 
+/// Evaluates `$publish`, and marks the configured secrets in it as sensitive.
 fn values_to_publish(
     specification: &mut dyn Conversation,
     secrets: &ConfiguredSecrets,

@@ -188,6 +188,7 @@ impl Participant for Planner<'_> {
 }
 
 impl<'a> Planner<'a> {
+    /// Reads the state and prepares one pass. `reads` is what earlier passes have learned.
     pub(super) fn new(
         request: &'a PlanRun<'a>,
         mode: Mode<'a>,
@@ -232,6 +233,7 @@ impl<'a> Planner<'a> {
                 settings.parallelism,
             ),
         };
+
         let answers = Answers::new(Functions::new(plan_key(&key), &[]));
         let renewing = renewal::observed(request.state)?;
         Ok(Self {
@@ -251,7 +253,8 @@ impl<'a> Planner<'a> {
         })
     }
 
-    /// Decides every body of the specification.
+    /// Decides every body of the specification. `ahead` is a first batch that has already been
+    /// evaluated.
     pub(super) async fn run(
         &mut self,
         specification: &mut dyn Conversation,
@@ -272,6 +275,8 @@ impl<'a> Planner<'a> {
                     .all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
             Ending::Complete | Ending::Stuck => {
                 self.draft.report.check()?;
+
+                // The graph lacks the waits within the evaluation, which may be part of the cycle.
                 for (address, dependencies) in specification.locator().waits() {
                     let id = self.draft.graph.enter(&address, Kind::Resource);
                     self.draft.graph.connect(id, dependencies);
@@ -285,6 +290,7 @@ impl<'a> Planner<'a> {
                     ));
             }
         }
+
         self.draft.report.check()?;
         self.moves.check(&mut self.draft);
         warn_of_duplicates(
@@ -330,6 +336,8 @@ impl<'a> Planner<'a> {
         Ok(())
     }
 
+    /// Registers a provider instance with its fingerprint, and reports deprecated settings. If its
+    /// provider is not available, that is reported as an error.
     pub(super) fn add_instance(&mut self, instance: Instance) {
         let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
         reuse.add_inputs(&self.draft.graph, &instance.dependencies, reads);
@@ -346,6 +354,7 @@ impl<'a> Planner<'a> {
                 &instance.config,
             ));
         }
+
         match instances::fingerprint(&self.key, &self.dispatcher.pool, &instance) {
             Ok(fingerprint) => self.dispatcher.instances.add(instance, fingerprint),
             Err(failure) => {
@@ -358,12 +367,13 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Has the records that name a copy belong to its original.
+    /// Makes the records that name the provider instance `copy` belong to its `original`.
     pub(super) fn add_passed(&mut self, copy: &Address, original: &Address) {
         self.dispatcher.instances.add_passed(copy, original);
         self.draft.prior.passed.add(copy, original);
     }
 
+    /// Gives a body its node and enqueues it. A second body at the same address is an error.
     fn add_body(&mut self, mut body: Box<Body>) {
         if let Mode::Import { address, id } = self.dispatcher.rules.mode
             && *address == body.address
@@ -410,6 +420,7 @@ impl<'a> Planner<'a> {
                 &body.config,
             ));
         }
+
         if body.kind != Kind::Ephemeral {
             self.moves.claim(&mut self.draft, id, &mut body)?;
         }
@@ -421,6 +432,7 @@ impl<'a> Planner<'a> {
         self.draft.graph.connect(id, provider.dependencies(&body));
         let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
         reuse.add_body(&self.draft.graph, &body.address, reads);
+
         let node = self.draft.graph.node_mut(id);
         node.storage = subject.storage();
         node.is_protected = body.meta.prevent_destroy;
@@ -445,8 +457,9 @@ impl<'a> Planner<'a> {
         Ok(None)
     }
 
-    /// Computes the fingerprint of a node whose dependencies are decided. One of them may have
-    /// written a file that is part of the fingerprint.
+    /// Computes the fingerprint of a node, and compares it with the record's. The node's
+    /// dependencies must be decided, because one of them may have written a file that is part of
+    /// the fingerprint.
     fn fingerprint(&mut self, id: NodeId) {
         let node = self.draft.graph.node_mut(id);
         let Some(body) = node.body.take() else { return };
@@ -469,9 +482,12 @@ impl<'a> Planner<'a> {
                     .fingerprints_at(instance, pool, key, subject.shape(), &body)
                     .map(|earlier| earlier.with_files(files))
             });
+
             let mut ignored = false;
             if let Some(recorded) = node.head.as_ref().and_then(|head| head.fingerprint) {
                 (node.matched, ignored) = fingerprints.compare(recorded);
+
+                // Earlier releases had another format, and used the address of an instance's copy.
                 let own = &provider.instance.address;
                 let shape = subject.shape();
                 let copy = body.passed_as.iter();
@@ -512,6 +528,8 @@ impl<'a> Planner<'a> {
         Ok(subject)
     }
 
+    /// Reports the diagnostics of a finished job, and decides its node or answers its function
+    /// call.
     fn integrate(&mut self, finished: Finished) {
         let Finished {
             node,
@@ -530,6 +548,7 @@ impl<'a> Planner<'a> {
             }
             return report.add(diagnostics);
         };
+
         let node = graph.node_mut(id);
         let rules = self.dispatcher.rules;
         let instances = &self.dispatcher.instances;
@@ -550,6 +569,7 @@ impl<'a> Planner<'a> {
             }),
             Err(Failed) => Ok(outcome_of_failure(id, node.role, &mut diagnostics, report)),
         };
+
         if matches!(outcome, Ok(NodeOutcome::Failed))
             && rules.options.refresh != Refresh::All
             && reads_skipped_resource(graph, id)
@@ -585,6 +605,7 @@ impl<'a> Planner<'a> {
         self.ready.extend(self.draft.graph.release_waiters(id));
     }
 
+    /// Answers the front end's question about the value at `path` of the decided node `id`.
     fn answer(&mut self, id: NodeId, question: QuestionId, path: &Path) {
         self.dispatcher.inputs.note_answer(id);
         let node = self.draft.graph.node(id);

@@ -115,7 +115,7 @@ impl<'a> PlanRun<'a> {
         }
     }
 
-    /// `None` if the plan leaves the published values alone.
+    /// How a plan in `mode` treats the published values. `None` if it leaves them alone.
     pub(super) fn publishing_in(&self, mode: Mode<'_>) -> Option<Publishing<'a>> {
         if self.options.is_limited() {
             return None;
@@ -164,6 +164,7 @@ impl<'a> PlanRun<'a> {
         }
     }
 
+    /// Which part of the specification the front end has to evaluate.
     fn demand(&self) -> Demand {
         if self.options.is_limited() {
             Demand::Part {

@@ -119,6 +119,7 @@ struct Clues {
 }
 
 impl Clues {
+    /// Looks at the record of the node `id`, to judge how good a sample its object would be.
     fn of(draft: &Draft<'_>, pool: &Pool, id: NodeId) -> Result<Self, Failure> {
         let mut clues = Self {
             id,
@@ -140,7 +141,8 @@ impl Clues {
         Ok(clues)
     }
 
-    /// The lowest is the best sample. A small object usually takes few requests.
+    /// Orders candidates so that the lowest is the best sample. A small object usually takes few
+    /// requests.
     fn rank(&self) -> (bool, usize) {
         (self.is_global, self.distinct_size.unwrap_or(usize::MAX))
     }

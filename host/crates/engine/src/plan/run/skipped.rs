@@ -52,7 +52,8 @@ const CHECKS: &[Check] = &[
     samples::to_confirm_accounts,
 ];
 
-/// Every node must be decided.
+/// Runs the [`CHECKS`], reads the objects that they name, and starts the plan over if any differs
+/// from its record. Every node must be decided.
 pub(super) async fn read_where_needed(
     request: &PlanRun<'_>,
     services: &Services,

@@ -29,16 +29,17 @@ use crate::run::options::Refresh;
 pub(super) struct Surveyed {
     pub(super) bodies: HashMap<Address, Body>,
     pub(super) instances: BTreeMap<InstanceId, Instance>,
-    /// The data sources that decide loops and conditions and no longer agree with their records, with
-    /// the ephemerals that they need. The plan has to see them as the survey did.
+    /// The data sources that decide loops and conditions and no longer agree with their records,
+    /// with the ephemerals that they need. The plan has to see them as the survey did.
     outdated: Vec<Address>,
     /// Why others of them could not be read.
     pub(super) warnings: Vec<Diagnostic>,
 }
 
 impl Surveyed {
-    /// `specification` is replaced if data sources have to be read again, since they may decide which
-    /// resources exist and what those depend on.
+    /// Surveys the specification, and repeats that with fresh reads of the data sources that decide
+    /// which resources exist and what those depend on. `specification` is replaced for each
+    /// repetition.
     pub(super) async fn read(
         request: &PlanRun<'_>,
         services: &Services,
@@ -54,8 +55,8 @@ impl Surveyed {
                 needs.note(&found, request.options.refresh != Refresh::Off);
                 surveyed.add(found);
             };
-            // A data source that fails may be outside the scope. If it is not, the plan reads it again
-            // and reports the error.
+            // A data source that fails may be outside the scope. If it is not, the plan reads it
+            // again and reports the error.
             let findings = Survey::new(request.state, &services.pool, Known::Records)
                 .reading(services, &mut unread)
                 .refreshing(&deciding)
@@ -65,12 +66,14 @@ impl Surveyed {
                     failure.diagnostics.splice(..0, unread.drain(..));
                     failure
                 })?;
+
             let known = deciding.len();
             deciding.extend(needs.deciding(specification.locator()));
             if deciding.len() > known {
                 *specification = request.engine.front_end.start(purpose)?;
                 continue;
             }
+
             surveyed.outdated = findings.outdated.intersection(&deciding).cloned().collect();
             let is_deciding = |error: &Diagnostic| {
                 let path = error.path.parse::<Address>();
@@ -91,6 +94,7 @@ impl Surveyed {
         }
     }
 
+    /// Keeps a provider instance, or a body without its attributes.
     pub(super) fn add(&mut self, found: Found) {
         match found {
             Found::Instance(instance) => _ = self.instances.insert(instance.id, instance),
@@ -116,6 +120,8 @@ impl Surveyed {
         }
     }
 
+    /// The schema of the provider of `body`. `None` if its instance or its provider is not
+    /// available.
     pub(super) fn schema(
         &self,
         providers: &dyn Providers,
@@ -163,6 +169,7 @@ impl Surveyed {
                 *dependencies = dependencies.union(&instance.dependencies);
             }
         }
+
         // Both addresses of a record that has yet to move stand for the same object.
         for (new, old) in self
             .bodies
@@ -192,6 +199,7 @@ impl Surveyed {
             let dependencies = edges.entry(address.clone()).or_default();
             *dependencies = dependencies.union(declared);
         }
+
         let claimed: HashSet<&Address> = self
             .bodies
             .values()
@@ -202,6 +210,7 @@ impl Surveyed {
             .keys()
             .filter(|address| !claimed.contains(address))
             .collect();
+
         let select = |names| self.select(names, &edges, prior, rules, locator);
         let targets = select(&rules.options.targets)?;
         let removed = targets.iter().filter(|address| left.contains(address));
@@ -209,6 +218,7 @@ impl Surveyed {
             let inputs = self.provider_inputs(prior, address, &needed)?;
             needed.insert(address.clone(), inputs);
         }
+
         let named = Selection {
             targets: (!rules.options.targets.is_empty()).then_some(targets),
             excludes: select(&rules.options.excludes)?,
@@ -232,11 +242,14 @@ impl Surveyed {
         let names = resolve_aliases(names, edges, locator);
         let prefixes = Prefixes::from_iter(&names);
         let groups = prefixes.group(edges.keys().map(|address| (address, address)));
+
         let mut selected = Vec::new();
         let mut errors = Vec::new();
         for name in &names {
             let count = selected.len();
             for &address in groups.of(name) {
+                // A module may be named like a type, and its name must not select the objects of
+                // that type.
                 let is_beside = match (self.bodies.get(address), prior.unclaimed.get(address)) {
                     (Some(body), _) => {
                         body.address_names_type()
@@ -257,6 +270,7 @@ impl Surveyed {
                 errors.push(names_nothing(name));
             }
         }
+
         if errors.is_empty() {
             Ok(selected)
         } else {

@@ -28,6 +28,7 @@ pub(super) fn drop_announced(draft: &mut Draft<'_>, announced: &HashSet<String>)
             (None, false) => warnings.push(warning),
         }
     }
+
     for (container, deletion) in draft.deleted() {
         let subject = &deletion.subject;
         if let Some(attribute) = &subject.schema().contains
@@ -49,8 +50,8 @@ pub(super) fn drop_announced(draft: &mut Draft<'_>, announced: &HashSet<String>)
     draft.report.warnings = warnings;
 }
 
-/// For an item, which consists only of the key of its path, the path of the warning that sums it
-/// up.
+/// If `warning` is an item, returns the path of the warning that sums it up. An item has no detail,
+/// and its summary is the last key of its path.
 fn summary_path(warning: &Diagnostic) -> Option<String> {
     let key = Path::root().then(PathStep::Key(warning.summary.as_str().into()));
     let path = warning.path.strip_suffix(&key.to_string())?;
@@ -60,6 +61,7 @@ fn summary_path(warning: &Diagnostic) -> Option<String> {
         .then(|| path.trim_end_matches('.').to_owned())
 }
 
+/// Rewrites a provider's warning about the contents of `container` so that it lists only `items`.
 /// Keeps the last line of the detail, which is the provider's advice.
 fn rewritten(warning: Diagnostic, container: &str, items: &[String]) -> Diagnostic {
     let count = items.len();
@@ -91,6 +93,7 @@ pub(super) fn fold(draft: &mut Draft<'_>) {
             folded.extend(group.into_values());
         }
     }
+
     let all = std::mem::take(&mut draft.report.warnings)
         .into_iter()
         .enumerate();
@@ -112,6 +115,7 @@ fn similar(draft: &Draft<'_>) -> impl Iterator<Item = BTreeMap<Address, usize>> 
         .filter_map(|(_, node)| Some((node.address.as_str(), node.visited()?)))
         .filter(|(_, owner)| owner.subject.features().identifies_objects && !owner.deletes())
         .collect();
+
     let mut groups = BTreeMap::<_, BTreeMap<_, _>>::new();
     for (at, warning) in draft.report.warnings.iter().enumerate() {
         let mut paths = std::iter::successors(Some(warning.path.as_str()), |path| {

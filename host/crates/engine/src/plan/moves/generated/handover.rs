@@ -37,6 +37,7 @@ struct Handover<'u> {
     is_still_collected: bool,
 }
 
+/// Decides about each generated value that would pass from its former users to others.
 pub(super) fn review<'u>(
     usage: &'u Usage<'u>,
     neighbours: &Neighbours<'u>,
@@ -66,6 +67,8 @@ pub(super) fn review<'u>(
 }
 
 impl<'u> Handover<'u> {
+    /// The handover of `value`, if it stays with its body while all objects that own it are
+    /// exchanged for others.
     fn find(usage: &'u Usage<'u>, neighbours: &Neighbours<'u>, value: NodeId) -> Option<Self> {
         let node = usage.graph.node(value);
         let is_renamed =
@@ -157,7 +160,8 @@ impl<'u> Handover<'u> {
         })
     }
 
-    /// `is_whole_list` says that the same happens in every element of the value's list.
+    /// Decides whether the value is regenerated, kept with a warning, or refused. `is_whole_list`
+    /// says that the same happens in every element of the value's list.
     fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> Verdict {
         let is_lost = |giver: &&Object<'_>| giver.fate == Fate::Lost;
         let is_gained = |taker: &&Object<'_>| taker.fate == Fate::Gained;
@@ -187,7 +191,8 @@ impl<'u> Handover<'u> {
             return Verdict::Regenerate(Some(self.regenerated()));
         }
 
-        // If the other objects next to it stay, they may know the value, as a database's volume does.
+        // If the other objects next to it stay, they may know the value, as a database's volume
+        // does.
         let group = enclosing(&segments).find_map(|group| neighbours.below(group));
         let is_renamed = group.is_some_and(|one| one.staying > 0 && loses_only_users(one));
         if is_renamed && (element.is_some() || !is_positional(&self.node.address)) {
@@ -197,6 +202,7 @@ impl<'u> Handover<'u> {
         }
     }
 
+    /// A sentence that names the first former user and the first new user of the value.
     fn describe(&self) -> String {
         let name = |objects: &[&Object<'_>]| {
             let address = objects.first().and_then(|object| object.address());
@@ -249,7 +255,8 @@ impl<'u> Handover<'u> {
         .with_help(self.how_to_keep())
     }
 
-    /// A `$from` cannot name the address that it is on, so the value needs another one.
+    /// Advice on keeping the value. A `$from` cannot name the address that it is on, so the value
+    /// needs another address.
     fn how_to_keep(&self) -> String {
         let from = Language::Cue.spell(Remedy::MoveFrom(self.node.stored_address()));
         format!(

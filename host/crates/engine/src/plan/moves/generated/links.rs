@@ -46,7 +46,9 @@ pub(super) struct Links {
 }
 
 impl Links {
-    /// `settled` are the addresses to which an earlier pass has already moved a value.
+    /// Works out where the users of the generated values take them, and reports the links that
+    /// contradict each other. `settled` are the addresses to which an earlier pass has already
+    /// moved a value.
     pub(super) fn find(usage: &Usage<'_>, settled: &HashSet<Address>) -> Result<Self, StateError> {
         let mut links = Vec::new();
         let mut ambiguities = Vec::new();
@@ -234,6 +236,7 @@ fn pair_by_likeness(
     Ok(pairs)
 }
 
+/// Whether the addresses of `record` and `value` differ only in their positions in CUE lists.
 fn has_shifted(graph: &Graph, record: NodeId, value: NodeId) -> bool {
     let old = graph.node(record);
     let new = graph.node(value);
@@ -261,6 +264,7 @@ fn likeness(old: &Address, new: &Address) -> usize {
         + backwards.take_while(|(old, new)| old == new).count()
 }
 
+/// The candidate with the highest score, unless another candidate has the same score.
 fn only_best(candidates: &[(usize, NodeId)]) -> Option<NodeId> {
     let &(best, id) = candidates.iter().max()?;
     let equals = candidates.iter().filter(|(score, _)| *score == best);
@@ -313,8 +317,9 @@ fn drop_indifferent(links: &mut Vec<Link<'_>>) {
     });
 }
 
-/// An object that merely keeps its name, such as a Deployment, must not carry a value from a Secret
-/// that is deleted to one that is new.
+/// The objection to a link that would carry a value from a deleted owner to a new owner, if it
+/// would. An object that merely keeps its name, such as a Deployment, must not carry a value from a
+/// Secret that is deleted to one that is new.
 fn exchanged_user(usage: &Usage<'_>, link: Link<'_>) -> Option<String> {
     let is_owned = |one: Option<UsedValue>| one.is_some_and(|one| !one.is_collected);
     let lost = usage
@@ -331,6 +336,7 @@ fn exchanged_user(usage: &Usage<'_>, link: Link<'_>) -> Option<String> {
     ))
 }
 
+/// A sentence that says which value the user of `link` had, and which it has now.
 fn describe(graph: &Graph, link: Link<'_>) -> String {
     let user = link.user.address().map_or("An object", Address::as_str);
     let old = graph.node(link.record).stored_address();

@@ -93,6 +93,7 @@ impl<'u> Neighbours<'u> {
         (is_given_up && has_room).then_some((new, moved))
     }
 
+    /// Like [`Self::find_group_move`], with a cache.
     fn group_move(&mut self, group: &[Segment]) -> Option<GroupMove> {
         if let Some(known) = self.destinations.get(group) {
             return known.clone();
@@ -102,6 +103,8 @@ impl<'u> Neighbours<'u> {
         found
     }
 
+    /// The group to which the objects of `group` have moved, provided that nothing stays in either
+    /// group and all their moves lead between the two.
     fn find_group_move(&self, group: &[Segment]) -> Option<GroupMove> {
         let old = Address::from_segments(group).ok()?;
         let departed = self.below(group).filter(|objects| objects.staying == 0)?;
@@ -169,6 +172,7 @@ pub(super) fn enclosing(address: &[Segment]) -> impl Iterator<Item = &[Segment]>
         .filter_map(|length| address.get(..length))
 }
 
+/// Sorts every object into each group around its old and its new address, according to its fate.
 fn index_groups<'u>(usage: &'u Usage<'u>) -> HashMap<Vec<Segment>, GroupObjects<'u>> {
     let mut groups: HashMap<Vec<Segment>, GroupObjects<'u>> = HashMap::new();
     for object in &usage.objects {

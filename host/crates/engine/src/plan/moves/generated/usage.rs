@@ -152,6 +152,7 @@ impl<'g> Usage<'g> {
         Ok(is_possible && self.have_same_type(old, new)?)
     }
 
+    /// Whether the record of `old` has the provider package and the type of the resource `new`.
     fn have_same_type(&self, old: &Node, new: &Node) -> Result<bool, StateError> {
         let Some(record) = self.load(old)? else {
             return Ok(false);
@@ -198,6 +199,7 @@ impl<'g> Usage<'g> {
         self.prior.view.load(node.stored_address())
     }
 
+    /// Whether the record of `node` holds a generated value, which exists only in the state.
     fn holds_value(&self, node: &Node, pool: &Pool) -> Result<bool, StateError> {
         if node.kind != Kind::Resource || node.head.is_none() {
             return Ok(false);
@@ -291,6 +293,7 @@ impl<'g> Usage<'g> {
         Ok(())
     }
 
+    /// Adds an object whose record is at `old` and whose body is at `new`.
     fn add_continuing(&mut self, old: &'g Node, new: &'g Node) {
         let fate = if *old.stored_address() == new.address {
             Fate::Stays
@@ -310,6 +313,7 @@ impl<'g> Usage<'g> {
         });
     }
 
+    /// Finds the generated values that each object used and uses now, and fills `users`.
     fn add_uses(&mut self) {
         let graph = self.graph;
         let mut stored = ValueSearch::new(graph, Side::State);
@@ -363,6 +367,7 @@ impl<'g> ValueSearch<'g> {
         }
     }
 
+    /// The generated values that `object` depends on, directly or not. Empty if there are too many.
     fn values_of(&mut self, object: &Node) -> Vec<UsedValue> {
         let graph = self.graph;
         let mut values = self.reachable_from(object).unwrap_or_default();
@@ -389,6 +394,7 @@ impl<'g> ValueSearch<'g> {
             .collect()
     }
 
+    /// The generated values and data sources that `object` reads, directly or through each other.
     /// Returns `None` if there are too many.
     fn reachable_from(&mut self, object: &Node) -> Option<BTreeSet<NodeId>> {
         let graph = self.graph;
@@ -405,6 +411,8 @@ impl<'g> ValueSearch<'g> {
         Some(found)
     }
 
+    /// The generated values and data sources that `node` reads directly. `None` if there are too
+    /// many, or if the search is in the state and the node has no record.
     fn read_by(&mut self, node: &Node) -> Option<Vec<NodeId>> {
         if self.side == Side::State {
             return self.candidates_in(&node.head.as_ref()?.dependencies);
@@ -419,6 +427,8 @@ impl<'g> ValueSearch<'g> {
         Some(read)
     }
 
+    /// The generated values and data sources among `dependencies`. `None` if a junction has more
+    /// than [`MOST_USED`].
     fn candidates_in(&mut self, dependencies: &Dependencies) -> Option<Vec<NodeId>> {
         let junction = match dependencies.parts() {
             Parts::Junction(junction) => junction,
@@ -441,6 +451,7 @@ impl<'g> ValueSearch<'g> {
     }
 }
 
+/// Whether the specification has a generated value at this node.
 pub(super) fn declares_value(node: &Node) -> bool {
     node.walked && node.kind == Kind::Resource && node.storage == Storage::State
 }

@@ -24,6 +24,7 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     let Some(order) = topological(steps) else {
         return;
     };
+
     let mut staged = HashMap::new();
     for change in group {
         let Some(rank) = change.apply else { continue };
@@ -71,6 +72,8 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
         }
     }
 
+    // Each rank waits for the barrier after the previous one. That barrier leaves out the steps
+    // that may be waiting for a later stage.
     let mut barrier = None;
     while let Some((_, members)) = ranks.pop_first() {
         if let Some(barrier) = barrier {
@@ -87,8 +90,8 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     }
 }
 
-/// The ranks of the steps that have a stage for deletions. Each is at most that of the deletions
-/// that wait for it.
+/// The rank of each step that has a stage for deletions, lowered to at most the rank of the
+/// deletions that wait for it. `order` is a topological order of all steps.
 fn deletion_ranks(group: &[Staged], order: &[usize], steps: &Steps<'_>) -> HashMap<usize, usize> {
     let mut ranks: HashMap<usize, usize> = group
         .iter()

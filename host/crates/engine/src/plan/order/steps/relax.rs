@@ -39,6 +39,7 @@ pub(super) fn relax(targets: &[OrderInput], steps: &mut Steps<'_>) {
                 .map(|task| (task.target, ends_use(task)))
         })
         .collect();
+
     let deletions = steps
         .deletions
         .values()

@@ -1,8 +1,9 @@
 //! Keeps an object for as long as Terraform would, in case a step fails.
 //!
-//! With `create_before_destroy`, an object that is replaced or removed stays until its dependencies and
-//! its dependents have been applied, because one of those may be what switches traffic away from it. Any
-//! object stays until its dependents that go are gone. All of this includes indirect dependence.
+//! With `create_before_destroy`, an object that is replaced or removed stays until its dependencies
+//! and its dependents have been applied, because one of those may be what switches traffic away
+//! from it. Any object stays until its dependents that go are gone. All of this includes indirect
+//! dependence.
 //!
 //! Every other constraint takes precedence, so this closes no cycle.
 
@@ -27,6 +28,7 @@ enum Vertex<'t> {
 struct Users<'t>(BTreeMap<Vertex<'t>, Vec<Vertex<'t>>>);
 
 impl<'t> Users<'t> {
+    /// Notes that `user` depends on everything in `dependencies`.
     fn add(&mut self, dependencies: &'t Dependencies, user: Vertex<'t>) {
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
@@ -75,6 +77,8 @@ pub(super) fn old_objects<'t>(
     deletions.collect()
 }
 
+/// Delays deletions as described for this module: old objects wait for the writes around them, and
+/// every deletion waits for the deletions of its former dependents.
 pub(super) fn after_dependents<'t>(
     targets: &'t [OrderInput],
     constraints: Constraints<'t>,
@@ -83,6 +87,7 @@ pub(super) fn after_dependents<'t>(
     if steps.deletions.is_empty() {
         return;
     }
+
     let mut present = Users::default();
     let mut former = Users::default();
     for one in own(targets).chain(constraints.unchanged) {
@@ -92,6 +97,7 @@ pub(super) fn after_dependents<'t>(
     for (address, dependencies) in constraints.relays {
         present.add(dependencies, Vertex::Resource(address));
     }
+
     let mut old = old_objects(targets, steps);
     for block in constraints.outliving {
         let Some(first) = block.removed.first() else {
@@ -110,6 +116,7 @@ pub(super) fn after_dependents<'t>(
             }
         }
     }
+
     let writes = steps.main.clone();
     let deletions = steps.delete.clone();
     after_successors(targets, steps);
@@ -120,7 +127,9 @@ pub(super) fn after_dependents<'t>(
     wait(steps, &all.collect::<Vec<_>>(), &former, &deletions);
 }
 
-/// An object that an earlier run has deposed may be the only one that works, until its address has another.
+/// Makes the deletion of a deposed object wait for the create or update at its address, unless that
+/// closes a cycle. An object that an earlier run has deposed may be the only one that works until
+/// then.
 fn after_successors(targets: &[OrderInput], steps: &mut Steps<'_>) {
     let first_barrier = steps.steps.len();
     let deposed: HashSet<_> = targets
@@ -170,6 +179,7 @@ fn wait<'t>(
         });
         steps.need(step, barrier);
     }
+
     if !barriers.is_empty() {
         break_cycles(steps, first_barrier, |need| need < first_barrier);
         // The edges of records from different applies may form a cycle by themselves.
@@ -177,7 +187,8 @@ fn wait<'t>(
     }
 }
 
-/// Stops the new barriers from waiting for those steps on a cycle that pass the test.
+/// Stops the barriers from `first_barrier` on from waiting for the steps that are on a cycle and
+/// that `may_drop` accepts.
 fn break_cycles(steps: &mut Steps<'_>, first_barrier: usize, may_drop: impl Fn(usize) -> bool) {
     let cycles = kosaraju_scc(&steps.graph())
         .into_iter()

@@ -26,6 +26,7 @@ pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
             _ => {}
         }
     }
+
     let mut order = Vec::with_capacity(steps.steps.len());
     while let Some(step) = joins
         .pop()
@@ -57,6 +58,7 @@ pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
             *position = at;
         }
     }
+
     let sorted = order.iter().filter_map(|step| {
         let draft = steps.steps.get(*step)?;
         let mut needs: Vec<usize> = draft
@@ -73,6 +75,8 @@ pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
     Some(sorted.collect())
 }
 
+/// The error that lists the addresses on a cycle among the steps. `targets` has the address for
+/// each index of a target.
 pub(super) fn explain(targets: &[&Address], steps: &Steps<'_>) -> Diagnostic {
     let mut graph: DiGraph<usize, ()> = DiGraph::with_capacity(steps.steps.len(), 0);
     let nodes: Vec<NodeIndex> = (0..steps.steps.len())
@@ -85,6 +89,7 @@ pub(super) fn explain(targets: &[&Address], steps: &Steps<'_>) -> Diagnostic {
             }
         }
     }
+
     let component = petgraph::algo::tarjan_scc(&graph)
         .into_iter()
         .find(|component| component.len() > 1)

@@ -23,6 +23,9 @@ use crate::providers::subject::Subject;
 use crate::records::{Load, Record};
 
 impl Dispatcher<'_> {
+    /// Queues the job that plans the deletion of a record, or settles the node at once if the
+    /// record is kept, forgotten or held back.
+    ///
     /// If `due` is set, the object is read first. `body` is the resource in the specification, if
     /// this is a destroy.
     pub(crate) fn dispatch_deletion(
@@ -57,10 +60,12 @@ impl Dispatcher<'_> {
             draft.content.removes.push(address.clone());
             return Ok(Some(NodeOutcome::Forgotten));
         }
+
         draft.close_intents(id);
         if departures.forgets(address) || body.is_none() && self.is_released(draft, id)? {
             return forget(draft, id, address);
         }
+
         let node = draft.graph.node(id);
         let (mut record, read) = match recover(
             address,
@@ -72,6 +77,7 @@ impl Dispatcher<'_> {
             Recovery::Unverified(record) => (record, true),
             Recovery::Uncertain(record) => return Ok(Some(self.give_up_create(draft, id, record))),
         };
+
         // If a type was renamed, a record without a body probably lacks only its `moved` block.
         let subject = if self.rules.options.destroy {
             Subject::of_record(&self.pool, &record)
@@ -87,6 +93,7 @@ impl Dispatcher<'_> {
         if !self.locate(draft, id, &mut record, None, &slot, relocates) {
             return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
         }
+
         // An undo brings the object back as it is now, including what was set by hand.
         let may_differ = body.is_none()
             && (subject.storage() == Storage::Service || self.rules.checks_file(subject.storage()))
@@ -97,6 +104,7 @@ impl Dispatcher<'_> {
             || self.rules.adds_address(address, &record.instance)
             || record.head.is_unverified()
             || draft.graph.node(id).lacks_location;
+
         let has_settings = !subject.features().deletion_settings.is_empty();
         let config = body
             .filter(|body| has_settings && body.type_name == subject.type_name)
@@ -122,6 +130,8 @@ impl Dispatcher<'_> {
         {
             return Ok(false);
         }
+
+        // A rule may match only because a module is named like a type, so the type decides.
         let record = draft.load(id)?;
         let node = draft.graph.node(id);
         let intents = draft.prior.intents_of(node);
@@ -130,9 +140,9 @@ impl Dispatcher<'_> {
         Ok(self.block_rules.forgets(&node.address, type_name))
     }
 
-    /// An object of a different type is deleted through the instance that created it, which may be
-    /// announced after the body that replaces it. Once all instances are known, this holds back the
-    /// replacements whose instance is pending.
+    /// Holds back the replacements with another type whose old provider instance is pending. Call
+    /// this once all instances are known: the old object is deleted through the instance that
+    /// created it, which may be announced after the body that replaces it.
     pub(crate) fn check_retyped(&mut self, draft: &mut Draft<'_>) {
         let mut waiting = Vec::new();
         for id in std::mem::take(&mut self.retyped) {
@@ -174,6 +184,7 @@ impl Dispatcher<'_> {
             ..
         } = record;
         self.need_ephemerals_of(&draft.graph, instance);
+
         // Earlier versions did not note which values they left out. Those came from ephemerals,
         // which have no records.
         let has_record = |read: &Address| {
@@ -193,6 +204,7 @@ impl Dispatcher<'_> {
             let slot = this.instances.stored_slot(&this.pool, instance, binding);
             if is_usable { slot } else { None }
         };
+
         let slot = match self
             .instances
             .at(instance)
@@ -221,6 +233,7 @@ impl Dispatcher<'_> {
             .ok_or_else(|| self.unconfigured(address, instance))
     }
 
+    /// The error for a deletion at `address` whose provider `instance` cannot be configured.
     fn unconfigured(&self, address: &Address, instance: &Address) -> Diagnostic {
         let forget = format!(
             "to leave the object in place instead, use {} or pravo state rm '{address}'",
@@ -269,7 +282,7 @@ impl Dispatcher<'_> {
         NodeOutcome::Forgotten
     }
 
-    /// A deletion needs the ephemerals that its provider instance is configured with. A destroy has
+    /// Has the plan open the ephemerals that a provider instance is configured with. A destroy has
     /// opened them beforehand.
     pub(crate) fn need_ephemerals_of(&mut self, graph: &Graph, instance: &Address) {
         if !self.rules.mode.is_destroy()
@@ -282,6 +295,8 @@ impl Dispatcher<'_> {
     }
 }
 
+/// Removes a record from the state without deleting its object. Fails if the record has deposed
+/// objects.
 fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
     if draft
         .graph
@@ -302,6 +317,7 @@ fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
              '{address}'"
         )));
     }
+
     // There is no record that the plan could show.
     if draft.prior.begun.contains(address) {
         let summary =

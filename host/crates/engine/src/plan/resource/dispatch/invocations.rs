@@ -42,6 +42,7 @@ impl Dispatcher<'_> {
             .iter()
             .map(|name| (original(name), None))
             .collect();
+
         // `pravo import` changes nothing, so it triggers nothing.
         if !self.rules.mode.is_import() {
             for visited in draft.graph.iter().filter_map(|(_, node)| node.visited()) {
@@ -68,6 +69,9 @@ impl Dispatcher<'_> {
         planned
     }
 
+    /// Plans one run of the action at `address`. `trigger` is the resource and the event that cause
+    /// it, or `None` for `--invoke`. The provider checks the action only if this `is_first` among
+    /// its runs.
     fn plan_invocation(
         &mut self,
         draft: &mut Draft<'_>,
@@ -92,6 +96,7 @@ impl Dispatcher<'_> {
                 "apply what it depends on first",
             )
         };
+
         let id = draft
             .graph
             .find(address)
@@ -100,6 +105,7 @@ impl Dispatcher<'_> {
         let Some(NodeOutcome::Action(body)) = &draft.graph.node(id).outcome else {
             return Err(not_ready());
         };
+
         let body = body.clone();
         let mut dependencies = draft.graph.node(id).edges.clone();
         let provider = self
@@ -158,6 +164,7 @@ impl Dispatcher<'_> {
     }
 }
 
+/// Whether `action` on a resource is the event that `trigger` waits for.
 fn fires(trigger: Trigger, action: Action) -> bool {
     match trigger {
         Trigger::BeforeCreate | Trigger::AfterCreate => {

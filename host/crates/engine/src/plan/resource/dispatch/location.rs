@@ -11,7 +11,9 @@ use crate::records::Record;
 
 impl Dispatcher<'_> {
     /// Prepares a record for the check of its location, which its job performs. Returns `false` if
-    /// it is already known to be elsewhere. A deletion has no `body`.
+    /// the object is already known to be elsewhere.
+    ///
+    /// If `relocates` is set, the record takes the provider's location. A deletion has no `body`.
     pub(super) fn locate(
         &self,
         draft: &mut Draft<'_>,
@@ -31,6 +33,7 @@ impl Dispatcher<'_> {
             }
             return true;
         }
+
         let Some(current) = site.location() else {
             return true;
         };
@@ -44,6 +47,7 @@ impl Dispatcher<'_> {
             draft.graph.node_mut(id).is_relocated = true;
             draft.report.followed.push(id);
         }
+
         if !record.lacks_location() || !draft.prior.intents_of(draft.graph.node(id)).is_empty() {
             return true;
         }
@@ -64,6 +68,7 @@ impl Dispatcher<'_> {
             }
             Some(recorded)
         });
+
         if self.instances.is_synced {
             draft.report.unlocated.push(Unlocated {
                 id,

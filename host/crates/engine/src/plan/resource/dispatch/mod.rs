@@ -106,14 +106,16 @@ impl Dispatcher<'_> {
             && !self.rules.options.departures.is_undo
     }
 
-    /// Whether a node is a data source that waits for an interrupted create. Its record is from before
-    /// that create, so its result is unknown.
+    /// Whether a node is a data source that waits for an interrupted create. Its record is from
+    /// before that create, so its result is unknown.
     pub(crate) fn awaits_uncertain(&self, node: &Node) -> bool {
         node.kind == Kind::Data
             && (node.waits.upstream.uncertain && self.in_scope(&node.address)
                 || self.rules.mode.stays_unread(&node.address))
     }
 
+    /// Decides a node whose dependencies are all decided. Returns its outcome, or `None` if a job
+    /// has been queued for it or it has no body.
     pub(crate) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
         let Some(body) = draft.graph.node_mut(id).body.take() else {
             return Ok(None);
@@ -126,6 +128,7 @@ impl Dispatcher<'_> {
         let Some(provider) = self.instances.get(body.instance).cloned() else {
             return Ok(Some(NodeOutcome::Failed));
         };
+
         let held = if self.rules.mode.stays_held(&body.address) {
             Some(Hold::Indefinitely)
         } else {
@@ -136,6 +139,7 @@ impl Dispatcher<'_> {
         }) {
             return Ok(Some(NodeOutcome::Blocked(why)));
         }
+
         match body.kind {
             Kind::Ephemeral if body.role == Role::Action => Ok(Some(NodeOutcome::Action(body))),
             Kind::Ephemeral => self.dispatch_ephemeral(draft, id, body, &provider),
@@ -154,6 +158,8 @@ impl Dispatcher<'_> {
         }
     }
 
+    /// Skips a resource whose record is up to date, holds back an uncertain one, and sends any
+    /// other to its provider.
     fn dispatch_resource(
         &mut self,
         draft: &mut Draft<'_>,
@@ -192,6 +198,7 @@ impl Dispatcher<'_> {
             is_synced: self.instances.is_synced,
             stored_address: node.stored_address(),
         };
+
         match self.rules.decide(facts, || draft.prior.load(node))? {
             Decision::Unchanged => {
                 if node.storage != Storage::State
@@ -221,7 +228,8 @@ impl Dispatcher<'_> {
     }
 
     /// Whether the fingerprint of a record counts as that of its body, although they differ. One
-    /// from another login does until the account turns out to be unconfirmed, at the end of the pass.
+    /// from another login does until the account turns out to be unconfirmed, at the end of the
+    /// pass.
     fn accepts_fingerprint(&mut self, node: &Node, provider: &ProviderInstance) -> bool {
         if node.matched != Match::OtherLogin {
             return node.matched == Match::EarlierFormat;
@@ -249,6 +257,8 @@ impl Dispatcher<'_> {
         self.reads.note_cause(&node.address, cause);
     }
 
+    /// Queues the job in which the provider reads and plans a resource. Holds the resource back
+    /// instead if it needs a provider that is pending, or if its object is in another location.
     fn examine(
         &mut self,
         draft: &mut Draft<'_>,
@@ -305,6 +315,9 @@ impl Dispatcher<'_> {
                         && !self.is_within_reach(draft, record);
             }
         }
+
+        // A record can be planned without a read only if its provider instance and its schema are
+        // still the same.
         let record = visit.record.as_ref();
         visit.plans_first &= source == Source::Record
             && !rebinds
@@ -317,6 +330,7 @@ impl Dispatcher<'_> {
         if visit.plans_first && subject.storage() != Storage::State {
             self.inputs.add_aged(id);
         }
+
         let mut consent = self.rules.consent;
         // `pravo import` changes no object, so conflicts do not matter yet.
         consent.force_conflicts |= self.rules.mode.is_import();
@@ -347,6 +361,9 @@ impl Dispatcher<'_> {
             Some(provider.body_digest(&self.pool, &self.key, body));
     }
 
+    /// Decides where the prior object of a resource comes from: its record, an import, or a
+    /// conversion from another type. Fails if the record's type or provider has changed in a way
+    /// that needs the user's decision.
     fn source(
         &self,
         node: &Node,
@@ -357,6 +374,7 @@ impl Dispatcher<'_> {
         let Some(record) = record.filter(|record| record.object.is_some()) else {
             return Ok(ImportKey::of(&body.meta).map_or(Source::Nothing, Source::Import));
         };
+
         let same_type = *record.type_name == *subject.type_name;
         if same_type && record.binding.package == subject.binding.package {
             return Ok(Source::Record);
@@ -369,6 +387,7 @@ impl Dispatcher<'_> {
         {
             return Ok(Source::Record);
         }
+
         let old = old.map(|old| {
             let value = old.restore_current(Some(record));
             (old.sensitive(&value), value)
@@ -380,6 +399,7 @@ impl Dispatcher<'_> {
         let is_renamed = subject.was_named(&record.type_name);
         // In CUE, a resource keeps its address when its type is renamed.
         let has_moved = has_moved || is_renamed && record.binding.package == subject.package();
+
         if has_moved && (is_renamed || subject.converts_records()) && record.deposed.is_empty() {
             // The old type need not exist any more.
             Ok(Source::Converted(
@@ -422,6 +442,8 @@ impl Dispatcher<'_> {
         (!self.is_pending(graph, &provider.instance)).then(|| instances::slot(&self.pool, provider))
     }
 
+    /// Answers a data source from its record, leaves its read to the apply, or queues a job that
+    /// reads it now.
     fn dispatch_data(
         &mut self,
         draft: &mut Draft<'_>,
@@ -439,6 +461,7 @@ impl Dispatcher<'_> {
         if !is_determined {
             self.late_reads.add_reader(&body);
         }
+
         let is_behind_change =
             must_wait(&mut draft.graph, id, &body) || self.reads.is_deferred(&body.address);
         draft.graph.node_mut(id).passes_on_wait = is_behind_change && is_determined;
@@ -450,6 +473,7 @@ impl Dispatcher<'_> {
         let has_other_login = node.matched == Match::OtherLogin;
         let same = matches!(node.matched, Match::Same | Match::EarlierFormat)
             || has_other_login && is_determined;
+
         if record.is_some()
             && self.rules.mode.has_planned(&body.address)
             && is_never_known(&body, node.waits.upstream.changes)
@@ -481,6 +505,7 @@ impl Dispatcher<'_> {
             }
             return Ok(Some(draft.unchanged(id)));
         }
+
         let slot = self.slot(&draft.graph, id, &body, provider);
         if must_wait || slot.is_none() || !body.config.is_wholly_known() {
             let visited = Visited {
@@ -494,6 +519,7 @@ impl Dispatcher<'_> {
             };
             return Ok(Some(visited.into()));
         }
+
         if record.is_some() {
             draft.report.counts.refreshed += 1;
         }
@@ -521,6 +547,8 @@ impl Dispatcher<'_> {
         Ok(None)
     }
 
+    /// Queues a job that opens an ephemeral, if the plan needs it and it does not have to wait.
+    /// Otherwise, what the ephemeral computes stays unknown.
     fn dispatch_ephemeral(
         &mut self,
         draft: &mut Draft<'_>,
@@ -576,6 +604,7 @@ fn must_wait(graph: &mut Graph, id: NodeId, body: &Body) -> bool {
         || upstream.changes && deferring.is_none_or(|deferring| graph.any_changes(id, deferring))
 }
 
+/// The error for a `pravo import` whose provider instance is pending.
 fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
     let address = &body.address;
     let instance = &provider.instance.address;
@@ -591,6 +620,7 @@ fn needs_provider(body: &Body, provider: &ProviderInstance) -> Diagnostic {
         ))
 }
 
+/// The error for a resource whose address has the record of a data source, or the other way round.
 fn other_kind(body: &Body) -> Diagnostic {
     let (now, was) = match body.kind {
         Kind::Data => ("data source", "resource"),

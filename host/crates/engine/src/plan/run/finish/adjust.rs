@@ -49,6 +49,8 @@ pub(super) struct LeftOut {
     pub(super) displaced: Vec<Address>,
 }
 
+/// Extends the holds, settles the order within each replacement, and collects and checks the final
+/// actions.
 pub(super) fn adjust(
     checked: Checked<'_>,
     mut invocations: Vec<PlannedInvocation>,
@@ -124,6 +126,8 @@ pub(super) fn adjust(
     })
 }
 
+/// Fails if the plan deletes a container whose contents are to stay, and drops the providers'
+/// warnings about contents that the plan deletes anyway.
 fn check_containers(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     if containers::deletes_any(draft) {
         draft.index_records(dispatcher.providers(), |subject| {
@@ -160,8 +164,8 @@ fn check_effects(
     draft.report.check()
 }
 
-/// Completes the index with the records that a deletion or a create can hit. A plan that changes only
-/// types without declarations loads none.
+/// Completes the index with the records that a deletion or a create can hit. A plan that changes
+/// only types without declarations loads none.
 fn index_related(draft: &mut Draft<'_>, providers: KnownProviders<'_>) -> Result<(), StateError> {
     draft.index_deposed(providers)?;
     let deposed = draft.objects.all(Side::Deposed);

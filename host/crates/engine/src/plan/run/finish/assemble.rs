@@ -24,6 +24,8 @@ use crate::records::fingerprint::{Match, plan_key};
 use crate::records::{Head, Record};
 use crate::run::failure::Failure;
 
+/// Builds the finished plan from the scheduled actions: its document, its basis, and everything
+/// that the apply writes.
 pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let Scheduled {
         planner,
@@ -111,6 +113,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         .chain(invoked)
         .map(Arc::new)
         .collect();
+
     // Some providers notice only while planning that an object is gone, so a read is not enough.
     let mut waiting = left_out.waiting;
     let lost = draft.report.losses.iter().filter(|(address, _)| {
@@ -119,6 +122,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
             && dispatcher.in_scope(address)
     });
     waiting.extend(lost.map(|(address, _)| address.clone()));
+
     let content = Content {
         destroy: rules.mode.is_destroy(),
         partial: rules.options.is_limited() && !rules.mode.is_import(),

@@ -42,7 +42,8 @@ pub(super) fn disposable(
         .collect()
 }
 
-/// Adds what the plan has seen of the state to what is known about its changes.
+/// Completes `of_changes`, which has what is known about the plan's changes, with what the plan has
+/// seen of the state.
 pub(super) fn basis(
     of_changes: Basis,
     draft: &mut Draft<'_>,
@@ -69,6 +70,7 @@ pub(super) fn basis(
             .collect(),
         ..of_changes
     };
+
     for action in actions {
         let node = draft.graph.node(action.node);
         let stored = node.stored_address().clone();
@@ -83,6 +85,8 @@ pub(super) fn basis(
     if !basis.destroyed.is_empty() {
         basis.dependents = state.dependents(&basis.destroyed)?;
     }
+
+    // The destination of a move has to be free, unless its own record moves away.
     let mut destinations: Vec<_> = moves.records.values().cloned().collect();
     destinations.sort_by(|a, b| a.as_str().cmp(b.as_str()));
     basis.absent.extend(destinations);
@@ -104,6 +108,7 @@ fn add_records(
         |node| node.walked && node.has_action(),
         |node| Some(&node.references),
     );
+
     let mut needs = HashMap::new();
     for id in draft.graph.ids() {
         let node = draft.graph.node(id);
@@ -128,6 +133,7 @@ fn add_records(
             draft.load(id).map_err(Failure::of)?;
         }
     }
+
     let mut stamps: Vec<_> = std::mem::take(&mut draft.prior.stamps)
         .into_iter()
         .collect();

@@ -23,6 +23,8 @@ pub(super) struct Checked<'a> {
     pub(super) lacking: HashSet<NodeId>,
 }
 
+/// Holds back the changes in the wrong location, orders objects after their prerequisites, and
+/// fails if identities collide.
 pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     let Planner {
         draft,
@@ -62,6 +64,7 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
     })
 }
 
+/// Fails if two resources ask for the same object, or if a new object already exists.
 fn check_identities(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     let providers = dispatcher.providers();
     let types = identities::types_to_compare(draft);

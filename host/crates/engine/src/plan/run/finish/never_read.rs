@@ -9,8 +9,9 @@ use crate::plan::graph::draft::Draft;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances;
 
-/// Also has the apply open the ephemerals that it needs in order to read those objects. `displaced`
-/// are the provider instances that point to another location than their records.
+/// Lists the skipped objects that pravo has never read, and decides whether the apply reads them.
+/// If so, also has it open the ephemerals that it needs for that. `displaced` are the provider
+/// instances that point to another location than their records.
 pub(super) fn list(
     draft: &Draft<'_>,
     dispatcher: &mut Dispatcher<'_>,

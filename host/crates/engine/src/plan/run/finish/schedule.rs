@@ -34,6 +34,7 @@ pub(super) struct Scheduled<'a> {
     pub(super) stored: HashMap<NodeId, Dependencies>,
 }
 
+/// Turns the final actions into ordered steps. Fails if their dependencies form a cycle.
 pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure> {
     let Adjusted {
         mut planner,
@@ -63,6 +64,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     let relays = relays(graph, &actions);
     let unchanged = unchanged(graph, &planner.moves, &actions, &stored);
     let outliving = outliving(graph, &actions);
+
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
             .iter()
@@ -83,6 +85,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             constraints,
         )
     };
+
     let mut renamed = renames::namesakes(&planner.draft);
     renamed.extend(
         renames
@@ -137,7 +140,8 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
         .collect()
 }
 
-/// See [`Constraints::unchanged`]. Only deletions need them.
+/// The unchanged nodes that the `actions` depend on or used to depend on, directly or through each
+/// other. Only deletions need them, so the list is empty if there are none.
 fn unchanged(
     graph: &Graph,
     moves: &Moves,
@@ -148,12 +152,14 @@ fn unchanged(
     if !actions.iter().any(|action| action.target.deletes()) {
         return found;
     }
+
     let mut edges = StoredEdges::new(graph, &moves.records);
     let mut open = Vec::new();
     for action in actions {
         open.push(action.target.dependencies.clone());
         open.extend(stored.get(&action.node).cloned());
     }
+
     let mut seen = HashSet::new();
     let mut junctions = HashSet::new();
     while let Some(set) = open.pop() {
@@ -183,6 +189,8 @@ fn unchanged(
     found
 }
 
+/// The blocks that lose instances with `create_before_destroy`, each with the changes that depend
+/// on it.
 fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
     let mut blocks = BTreeMap::<Address, Outliving>::new();
     for PlannedAction { node, target, .. } in actions {
@@ -204,6 +212,7 @@ fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
                 .push(target.address.clone());
         }
     }
+
     for (address, block) in &mut blocks {
         let nodes = actions.iter().map(|action| graph.node(action.node));
         block.users.extend(
@@ -215,6 +224,8 @@ fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
     blocks.into_values().collect()
 }
 
+/// For each action that has a record, what the record depends on, by current addresses. The
+/// `corrected` edges of a destroy take the place of the stored ones.
 fn stored_edges(
     graph: &Graph,
     moves: &Moves,
@@ -231,6 +242,8 @@ fn stored_edges(
     actions.iter().filter_map(resolve).collect()
 }
 
+/// Describes each action for the ordering of steps, with its `stored` dependencies apart from those
+/// that would contradict another constraint.
 fn order_inputs(
     actions: &[PlannedAction],
     stored: &HashMap<NodeId, Dependencies>,

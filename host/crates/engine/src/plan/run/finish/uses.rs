@@ -1,5 +1,5 @@
-//! Finds out what the changes of a plan depend on, by instance. The stored edges cannot tell, because
-//! those of a `.tf` block lead to whole blocks.
+//! Finds out what the changes of a plan depend on, by instance. The stored edges cannot tell,
+//! because those of a `.tf` block lead to whole blocks.
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
@@ -19,6 +19,8 @@ pub(super) struct Uses<'a> {
 }
 
 impl<'a> Uses<'a> {
+    /// The resources that the plan's changes and new dependencies rely on, and the protected
+    /// resources. The apply stores these for the plans that were saved before it.
     pub(super) fn footprint(&self) -> Footprint {
         let newer = self.resources().filter_map(|node| {
             if node.has_action() || node.previous.is_some() || is_added(node) {
@@ -98,7 +100,7 @@ impl<'a> Uses<'a> {
         nodes.filter(|node| node.kind == Kind::Resource)
     }
 
-    /// What its body or its provider's configuration reads.
+    /// What the body of `node` or its provider's configuration reads.
     fn references(&self, node: &Node) -> Dependencies {
         let instances = &self.dispatcher.instances;
         match node.instance.as_ref().and_then(|one| instances.at(one)) {
@@ -111,6 +113,8 @@ impl<'a> Uses<'a> {
         self.references(node).union(&node.depends_on)
     }
 
+    /// The stored addresses of the resources that `starts` depend on, directly or through data
+    /// sources and ephemerals. Each maps to the address of one of those starts.
     fn resources_behind(
         &self,
         starts: impl Iterator<Item = (&'a Node, Dependencies)>,
@@ -122,8 +126,8 @@ impl<'a> Uses<'a> {
             .collect()
     }
 
-    /// What some nodes depend on, directly or through data sources and ephemerals. Each comes with one
-    /// of those nodes.
+    /// Follows the given dependencies of each start, and then the `edges` of data sources and
+    /// ephemerals. Returns each node that is found, with the first start that leads to it.
     fn upstream(
         &self,
         starts: impl Iterator<Item = (&'a Node, Dependencies)>,
