@@ -114,12 +114,12 @@ fn the_directories_of_plan_depend_on_each_other_in_one_direction() {
 fn a_check_cannot_change_the_plan() {
     let code = code(&sources("engine").join("plan/checks"));
     for part in [
-        "Draft",
+        "DraftPlan",
         "Graph",
         "Dispatcher",
-        "Report",
+        "PlanReport",
         "Node",
-        "Visited",
+        "VisitedNode",
         "[PlannedAction",
     ] {
         assert!(

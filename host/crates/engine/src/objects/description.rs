@@ -6,7 +6,7 @@ use pravo_model::provider::ProviderBinding;
 use pravo_model::schema::Relation;
 use pravo_model::{Address, Value};
 
-use super::{Keys, Place, names};
+use super::{Place, RelationKeys, names};
 use crate::hints::names::apparent_name;
 use crate::providers::subject::Subject;
 use crate::records::{Object, Record};
@@ -26,7 +26,7 @@ pub(crate) enum Side {
 
 /// The objects among which an identity is unique.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) struct Family {
+pub(crate) struct ObjectFamily {
     /// The provider instance that stands for all those that reach the same objects.
     pub(crate) instance: Address,
     pub(crate) type_name: Arc<str>,
@@ -47,7 +47,7 @@ pub(crate) struct Description {
     pub(crate) address: Address,
     pub(crate) side: Side,
     pub(crate) binding: Arc<ProviderBinding>,
-    pub(crate) family: Family,
+    pub(crate) family: ObjectFamily,
     /// `None` if the object has no name, or if that is not known yet.
     pub(crate) name: Option<ObjectName>,
     /// For a type that identifies its objects, what the configuration says about the identity.
@@ -60,13 +60,13 @@ pub(crate) struct Description {
     pub(crate) is_in_service: bool,
     /// The attribute `id` of an object in a service. Several objects may have the same.
     pub(crate) id: Option<String>,
-    pub(crate) keys: Keys,
+    pub(crate) keys: RelationKeys,
     pub(crate) place: Place,
 }
 
 impl Description {
     /// Describes the object with the attributes `value`. `subject` only supplies the type, and
-    /// `instance` becomes [`Family::instance`].
+    /// `instance` becomes [`ObjectFamily::instance`].
     pub(crate) fn new(
         address: &Address,
         side: Side,
@@ -98,7 +98,7 @@ impl Description {
             address: address.clone(),
             side,
             binding: Arc::clone(&subject.binding),
-            family: Family {
+            family: ObjectFamily {
                 instance,
                 type_name: Arc::clone(&subject.type_name),
             },
@@ -114,8 +114,8 @@ impl Description {
             is_in_service,
             id: id.map(str::to_owned),
             keys: match side {
-                Side::Declared => Keys::default(),
-                _ => Keys::of(subject, value),
+                Side::Declared => RelationKeys::default(),
+                _ => RelationKeys::of(subject, value),
             },
             place: place.of_object(subject.overrides(), value),
         }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use pravo_model::schema::Relation;
 use pravo_model::{Address, Value};
 
-use super::description::{Description, Family, ObjectName, Side};
+use super::description::{Description, ObjectFamily, ObjectName, Side};
 use super::{names, place};
 
 /// Finds the objects that are the same as a given object, inside it, or otherwise related to it.
@@ -17,9 +17,9 @@ use super::{names, place};
 pub(crate) struct Index {
     objects: Vec<Description>,
     /// Positions in `objects`, for the lookups that are limited to one side.
-    positions: HashMap<(Side, Key), Vec<usize>>,
+    positions: HashMap<(Side, SideKey), Vec<usize>>,
     /// Positions in `objects`, for the lookups that cover all sides.
-    related: HashMap<Shared, Vec<usize>>,
+    related: HashMap<SharedKey, Vec<usize>>,
     /// By the keys of [`Relation::Identity`] and [`Relation::Link`], sorted so that a prefix can be
     /// looked up.
     identities: BTreeMap<String, Vec<usize>>,
@@ -27,14 +27,14 @@ pub(crate) struct Index {
 
 /// Something that the objects of one side can have in common.
 #[derive(PartialEq, Eq, Hash)]
-enum Key {
+enum SideKey {
     Address(Address),
-    Family(Family),
-    Name(Family, ObjectName),
+    Family(ObjectFamily),
+    Name(ObjectFamily, ObjectName),
     /// A name in any type and instance of a provider package.
     NameInProvider(String, ObjectName),
     /// The pattern of a container.
-    Contents(Family, String),
+    Contents(ObjectFamily, String),
     /// For an object without a known identity, its type and its configured name if that is
     /// complete.
     Unidentified(Arc<str>, Option<Vec<Option<String>>>),
@@ -42,7 +42,7 @@ enum Key {
 
 /// Something that objects in services can have in common.
 #[derive(PartialEq, Eq, Hash)]
-enum Shared {
+enum SharedKey {
     Declared(Relation, String),
     /// A type whose schema has an identity.
     Type(Arc<str>),
@@ -72,25 +72,25 @@ impl Index {
         let position = self.objects.len();
         let family = &object.family;
 
-        let mut keys = vec![Key::Address(object.address.clone())];
+        let mut keys = vec![SideKey::Address(object.address.clone())];
         if object.primary_identity().is_some() {
-            keys.push(Key::Family(family.clone()));
+            keys.push(SideKey::Family(family.clone()));
         }
         if let Some(name) = &object.name {
-            keys.push(Key::Name(family.clone(), name.clone()));
-            keys.push(Key::NameInProvider(
+            keys.push(SideKey::Name(family.clone(), name.clone()));
+            keys.push(SideKey::NameInProvider(
                 object.binding.package.clone(),
                 name.clone(),
             ));
         } else if let Some(configured) = &object.configured {
             let complete_name = (!object.is_partly_named()).then(|| configured.clone());
-            keys.push(Key::Unidentified(
+            keys.push(SideKey::Unidentified(
                 Arc::clone(&family.type_name),
                 complete_name,
             ));
         }
         if let Some(pattern) = &object.contents {
-            keys.push(Key::Contents(family.clone(), pattern.clone()));
+            keys.push(SideKey::Contents(family.clone(), pattern.clone()));
         }
         for key in keys {
             let positions = self.positions.entry((object.side, key));
@@ -98,10 +98,10 @@ impl Index {
         }
 
         if object.is_in_service && object.side != Side::Declared {
-            self.relate(&object, position);
+            self.add_relations(&object, position);
         } else {
             // A local file can only overlap with other objects.
-            for key in declared(&object, Relation::Overlaps, Relation::Overlaps) {
+            for key in lookup_keys(&object, Relation::Overlaps, Relation::Overlaps) {
                 self.related.entry(key).or_default().push(position);
             }
         }
@@ -110,7 +110,7 @@ impl Index {
 
     /// Indexes the object at `position`, which is in a service, by its identities, hosts, relations
     /// and ID.
-    fn relate(&mut self, object: &Description, position: usize) {
+    fn add_relations(&mut self, object: &Description, position: usize) {
         for key in object
             .keys
             .get(Relation::Identity)
@@ -123,22 +123,22 @@ impl Index {
         }
 
         let type_name = || Arc::clone(&object.family.type_name);
-        let mut shared: Vec<_> = object.place.hosts().map(Shared::Host).collect();
+        let mut shared: Vec<_> = object.place.hosts().map(SharedKey::Host).collect();
         for relation in [Relation::GlobalId, Relation::Inside, Relation::Overlaps] {
-            shared.extend(declared(object, relation, relation));
+            shared.extend(lookup_keys(object, relation, relation));
         }
         if let Some(identity) = object.identity() {
-            shared.push(Shared::Type(type_name()));
-            shared.push(Shared::Identity(type_name(), identity.to_vec()));
+            shared.push(SharedKey::Type(type_name()));
+            shared.push(SharedKey::Identity(type_name(), identity.to_vec()));
         }
-        shared.extend(object.id.clone().map(|id| Shared::Id(type_name(), id)));
+        shared.extend(object.id.clone().map(|id| SharedKey::Id(type_name(), id)));
         for key in shared {
             self.related.entry(key).or_default().push(position);
         }
     }
 
     /// The objects at the given positions, if there are any.
-    fn at<'i>(
+    fn objects_at<'i>(
         &'i self,
         positions: Option<&'i Vec<usize>>,
     ) -> impl Iterator<Item = &'i Description> {
@@ -149,17 +149,18 @@ impl Index {
     }
 
     /// The objects of all sides that have `key`.
-    fn sharing(&self, key: Shared) -> impl Iterator<Item = &Description> {
-        self.at(self.related.get(&key))
+    fn sharing(&self, key: SharedKey) -> impl Iterator<Item = &Description> {
+        self.objects_at(self.related.get(&key))
     }
 
     /// The objects of one side that have `key`. Without a key, nothing is found.
-    fn find(&self, side: Side, key: Option<Key>) -> impl Iterator<Item = &Description> {
-        self.at(key.and_then(|key| self.positions.get(&(side, key))))
+    fn find(&self, side: Side, key: Option<SideKey>) -> impl Iterator<Item = &Description> {
+        self.objects_at(key.and_then(|key| self.positions.get(&(side, key))))
     }
 
     pub(crate) fn get(&self, address: &Address, side: Side) -> Option<&Description> {
-        self.find(side, Some(Key::Address(address.clone()))).next()
+        self.find(side, Some(SideKey::Address(address.clone())))
+            .next()
     }
 
     /// The objects of one side, in the order in which they were added.
@@ -182,7 +183,7 @@ impl Index {
         };
         self.find(
             side,
-            name.map(|name| Key::Name(object.family.clone(), name)),
+            name.map(|name| SideKey::Name(object.family.clone(), name)),
         )
     }
 
@@ -193,7 +194,7 @@ impl Index {
         object: &Description,
         side: Side,
     ) -> impl Iterator<Item = &'i Description> + use<'i> {
-        let key = |name| Key::Name(object.family.clone(), name);
+        let key = |name| SideKey::Name(object.family.clone(), name);
         self.find(side, object.name.clone().map(key))
     }
 
@@ -203,7 +204,7 @@ impl Index {
         object: &Description,
         side: Side,
     ) -> impl Iterator<Item = &'i Description> + use<'i> {
-        let key = |name| Key::NameInProvider(object.binding.package.clone(), name);
+        let key = |name| SideKey::NameInProvider(object.binding.package.clone(), name);
         self.find(side, object.name.clone().map(key))
     }
 
@@ -214,7 +215,7 @@ impl Index {
         &'i self,
         object: &'i Description,
     ) -> impl Iterator<Item = &'i Description> {
-        let key = |id: &String| Shared::Id(Arc::clone(&object.family.type_name), id.clone());
+        let key = |id: &String| SharedKey::Id(Arc::clone(&object.family.type_name), id.clone());
         let found = object.id.iter().flat_map(move |id| self.sharing(key(id)));
         found.filter(|other| object.place.may_be(&other.place))
     }
@@ -222,12 +223,12 @@ impl Index {
     /// The objects that are declared to be `object`, or to have a part in common with it. Like the
     /// other lookups of relations, this covers all sides, and may return an object twice.
     pub(crate) fn same<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
-        self.same_in(object, |_| true)
+        self.same_by_keys(object, |_| true)
     }
 
     /// Like [`Self::same`], but uses an identity or link key of `object` only if `counts` accepts
     /// the key.
-    fn same_in<'i>(
+    fn same_by_keys<'i>(
         &'i self,
         object: &Description,
         counts: impl Fn(&str) -> bool,
@@ -238,12 +239,15 @@ impl Index {
             (Relation::Link, Tie::SameLink),
         ] {
             for key in object.keys.get(relation).filter(|key| counts(key)) {
-                found.extend(self.at(self.identities.get(key)).map(|other| (other, tie)));
+                found.extend(
+                    self.objects_at(self.identities.get(key))
+                        .map(|other| (other, tie)),
+                );
             }
         }
 
         if let Some(identity) = object.identity() {
-            let key = Shared::Identity(Arc::clone(&object.family.type_name), identity.to_vec());
+            let key = SharedKey::Identity(Arc::clone(&object.family.type_name), identity.to_vec());
             let same = self
                 .sharing(key)
                 .filter(|other| has_same_provider(object, other));
@@ -253,7 +257,7 @@ impl Index {
         // An identity only means something within one location, whereas a global ID is valid
         // anywhere.
         found.retain(|(other, _)| object.is_near(other));
-        let anywhere = declared(object, Relation::GlobalId, Relation::GlobalId);
+        let anywhere = lookup_keys(object, Relation::GlobalId, Relation::GlobalId);
         found.extend(
             anywhere
                 .flat_map(|key| self.sharing(key))
@@ -268,19 +272,19 @@ impl Index {
         if object.keys.is_kept() {
             return Vec::new();
         }
-        self.same_in(object, |key| !object.keys.keeps(key))
+        self.same_by_keys(object, |key| !object.keys.keeps(key))
     }
 
     /// The objects that are declared to be directly inside `object`, each with the kind of that
     /// relation.
     pub(crate) fn contents<'i>(&'i self, object: &Description) -> Vec<(&'i Description, Tie)> {
         // An object may name its container, or the container may name a prefix of its contents.
-        let by_key = declared(object, Relation::Identity, Relation::Inside);
+        let by_key = lookup_keys(object, Relation::Identity, Relation::Inside);
         let mut inside: Vec<_> = by_key.flat_map(|key| self.sharing(key)).collect();
         for prefix in object.keys.get(Relation::Contains) {
             let keys = self.identities.range(prefix.to_owned()..);
             let below = keys.take_while(|(key, _)| key.starts_with(prefix));
-            inside.extend(below.flat_map(|(_, positions)| self.at(Some(positions))));
+            inside.extend(below.flat_map(|(_, positions)| self.objects_at(Some(positions))));
         }
         let mut found: Vec<_> = inside
             .into_iter()
@@ -288,7 +292,7 @@ impl Index {
             .collect();
 
         if let Some(pattern) = &object.contents {
-            let of_type = self.sharing(Shared::Type(Arc::clone(&object.family.type_name)));
+            let of_type = self.sharing(SharedKey::Type(Arc::clone(&object.family.type_name)));
             let listed = of_type
                 .filter(|other| has_same_provider(object, other) && is_listed(pattern, other));
             found.extend(listed.map(|other| (other, Tie::Listed)));
@@ -298,7 +302,7 @@ impl Index {
         // The objects on a server have the server as their location, so they are never near it.
         for server in object.keys.get(Relation::Serves) {
             let served = self
-                .sharing(Shared::Host(place::host(server)))
+                .sharing(SharedKey::Host(place::host(server)))
                 .filter(|other| {
                     other.place.may_use_port_of(server) && !object.place.may_be(&other.place)
                 });
@@ -312,7 +316,7 @@ impl Index {
         &'i self,
         object: &'i Description,
     ) -> impl Iterator<Item = &'i Description> {
-        declared(object, Relation::Overlaps, Relation::Overlaps)
+        lookup_keys(object, Relation::Overlaps, Relation::Overlaps)
             .flat_map(|key| self.sharing(key))
             .filter(|other| object.is_near(other))
     }
@@ -324,7 +328,7 @@ impl Index {
     ) -> impl Iterator<Item = &'i Description> {
         let keys = object.keys.get(Relation::Alters);
         keys.flat_map(move |key| {
-            let named = || self.at(self.identities.get(key));
+            let named = || self.objects_at(self.identities.get(key));
             // A replica alters its table in another region.
             let is_remote = !named().any(|other| object.is_near(other));
             named().filter(move |other| {
@@ -340,12 +344,12 @@ impl Index {
         object: &Description,
         side: Side,
     ) -> impl Iterator<Item = &'i Description> + use<'i> {
-        self.find(side, Some(Key::Family(object.family.clone())))
+        self.find(side, Some(SideKey::Family(object.family.clone())))
     }
 
     /// The objects on `side` whose identities are not known, and whose configured names do not rule
     /// out that they are `object`.
-    pub(crate) fn may_be<'i>(
+    pub(crate) fn possibly_same<'i>(
         &'i self,
         object: &'i Description,
         side: Side,
@@ -353,7 +357,7 @@ impl Index {
         object.configured.iter().flat_map(move |name| {
             let with_name = |name| {
                 let type_name = Arc::clone(&object.family.type_name);
-                self.find(side, Some(Key::Unidentified(type_name, name)))
+                self.find(side, Some(SideKey::Unidentified(type_name, name)))
             };
             let fully_named = with_name(Some(name.clone()));
             let partly_named = with_name(None).filter(move |other| {
@@ -379,27 +383,31 @@ impl Index {
 
     /// The objects of `family` that `reference` names: those with that identity, and then the
     /// containers with that pattern of contents.
-    pub(crate) fn called<'i>(
+    pub(crate) fn referenced_as<'i>(
         &'i self,
-        family: &Family,
+        family: &ObjectFamily,
         reference: &str,
         side: Side,
     ) -> impl Iterator<Item = &'i Description> + use<'i> {
         let identity = ObjectName::Identity(vec![reference.into()]);
         let by_pattern = self.find(
             side,
-            Some(Key::Contents(family.clone(), reference.to_owned())),
+            Some(SideKey::Contents(family.clone(), reference.to_owned())),
         );
-        self.find(side, Some(Key::Name(family.clone(), identity)))
+        self.find(side, Some(SideKey::Name(family.clone(), identity)))
             .chain(by_pattern)
     }
 }
 
 /// Takes the keys that `object` has for the relation `own`, and turns them into lookups of the
 /// objects that have the same keys for the relation `theirs`.
-fn declared(object: &Description, own: Relation, theirs: Relation) -> impl Iterator<Item = Shared> {
+fn lookup_keys(
+    object: &Description,
+    own: Relation,
+    theirs: Relation,
+) -> impl Iterator<Item = SharedKey> {
     let keys = object.keys.get(own);
-    keys.map(move |key| Shared::Declared(theirs, key.to_owned()))
+    keys.map(move |key| SharedKey::Declared(theirs, key.to_owned()))
 }
 
 fn has_same_provider(one: &Description, other: &Description) -> bool {

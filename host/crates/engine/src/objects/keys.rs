@@ -11,13 +11,13 @@ use crate::providers::subject::Subject;
 /// The keys of one object, by relation. Two objects are related if they have matching keys. Keys
 /// may contain secrets, so they are never shown or stored.
 #[derive(Clone, Default)]
-pub(crate) struct Keys {
+pub(crate) struct RelationKeys {
     known: BTreeSet<(Relation, String)>,
     /// The prefixes of the templates that wait for an unknown value.
     unknown: Vec<(Relation, String)>,
 }
 
-impl Keys {
+impl RelationKeys {
     /// Expands the key templates of the type of `subject` with the attributes of `object`.
     pub(crate) fn of(subject: &Subject, object: &Value) -> Self {
         if subject.is_local_file() {

@@ -28,5 +28,5 @@ mod place;
 
 pub(crate) use self::description::{Description, ObjectName, Side};
 pub(crate) use self::index::{Index, Tie};
-pub(crate) use self::keys::Keys;
+pub(crate) use self::keys::RelationKeys;
 pub(crate) use self::place::Place;

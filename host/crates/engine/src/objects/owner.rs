@@ -3,7 +3,7 @@
 use pravo_model::Value;
 use pravo_model::schema::Relation;
 
-use super::Keys;
+use super::RelationKeys;
 use crate::providers::subject::Subject;
 
 #[derive(Debug, PartialEq)]
@@ -16,7 +16,7 @@ pub(crate) enum OwnerMark {
 impl OwnerMark {
     /// Reads the mark from the attribute that the type declares with [`Relation::Owner`].
     pub(crate) fn of(subject: &Subject, object: &Value) -> Self {
-        let keys = Keys::of(subject, object);
+        let keys = RelationKeys::of(subject, object);
         let mark = keys.get(Relation::Owner).next();
         match mark {
             Some(mark) => Self::Present(mark.to_owned()),

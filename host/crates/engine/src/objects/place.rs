@@ -15,12 +15,12 @@ pub(crate) struct Place {
     /// Where the provider points.
     location: Option<Location>,
     /// The parts of the address that the object's own attributes override, such as its region.
-    own: BTreeMap<&'static str, Part>,
+    own: BTreeMap<&'static str, AddressPart>,
 }
 
 /// What an object says about one part of its provider's address.
 #[derive(Clone, Debug, PartialEq)]
-enum Part {
+enum AddressPart {
     /// It may be a secret, so it is never shown or stored.
     Known(String),
     Unknown,
@@ -48,16 +48,19 @@ impl Place {
     /// of its type. An attribute that is not set falls back to the provider's setting.
     pub(super) fn of_object(mut self, overrides: &[LocationOverride], object: &Value) -> Self {
         let parts = overrides.iter().filter_map(|rule| match *rule {
-            LocationOverride::Global(name) => Some((name, Part::Global)),
+            LocationOverride::Global(name) => Some((name, AddressPart::Global)),
             LocationOverride::Attribute(name) if object.attribute(name).is_unknown() => {
-                Some((name, Part::Unknown))
+                Some((name, AddressPart::Unknown))
             }
             LocationOverride::Attribute(name) => {
                 let own = object
                     .attribute(name)
                     .as_str()
                     .filter(|text| !text.is_empty());
-                Some((name, Part::Known(own.or(self.setting(name))?.to_owned())))
+                Some((
+                    name,
+                    AddressPart::Known(own.or(self.setting(name))?.to_owned()),
+                ))
             }
         });
         self.own = parts.collect();
@@ -71,7 +74,7 @@ impl Place {
 
     /// Whether only the apply will tell where the object is.
     pub(crate) fn is_pending(&self) -> bool {
-        self.own.values().any(|part| *part == Part::Unknown)
+        self.own.values().any(|part| *part == AddressPart::Unknown)
     }
 
     /// The names of its servers, as [`host`] spells them.
@@ -114,7 +117,9 @@ impl Place {
         self.own
             .iter()
             .any(|(name, own)| match (own, other.own.get(name)) {
-                (Part::Known(own), Some(Part::Known(theirs))) => !is_same_setting(own, theirs),
+                (AddressPart::Known(own), Some(AddressPart::Known(theirs))) => {
+                    !is_same_setting(own, theirs)
+                }
                 _ => false,
             })
     }
@@ -131,7 +136,7 @@ impl Place {
         for (one, another) in [(self, other), (other, self)] {
             for (name, part) in &one.own {
                 let is_settled = match part {
-                    Part::Known(own) if !another.own.contains_key(name) => another
+                    AddressPart::Known(own) if !another.own.contains_key(name) => another
                         .setting(name)
                         .is_some_and(|theirs| is_same_setting(own, theirs)),
                     _ => true,

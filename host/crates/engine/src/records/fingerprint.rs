@@ -39,7 +39,7 @@ pub(crate) struct Input<'a> {
 /// Computes the fingerprint. Returns `None` if the body contains unknowns.
 pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerprint> {
     let buffer = &mut Vec::with_capacity(1024);
-    let mut writer = Writer { buffer };
+    let mut writer = HashWriter { buffer };
     writer.text(match input.kind {
         Kind::Resource => "resource",
         Kind::Data => "data",
@@ -48,7 +48,7 @@ pub(crate) fn fingerprint(key: &[u8; 32], input: &Input<'_>) -> Option<Fingerpri
     writer.text(input.type_name);
     writer.bytes(input.provider);
     writer.text(input.instance);
-    writer.lasting(input.shape, input.config, input.ephemeral)?;
+    writer.write_without_ephemerals(input.shape, input.config, input.ephemeral)?;
     for mark in input
         .sensitive
         .iter()
@@ -167,10 +167,10 @@ pub(crate) fn provider(
     ephemeral: &[Path],
 ) -> Option<Vec<u8>> {
     let mut buffer = Vec::new();
-    Writer {
+    HashWriter {
         buffer: &mut buffer,
     }
-    .lasting(shape, config, ephemeral)?;
+    .write_without_ephemerals(shape, config, ephemeral)?;
     let mut provider = code.as_bytes().to_vec();
     if buffer != NOTHING_SET {
         provider.extend(short_hash(key, &buffer));
@@ -205,21 +205,23 @@ pub(crate) fn digest<'v>(
     values: impl IntoIterator<Item = &'v Value>,
 ) -> [u8; 16] {
     let mut buffer = Vec::new();
-    let mut writer = Writer {
+    let mut writer = HashWriter {
         buffer: &mut buffer,
     };
     parts.iter().for_each(|part| writer.bytes(part));
-    values.into_iter().for_each(|value| writer.any(value));
+    values
+        .into_iter()
+        .for_each(|value| writer.write_value(value));
     short_hash(key, &buffer)
 }
 
 /// Encodes values unambiguously for hashing: a tag, a length, the contents. The methods that return
 /// an `Option` give `None` if they meet an unknown value.
-struct Writer<'b> {
+struct HashWriter<'b> {
     buffer: &'b mut Vec<u8>,
 }
 
-impl Writer<'_> {
+impl HashWriter<'_> {
     fn tag(&mut self, tag: u8, length: usize) {
         self.buffer.push(tag);
         self.buffer
@@ -237,7 +239,12 @@ impl Writer<'_> {
 
     /// Writes an object without the values at the `ephemeral` paths. Returns `None` if the rest has
     /// an unknown value.
-    fn lasting(&mut self, shape: Shape<'_>, value: &Value, ephemeral: &[Path]) -> Option<()> {
+    fn write_without_ephemerals(
+        &mut self,
+        shape: Shape<'_>,
+        value: &Value,
+        ephemeral: &[Path],
+    ) -> Option<()> {
         if ephemeral.is_empty() {
             return self.object(shape, value);
         }
@@ -254,7 +261,7 @@ impl Writer<'_> {
         let entries = match value {
             Value::Unknown => return None,
             Value::Map(entries) => entries,
-            value => return self.known(value),
+            value => return self.write_known(value),
         };
         self.buffer.push(b'{');
         for (name, value) in entries.iter().filter(|(_, value)| !value.is_null()) {
@@ -265,19 +272,19 @@ impl Writer<'_> {
                 self.text(name);
                 match &attribute.kind {
                     AttributeKind::Nested(nesting, attributes) => {
-                        self.nested(*nesting, attributes.into(), value)?
+                        self.write_nested(*nesting, attributes.into(), value)?
                     }
-                    AttributeKind::Type(kind) => self.typed(kind, value)?,
+                    AttributeKind::Type(kind) => self.write_typed(kind, value)?,
                 }
             } else if let Some(nested) = shape.block(name) {
                 if is_empty(value) {
                     continue;
                 }
                 self.text(name);
-                self.nested(nested.nesting, (&nested.block).into(), value)?;
+                self.write_nested(nested.nesting, (&nested.block).into(), value)?;
             } else {
                 self.text(name);
-                self.known(value)?;
+                self.write_known(value)?;
             }
         }
         self.buffer.push(b'}');
@@ -286,7 +293,7 @@ impl Writer<'_> {
 
     /// Writes a nested attribute or block, whose objects have the schema `shape`. Returns `None` if
     /// it has an unknown value.
-    fn nested(&mut self, nesting: Nesting, shape: Shape<'_>, value: &Value) -> Option<()> {
+    fn write_nested(&mut self, nesting: Nesting, shape: Shape<'_>, value: &Value) -> Option<()> {
         match (nesting, value) {
             (Nesting::Single | Nesting::Group, value) => self.object(shape, value),
             (Nesting::List | Nesting::Set, Value::List(elements)) => {
@@ -302,18 +309,18 @@ impl Writer<'_> {
                     self.object(shape, element)
                 })
             }
-            (_, value) => self.known(value),
+            (_, value) => self.write_known(value),
         }
     }
 
     /// Writes a value of a type. Nulls are left out of objects, but in maps they are elements.
-    fn typed(&mut self, kind: &Type, value: &Value) -> Option<()> {
+    fn write_typed(&mut self, kind: &Type, value: &Value) -> Option<()> {
         match (kind, value) {
             (Type::Object(kinds), Value::Map(entries)) => {
                 self.buffer.push(b'{');
                 for (name, value) in entries.iter().filter(|(_, value)| !value.is_null()) {
                     self.text(name);
-                    self.typed(kinds.get(name).unwrap_or(&Type::Dynamic), value)?;
+                    self.write_typed(kinds.get(name).unwrap_or(&Type::Dynamic), value)?;
                 }
                 self.buffer.push(b'}');
                 Some(())
@@ -322,12 +329,12 @@ impl Writer<'_> {
                 self.tag(b'[', elements.len());
                 elements
                     .iter()
-                    .try_for_each(|element| self.typed(kind, element))
+                    .try_for_each(|element| self.write_typed(kind, element))
             }
             (Type::Map(kind), Value::Map(entries)) => {
-                self.map(entries, |writer, value| writer.typed(kind, value))
+                self.map(entries, |writer, value| writer.write_typed(kind, value))
             }
-            (_, value) => self.known(value),
+            (_, value) => self.write_known(value),
         }
     }
 
@@ -345,16 +352,16 @@ impl Writer<'_> {
     }
 
     /// Writes a value without a schema. Returns `None` if any part of it is unknown.
-    fn known(&mut self, value: &Value) -> Option<()> {
+    fn write_known(&mut self, value: &Value) -> Option<()> {
         if !value.is_wholly_known() {
             return None;
         }
-        self.any(value);
+        self.write_value(value);
         Some(())
     }
 
     /// Writes a value without a schema, including its unknown parts.
-    fn any(&mut self, value: &Value) {
+    fn write_value(&mut self, value: &Value) {
         match value {
             Value::Null => self.buffer.push(b'n'),
             Value::Unknown => self.buffer.push(b'u'),
@@ -372,13 +379,15 @@ impl Writer<'_> {
             Value::String(text) => self.text(text),
             Value::List(elements) => {
                 self.tag(b'[', elements.len());
-                elements.iter().for_each(|element| self.any(element));
+                elements
+                    .iter()
+                    .for_each(|element| self.write_value(element));
             }
             Value::Map(entries) => {
                 self.tag(b'<', entries.len());
                 for (key, value) in entries {
                     self.text(key);
-                    self.any(value);
+                    self.write_value(value);
                 }
             }
         }

@@ -46,14 +46,14 @@ pub(crate) const AUTHORITY: &str = "cluster authority";
 pub(crate) struct Site {
     /// `None` if the provider's objects do not live in a service.
     location: Option<Location>,
-    probe: Probe,
+    probe: AccountProbe,
     /// Whether the provider uses a confirmed address other than the one in `location`.
     is_detour: bool,
 }
 
 /// Whether the provider has been asked for its account.
 #[derive(Clone, Default)]
-enum Probe {
+enum AccountProbe {
     #[default]
     NotYet,
     Answered,
@@ -130,12 +130,12 @@ impl Site {
     pub(crate) fn with_account(&self, account: Result<Option<String>, String>) -> Self {
         let mut location = self.location.clone();
         let probe = match (account, &mut location) {
-            (Err(reason), _) => Probe::Failed(reason),
+            (Err(reason), _) => AccountProbe::Failed(reason),
             (Ok(account), Some(location)) => {
                 location.account = account;
-                Probe::Answered
+                AccountProbe::Answered
             }
-            (Ok(_), None) => Probe::Answered,
+            (Ok(_), None) => AccountProbe::Answered,
         };
         Self {
             location,
@@ -151,7 +151,7 @@ impl Site {
     /// The provider's answer about its account, or the reason why it has none.
     pub(crate) fn account(&self) -> Result<Option<&str>, &str> {
         match &self.probe {
-            Probe::Failed(reason) => Err(reason),
+            AccountProbe::Failed(reason) => Err(reason),
             _ => Ok(self.location().and_then(|own| own.account.as_deref())),
         }
     }
@@ -188,10 +188,10 @@ impl Site {
                     lines.push(format!("account: {then:?} -> {now:?}"));
                 }
             }
-            (Some(_), None, Probe::Failed(reason)) if lines.is_empty() => {
+            (Some(_), None, AccountProbe::Failed(reason)) if lines.is_empty() => {
                 return Err(Mismatch::UnknownAccount(reason.clone()));
             }
-            (Some(_), None, Probe::Failed(_) | Probe::NotYet) => {}
+            (Some(_), None, AccountProbe::Failed(_) | AccountProbe::NotYet) => {}
             _ => {
                 let lacks_authority = [recorded, current]
                     .iter()

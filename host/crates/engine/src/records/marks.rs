@@ -24,7 +24,7 @@ pub(crate) fn marks_after_read(
 ) -> Vec<Path> {
     let object = record.and_then(|record| record.object.as_ref());
     let mut moved = object
-        .map(|object| renamed(object, before))
+        .map(|object| renamed_secrets(object, before))
         .unwrap_or_default();
 
     // A read may reorder a list, so a secret is also looked for at the other indexes.
@@ -43,7 +43,7 @@ pub(crate) fn marks_after_read(
 
 /// Finds the secrets that a schema upgrade has moved. If a sensitive path of `object` no longer
 /// exists in `upgraded`, returns the attributes of `upgraded` that hold any of its strings.
-fn renamed(object: &Object, upgraded: &Value) -> Vec<Path> {
+fn renamed_secrets(object: &Object, upgraded: &Value) -> Vec<Path> {
     let lost: Vec<_> = object
         .sensitive
         .iter()
@@ -101,6 +101,9 @@ mod tests {
             sensitive: vec![Path::attribute("note")],
         };
         let upgraded = Value::object([("name", Value::from("app")), ("text", "hunter2".into())]);
-        assert_eq!(renamed(&object, &upgraded), [Path::attribute("text")]);
+        assert_eq!(
+            renamed_secrets(&object, &upgraded),
+            [Path::attribute("text")]
+        );
     }
 }

@@ -10,10 +10,10 @@ use std::collections::BTreeSet;
 use pravo_model::state::{AnnotationKey, StateError, StateView};
 
 /// The types that were seen to renew, as provider package and type name.
-pub(crate) type Observed = BTreeSet<(String, String)>;
+pub(crate) type RenewingTypes = BTreeSet<(String, String)>;
 
 /// Reads the types that earlier plans have seen to renew.
-pub(crate) fn observed(state: &dyn StateView) -> Result<Observed, StateError> {
+pub(crate) fn observed(state: &dyn StateView) -> Result<RenewingTypes, StateError> {
     Ok(AnnotationKey::RenewingTypes
         .read_json(state)?
         .unwrap_or_default())
@@ -26,7 +26,7 @@ mod tests {
     #[test]
     fn the_stored_annotation_is_read_and_written() {
         let fixture = r#"[["pravo.dev/providers/hashicorp/vault","vault_token"]]"#;
-        let value: Observed = serde_json::from_str(fixture).unwrap();
+        let value: RenewingTypes = serde_json::from_str(fixture).unwrap();
         assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
     }
 }

@@ -9,12 +9,12 @@ use pravo_model::{Address, Path, PathStep};
 
 use crate::diagnostics::some_of;
 use crate::objects::{Description, Side};
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::Visited;
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::VisitedNode;
 use crate::plan::order::contents::successor;
 
 #[derive(Default)]
-pub(crate) struct Findings {
+pub(crate) struct ContainerFindings {
     pub(crate) errors: Vec<Diagnostic>,
     /// The paths of the providers' warnings about contents whose deletion the plan shows anyway.
     pub(crate) announced: HashSet<String>,
@@ -22,7 +22,7 @@ pub(crate) struct Findings {
 
 /// Whether the plan deletes a container. [`check`] then needs the records of all such types in the
 /// index.
-pub(crate) fn deletes_any(draft: &Draft<'_>) -> bool {
+pub(crate) fn deletes_any(draft: &DraftPlan<'_>) -> bool {
     let warned = warned_paths(draft);
     draft
         .deleted()
@@ -31,10 +31,10 @@ pub(crate) fn deletes_any(draft: &Draft<'_>) -> bool {
 
 /// Refuses to delete a container whose contents are to stay. Also finds the providers' warnings
 /// about contents whose deletion the plan shows anyway.
-pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
-    let Draft { graph, objects, .. } = draft;
+pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> ContainerFindings {
+    let DraftPlan { graph, objects, .. } = draft;
     let warned = warned_paths(draft);
-    let mut findings = Findings::default();
+    let mut findings = ContainerFindings::default();
     for (container, deletion) in draft.deleted() {
         let successor = match &container.contents {
             Some(_) => successor(draft, container),
@@ -52,7 +52,7 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
             });
         let mut lost = BTreeSet::new();
         for old in objects.listed_in(container, Side::Prior).chain(reported) {
-            if graph.change(&old.address).is_some_and(Visited::deletes) {
+            if graph.change(&old.address).is_some_and(VisitedNode::deletes) {
                 findings.announced.extend(warning_path(deletion, old));
             } else {
                 lost.insert(old.address.clone());
@@ -82,7 +82,7 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Findings {
 }
 
 /// The paths of all warnings that the plan has so far.
-fn warned_paths<'d>(draft: &'d Draft<'_>) -> BTreeSet<&'d str> {
+fn warned_paths<'d>(draft: &'d DraftPlan<'_>) -> BTreeSet<&'d str> {
     draft
         .report
         .warnings
@@ -94,7 +94,7 @@ fn warned_paths<'d>(draft: &'d Draft<'_>) -> BTreeSet<&'d str> {
 /// Whether the provider has warned that `deletion` takes other objects with it. It does so for
 /// contents that no pattern describes, such as the objects that the deleted object owns. `warned`
 /// has the paths of all warnings.
-fn reports_contents(deletion: &Visited, warned: &BTreeSet<&str>) -> bool {
+fn reports_contents(deletion: &VisitedNode, warned: &BTreeSet<&str>) -> bool {
     let subject = &deletion.subject;
     subject.schema().contains.as_ref().is_some_and(|attribute| {
         let path = subject.reporter.path(&Path::attribute(attribute.clone()));
@@ -105,7 +105,7 @@ fn reports_contents(deletion: &Visited, warned: &BTreeSet<&str>) -> bool {
 
 /// The path `contains[identity]` at which the provider of `container` would warn about the object
 /// `inside`. A provider cannot tell which contents are still managed, so it may warn about each.
-fn warning_path(container: &Visited, inside: &Description) -> Option<String> {
+fn warning_path(container: &VisitedNode, inside: &Description) -> Option<String> {
     let attribute = Path::attribute(container.subject.schema().contains.clone()?);
     let path = attribute.then(PathStep::Key(inside.primary_identity()?.into()));
     Some(container.subject.reporter.path(&path))

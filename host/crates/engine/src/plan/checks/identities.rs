@@ -11,8 +11,8 @@ use pravo_model::{Address, Path};
 
 use crate::objects::{Description, Side};
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{NodeOutcome, Visited};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{NodeOutcome, VisitedNode};
 use crate::plan::graph::possible_moves::possible_moves;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::consent;
@@ -20,7 +20,7 @@ use crate::providers::subject::Subject;
 
 /// The types whose unchanged records have to be in the index, because an arriving object may
 /// already exist. A forecast shows that it does not, since the provider's dry run could create it.
-pub(crate) fn types_to_compare(draft: &Draft<'_>) -> HashSet<Arc<str>> {
+pub(crate) fn types_to_compare(draft: &DraftPlan<'_>) -> HashSet<Arc<str>> {
     let may_exist = arriving(draft)
         .filter(|(_, new)| new.import.is_some() || !new.subject.has_forecast(&new.after));
     may_exist
@@ -31,7 +31,7 @@ pub(crate) fn types_to_compare(draft: &Draft<'_>) -> HashSet<Arc<str>> {
 /// Finds the resources that share an object, and the imports that the same plan deletes or
 /// replaces. `interrupted` are the objects of the interrupted creates that the plan leaves out.
 pub(crate) fn check(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     interrupted: &[Description],
 ) -> Vec<Diagnostic> {
@@ -52,7 +52,9 @@ pub(crate) fn check(
 }
 
 /// The objects of exclusive types that are new at their addresses.
-fn arriving<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Description, &'d Visited)> {
+fn arriving<'d>(
+    draft: &'d DraftPlan<'_>,
+) -> impl Iterator<Item = (&'d Description, &'d VisitedNode)> {
     draft
         .graph
         .changes(draft.objects.all(Side::Planned))
@@ -62,14 +64,14 @@ fn arriving<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = (&'d Description, 
 }
 
 /// Whether a resource imports an object, or may get one with a different identity.
-fn arrives(visited: &Visited) -> bool {
+fn arrives(visited: &VisitedNode) -> bool {
     visited.import.is_some() || !visited.keeps_identity()
 }
 
 /// An error for each object that is new at its address, if another resource already has that object
 /// or was the first to ask for it.
-fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
-    let Draft { graph, objects, .. } = draft;
+fn duplicates(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
+    let DraftPlan { graph, objects, .. } = draft;
     let is_unchanged = |object: &&Description| {
         graph
             .find(&object.address)
@@ -89,16 +91,16 @@ fn duplicates(draft: &Draft<'_>) -> Vec<Diagnostic> {
         if let Some(owner) = owner
             && owner.address != new.address
         {
-            errors.push(duplicate(&owner.address, visited));
+            errors.push(duplicate_error(&owner.address, visited));
         }
     }
     errors
 }
 
 /// Warns about files that two resources write. Their types are not exclusive, so this is no error.
-fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
-    let Draft { graph, objects, .. } = draft;
-    let warning = |(file, _): (&Description, &Visited)| {
+fn shared_files(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
+    let DraftPlan { graph, objects, .. } = draft;
+    let warning = |(file, _): (&Description, &VisitedNode)| {
         let first = objects.with_identity_of(file, Side::Planned).next()?;
         (first.address != file.address).then(|| {
             let summary = format!("{} and {} write the same file", first.address, file.address);
@@ -117,7 +119,7 @@ fn shared_files(draft: &Draft<'_>) -> Vec<Diagnostic> {
 
 /// Refuses to give a resource the object `begun`, whose create was interrupted at an address that
 /// the plan leaves out. The next plan would find the object there, and give it a second record.
-fn begun_elsewhere(draft: &Draft<'_>, begun: &Description) -> Vec<Diagnostic> {
+fn begun_elsewhere(draft: &DraftPlan<'_>, begun: &Description) -> Vec<Diagnostic> {
     let same = draft.objects.with_identity_of(begun, Side::Planned);
     let refusal = |(new, _): (&Description, _)| {
         let summary = format!(
@@ -137,7 +139,7 @@ fn begun_elsewhere(draft: &Draft<'_>, begun: &Description) -> Vec<Diagnostic> {
 }
 
 /// The error for a limited plan that may delete the object of a resource that it leaves out.
-pub(crate) fn check_left_out(draft: &Draft<'_>) -> Option<Diagnostic> {
+pub(crate) fn check_left_out(draft: &DraftPlan<'_>) -> Option<Diagnostic> {
     let (old, new) = possible_moves(draft, Side::Declared)
         .next()
         .map(|(old, new)| (old.subject.address(), &new.address))?;
@@ -152,8 +154,8 @@ pub(crate) fn check_left_out(draft: &Draft<'_>) -> Option<Diagnostic> {
 }
 
 /// An error for each object that the plan imports at one address and deletes at another.
-fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
-    let Draft { graph, objects, .. } = draft;
+fn deleted_imports(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
+    let DraftPlan { graph, objects, .. } = draft;
     let imports = graph
         .changes(objects.all(Side::Prior))
         .filter(|(_, visited)| visited.import.is_some());
@@ -175,7 +177,7 @@ fn deleted_imports(draft: &Draft<'_>) -> Vec<Diagnostic> {
 }
 
 /// The error for a resource that imports the object which another resource deletes.
-fn deleted_import(importer: &Visited, deleter: &Visited) -> Diagnostic {
+fn deleted_import(importer: &VisitedNode, deleter: &VisitedNode) -> Diagnostic {
     let old = deleter.subject.address();
     let new = importer.subject.address();
     let language = importer.subject.language;
@@ -238,7 +240,7 @@ pub(crate) fn refuse_existing(graph: &Graph, warnings: Vec<Diagnostic>) -> Vec<D
         .iter()
         .filter_map(|(_, node)| node.visited())
         .filter(|new| new.creates());
-    let created: HashMap<String, &Visited> = created
+    let created: HashMap<String, &VisitedNode> = created
         .filter_map(|new| Some((consent::existence_path(&new.subject)?, new)))
         .collect();
     let help = "this resource already has another object, so it cannot adopt one; use a new address \
@@ -252,7 +254,7 @@ pub(crate) fn refuse_existing(graph: &Graph, warnings: Vec<Diagnostic>) -> Vec<D
 }
 
 /// The error for a `second` resource that plans the same object as `owner`.
-fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
+fn duplicate_error(owner: &Address, second: &VisitedNode) -> Diagnostic {
     let address = second.subject.address();
     let id = second
         .subject
@@ -271,7 +273,7 @@ fn duplicate(owner: &Address, second: &Visited) -> Diagnostic {
 }
 
 /// The error for an object that would be imported and then replaced.
-fn replaced_import(visited: &Visited) -> Diagnostic {
+fn replaced_import(visited: &VisitedNode) -> Diagnostic {
     let address = visited.subject.address();
     // A longer path could show a key of a sensitive map.
     let attributes = visited

@@ -13,7 +13,7 @@ use super::referrers::Referrers;
 use crate::diagnostics::some_of;
 use crate::objects::losses::{self, Loss};
 use crate::objects::{Description, Side, Tie};
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::Node;
 use crate::plan::order::actions::{PlannedAction, deleted_objects};
 
@@ -21,7 +21,7 @@ use crate::plan::order::actions::{PlannedAction, deleted_objects};
 const MOST_LISTED: usize = 100;
 
 /// The objects that are meant to stay, but are declared to go with those that the actions delete.
-pub(crate) fn find(draft: &Draft<'_>, actions: &[PlannedAction]) -> BTreeMap<Address, Loss> {
+pub(crate) fn find(draft: &DraftPlan<'_>, actions: &[PlannedAction]) -> BTreeMap<Address, Loss> {
     let deleted = deleted_objects(draft, actions);
     let retiring = deleted.iter().filter(|old| old.side == Side::Deposed);
     let retiring: HashSet<_> = retiring.map(|old| &old.address).collect();
@@ -33,7 +33,7 @@ pub(crate) fn find(draft: &Draft<'_>, actions: &[PlannedAction]) -> BTreeMap<Add
 
 /// Refuses the losses that nobody can want or that `prevent_destroy` forbids, and warns about the
 /// rest.
-pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
+pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     let mut listed = BTreeMap::<_, Vec<_>>::new();
     let mut announced = Vec::new();
@@ -45,10 +45,10 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
         match loss.tie {
             Tie::Listed => listed.entry(cause).or_default().push(address.clone()),
             Tie::Same if is_second_record(draft, cause, address) => {
-                findings.push(shared(cause, address, language))
+                findings.push(shared_object_error(cause, address, language))
             }
             _ if node.visited().is_some_and(|change| change.import.is_some()) => {
-                findings.push(imported(address, cause))
+                findings.push(lost_import_error(address, cause))
             }
             _ if node.is_protected => findings.push(protected(address, loss)),
             _ => announced.push((address, cause)),
@@ -58,13 +58,13 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
         .into_iter()
         .map(|(cause, lost)| containers::refusal(cause, None, &lost, language));
     findings.extend(refusals);
-    findings.extend(announcement(&announced));
+    findings.extend(cascade_warning(&announced));
     findings
 }
 
 /// Whether the plan only removes one of two records of an object. Two instances with one address
 /// may still log in to different accounts, which must not stop the plan.
-fn is_second_record(draft: &Draft<'_>, removed: &Address, kept: &Address) -> bool {
+fn is_second_record(draft: &DraftPlan<'_>, removed: &Address, kept: &Address) -> bool {
     let object = |address| draft.objects.get(address, Side::Prior);
     draft
         .graph
@@ -80,7 +80,7 @@ fn is_second_record(draft: &Draft<'_>, removed: &Address, kept: &Address) -> boo
 
 /// One warning for all `lost` objects, each given with the address whose deletion removes it.
 /// `None` if there are none.
-fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
+fn cascade_warning(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
     if lost.is_empty() {
         return None;
     }
@@ -102,7 +102,7 @@ fn announcement(lost: &[(&Address, &Address)]) -> Option<Diagnostic> {
 /// Where declarations cannot tell what a deletion takes with it, warns about the resources with
 /// `prevent_destroy` that refer to the deleted object.
 pub(crate) fn check_protected_referrers(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     referrers: &Referrers,
 ) -> Vec<Diagnostic> {
     let is_at_stake = |node: &Node| {
@@ -155,7 +155,7 @@ pub(crate) fn check_protected_referrers(
 
 /// Whether the plan deletes the object at `cause`, which `referrer` refers to, and the declarations
 /// of their types cannot tell whether the referrer's object survives that.
-fn may_be_lost_with(draft: &Draft<'_>, referrer: &Node, cause: &Address) -> bool {
+fn may_be_lost_with(draft: &DraftPlan<'_>, referrer: &Node, cause: &Address) -> bool {
     let object = |address| draft.objects.get(address, Side::Prior);
     let Some((old, change)) = object(cause).zip(draft.graph.change(cause)) else {
         return false;
@@ -184,7 +184,7 @@ pub(crate) fn protected(address: &Address, Loss { cause, tie }: &Loss) -> Diagno
 }
 
 /// The error for importing an object at `address` that the deletion of `cause` would remove.
-fn imported(address: &Address, cause: &Address) -> Diagnostic {
+fn lost_import_error(address: &Address, cause: &Address) -> Diagnostic {
     let summary = format!("{address} imports an object that deleting {cause} would also delete");
     Diagnostic::error("plan.duplicate", summary)
         .with_path(address.to_string())
@@ -194,7 +194,7 @@ fn imported(address: &Address, cause: &Address) -> Diagnostic {
 }
 
 /// The error for deleting `old` while the record of `kept` has the same object.
-fn shared(old: &Address, kept: &Address, language: Language) -> Diagnostic {
+fn shared_object_error(old: &Address, kept: &Address, language: Language) -> Diagnostic {
     let summary =
         format!("deleting {old} would delete the object of {kept}, which has the same ID or path");
     let help = format!(

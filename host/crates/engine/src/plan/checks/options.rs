@@ -9,11 +9,11 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, Status, TransactionId};
 use pravo_model::{Address, Prefixes};
 
-use crate::plan::data::mode::Mode;
+use crate::plan::data::mode::PlanMode;
 use crate::plan::data::scope::names_nothing;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::resource::decide::Rules;
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::resource::decide::PlanRules;
 use crate::records::ledger::Ledger;
 use crate::run::options::Departures;
 
@@ -21,14 +21,14 @@ use crate::run::options::Departures;
 /// something that the option cannot apply to.
 pub(crate) fn check_options(
     graph: &Graph,
-    Rules { options, mode, .. }: Rules<'_>,
+    PlanRules { options, mode, .. }: PlanRules<'_>,
     locator: &dyn Locator,
 ) -> Vec<Diagnostic> {
     let exists = |name: &Address| {
         graph
             .find(name)
             .map(|id| graph.node(id))
-            .is_some_and(|node| node.walked || node.head.is_some())
+            .is_some_and(|node| node.is_declared || node.head.is_some())
     };
     let covers_some = |name: &Address| {
         graph
@@ -66,7 +66,7 @@ pub(crate) fn check_options(
             .iter()
             .filter_map(|name| cannot_be_replaced(graph, name)),
     );
-    if let Mode::Import { address, .. } = mode {
+    if let PlanMode::Import { address, .. } = mode {
         errors.extend(cannot_be_imported(graph, address, locator));
     }
     errors
@@ -74,7 +74,7 @@ pub(crate) fn check_options(
 
 /// An error for each address in `--relocate` that matches no resource and no provider instance in
 /// use. Only the first round checks this.
-pub(crate) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic> {
+pub(crate) fn check_relocated(graph: &Graph, rules: PlanRules<'_>) -> Vec<Diagnostic> {
     let is_used = |name: &Address| {
         graph.iter().any(|(_, node)| {
             name.contains(&node.address)
@@ -102,14 +102,14 @@ pub(crate) fn check_relocated(graph: &Graph, rules: Rules<'_>) -> Vec<Diagnostic
 /// Checks the entries of `$forget`. It is an error if the resource is still in the specification,
 /// since it would be created again. An entry that has never had a record gets a warning if another
 /// record is about to be deleted, since it may be misspelled.
-pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec<Diagnostic> {
+pub(crate) fn check_forgotten(draft: &DraftPlan<'_>, departures: &Departures) -> Vec<Diagnostic> {
     let mut findings = Vec::new();
     let left = || draft.prior.unclaimed.keys();
-    let walked = departures.forgotten().group(
+    let declared = departures.forgotten().group(
         draft
             .graph
             .iter()
-            .filter(|(_, node)| node.walked)
+            .filter(|(_, node)| node.is_declared)
             .map(|(_, node)| (&node.address, node)),
     );
     let recorded = departures.forgotten().matched(left());
@@ -117,7 +117,7 @@ pub(crate) fn check_forgotten(draft: &Draft<'_>, departures: &Departures) -> Vec
     let applied = LazyCell::new(|| forgotten_earlier(draft.prior.view));
 
     for (named, span) in &departures.forget {
-        if let Some(node) = walked.of(named).first() {
+        if let Some(node) = declared.of(named).first() {
             let error = Diagnostic::error(
                 "plan.forget",
                 format!(
@@ -189,18 +189,18 @@ fn cannot_be_replaced(graph: &Graph, name: &Address) -> Option<Diagnostic> {
 /// The error for a `pravo import` at `name`, unless that is a resource in the specification that
 /// has no object yet.
 fn cannot_be_imported(graph: &Graph, name: &Address, locator: &dyn Locator) -> Option<Diagnostic> {
-    let walked = graph
+    let declared = graph
         .find(name)
         .map(|id| graph.node(id))
-        .filter(|node| node.walked);
-    if walked.is_none()
+        .filter(|node| node.is_declared);
+    if declared.is_none()
         && let Some(error) =
             names_group_or_alias(graph.iter().map(|(_, node)| &node.address), name, locator)
     {
         return Some(error);
     }
 
-    let (why, help) = match walked {
+    let (why, help) = match declared {
         Some(node) if node.kind != Kind::Resource => (
             "is not a resource: only resources can be imported",
             "specify the address of a resource",

@@ -7,12 +7,12 @@ use pravo_model::plan::Action;
 use pravo_model::schema::Relation;
 
 use crate::objects::owner::OwnerMark;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::Node;
 
 /// Refuses changes to objects that another project has adopted, and warns about deleting containers
 /// that may hold such objects.
-pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
+pub(crate) fn check(draft: &DraftPlan<'_>, language: Language) -> Vec<Diagnostic> {
     let mut findings = changes_to_adopted(draft, language);
     findings.extend(unlisted_contents(draft));
     findings
@@ -21,7 +21,7 @@ pub(crate) fn check(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
 /// Refuses to delete an object that has another project's owner mark, or to remove that mark in an
 /// update. To a provider that does not know the mark, it looks like drift. Without the mark, either
 /// project could delete the object.
-fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> {
+fn changes_to_adopted(draft: &DraftPlan<'_>, language: Language) -> Vec<Diagnostic> {
     let project = draft.prior.view.project_id();
     let refusal = |node: &Node| {
         let change = node
@@ -61,7 +61,7 @@ fn changes_to_adopted(draft: &Draft<'_>, language: Language) -> Vec<Diagnostic> 
 }
 
 /// Warns about each deleted container whose contents its provider cannot list.
-fn unlisted_contents<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+fn unlisted_contents<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
     draft
         .deleted()
         .filter(|(old, _)| old.keys.has(Relation::UnlistedContents) && !old.keys.is_kept())

@@ -6,12 +6,12 @@ use pravo_model::plan::Action;
 use pravo_model::schema::Relation;
 
 use crate::objects::{Description, Side, Tie};
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::Visited;
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::VisitedNode;
 
 /// Reports the new objects that have the declared identity of another object, or of the object that
 /// they replace.
-pub(crate) fn check(draft: &Draft<'_>) -> Vec<Diagnostic> {
+pub(crate) fn check(draft: &DraftPlan<'_>) -> Vec<Diagnostic> {
     overwrites(draft)
         .chain(replacements_in_place(draft))
         .collect()
@@ -19,14 +19,14 @@ pub(crate) fn check(draft: &Draft<'_>) -> Vec<Diagnostic> {
 
 /// Whether a new object has to be compared with the existing ones. A provider that identifies its
 /// objects reports an existing one itself.
-pub(crate) fn may_overwrite(new: &Description, change: &Visited) -> bool {
+pub(crate) fn may_overwrite(new: &Description, change: &VisitedNode) -> bool {
     new.keys.has(Relation::Identity) && !change.subject.features().identifies_objects
 }
 
 /// Reports each create that would overwrite the object of another resource. Two resources may share
 /// an object on purpose, for example during a handover, so only `prevent_destroy` makes that an
 /// error.
-fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+fn overwrites<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
     let created = draft
         .created()
         .filter(|(new, change)| may_overwrite(new, change));
@@ -42,12 +42,12 @@ fn overwrites<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd
 
         // If there are several holders, a protected one is reported.
         let (is_protected, holder) = holders.max()?;
-        Some(overwrite(&new.address, holder, is_protected))
+        Some(overwrite_diagnostic(&new.address, holder, is_protected))
     })
 }
 
 /// Whether `other`, which has the identity of `new`, stays in place or is created by the same plan.
-fn is_in_the_way(draft: &Draft<'_>, other: &Description, new: &Description) -> bool {
+fn is_in_the_way(draft: &DraftPlan<'_>, other: &Description, new: &Description) -> bool {
     // Of two new objects, only the second is reported.
     let is_created_too = other.side == Side::Planned
         && other.address < new.address
@@ -55,11 +55,11 @@ fn is_in_the_way(draft: &Draft<'_>, other: &Description, new: &Description) -> b
         && draft
             .graph
             .change(&other.address)
-            .is_some_and(Visited::creates);
+            .is_some_and(VisitedNode::creates);
     is_created_too || draft.stays(other) && !draft.report.losses.contains_key(&other.address)
 }
 
-fn overwrite(new: &Address, holder: &Address, is_protected: bool) -> Diagnostic {
+fn overwrite_diagnostic(new: &Address, holder: &Address, is_protected: bool) -> Diagnostic {
     let summary = format!("creating {new} would overwrite the object of {holder}");
     let diagnostic = if is_protected {
         Diagnostic::error(
@@ -77,8 +77,8 @@ fn overwrite(new: &Address, holder: &Address, is_protected: bool) -> Diagnostic 
 
 /// Warns about the replacements that create first, although the new object has the identity of the
 /// old one.
-fn replacements_in_place<'d>(draft: &'d Draft<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
-    let is_in_place = |(new, change): &(&Description, &Visited)| {
+fn replacements_in_place<'d>(draft: &'d DraftPlan<'_>) -> impl Iterator<Item = Diagnostic> + 'd {
+    let is_in_place = |(new, change): &(&Description, &VisitedNode)| {
         let old = draft.objects.get(&new.address, Side::Prior);
         change.action == Action::CreateThenDelete
             && old.is_some_and(|old| old.keys.share_identity(&new.keys) && old.is_near(new))

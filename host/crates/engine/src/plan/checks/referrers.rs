@@ -12,7 +12,7 @@ use pravo_model::{Address, Dependencies, JunctionId};
 use crate::objects::{Description, ObjectName, Side};
 use crate::plan::data::plan;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId};
 use crate::plan::order::actions::{PlannedAction, deleted_objects};
 use crate::plan::resource::dispatch::Dispatcher;
@@ -46,7 +46,7 @@ impl Referrers {
 
 /// Finds the resources in services that refer to an object which `actions` update or delete.
 pub(crate) fn find(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     actions: &[PlannedAction],
 ) -> Result<Referrers, StateError> {
@@ -58,9 +58,9 @@ pub(crate) fn find(
         .graph
         .changes(existing)
         .filter(|(_, change)| change.action == Action::Update);
-    let mut updated = Members::new(&draft.graph, updated.map(|(old, _)| old));
+    let mut updated = AddressSet::new(&draft.graph, updated.map(|(old, _)| old));
     let going = deleted_objects(draft, actions);
-    let mut deleted = Members::new(&draft.graph, going.iter().copied());
+    let mut deleted = AddressSet::new(&draft.graph, going.iter().copied());
 
     let mut referrers = Referrers::default();
     if updated.addresses.is_empty() && going.is_empty() {
@@ -78,7 +78,7 @@ pub(crate) fn find(
         let none = Dependencies::default();
         let stored = node.head.as_ref().map_or(&none, |head| &head.dependencies);
         // Without a body that was evaluated, only the record says what it refers to.
-        let has_body = node.walked && !dispatcher.rules.mode.is_destroy();
+        let has_body = node.is_declared && !dispatcher.rules.mode.is_destroy();
         let references = if has_body { &node.references } else { stored };
 
         // A new object comes after the update, so that cannot have changed it.
@@ -101,11 +101,11 @@ pub(crate) fn find(
 }
 
 /// The deleted objects by their IDs and names, in lower case.
-pub(crate) type Names<'d> = HashMap<String, Vec<&'d Address>>;
+pub(crate) type AddressesByName<'d> = HashMap<String, Vec<&'d Address>>;
 
 /// Indexes the addresses of the `deleted` objects by their IDs and names, in lower case.
-pub(crate) fn names_of<'d>(deleted: &[&'d Description]) -> Names<'d> {
-    let mut names = Names::new();
+pub(crate) fn names_of<'d>(deleted: &[&'d Description]) -> AddressesByName<'d> {
+    let mut names = AddressesByName::new();
     for old in deleted {
         let name = match &old.name {
             Some(ObjectName::Apparent(name)) => Some(name.as_str()),
@@ -125,11 +125,11 @@ pub(crate) fn names_of<'d>(deleted: &[&'d Description]) -> Names<'d> {
 /// path, and which is among the record's `stored` dependencies. The dependency alone proves
 /// nothing: it may be that of a whole block, or a `depends_on`.
 pub(crate) fn held_name(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     node: &Node,
     stored: &Dependencies,
-    names: &Names<'_>,
+    names: &AddressesByName<'_>,
 ) -> Result<Option<Address>, StateError> {
     let record = draft.refreshed_record(node)?;
     let Some(Ok(subject)) = record
@@ -157,13 +157,13 @@ pub(crate) fn held_name(
 const LONGEST_NAME: usize = 2048;
 
 /// A set of addresses that many sets of dependencies are compared with.
-pub(crate) struct Members<'g> {
+pub(crate) struct AddressSet<'g> {
     /// Stored dependencies do not follow the moves of the plan, so this has the old addresses too.
     addresses: HashSet<&'g Address>,
     junctions: HashMap<JunctionId, bool>,
 }
 
-impl<'g> Members<'g> {
+impl<'g> AddressSet<'g> {
     fn new(graph: &'g Graph, objects: impl Iterator<Item = &'g Description>) -> Self {
         Self::of_nodes(objects.filter_map(|object| Some(graph.node(graph.find(&object.address)?))))
     }

@@ -10,9 +10,9 @@ use pravo_model::specification::Kind;
 use pravo_model::state::StateError;
 use pravo_model::{Address, Dependencies};
 
-use super::referrers::Members;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Node, Visited};
+use super::referrers::AddressSet;
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{Node, VisitedNode};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -23,7 +23,7 @@ use crate::secrets::marks;
 /// effects write, objects that refer to a new object, and objects that have the type of one that
 /// such a provider deletes and refer to the same instance.
 pub(crate) fn find(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<BTreeSet<Address>, StateError> {
     let nodes = || draft.graph.iter().map(|(_, node)| node);
@@ -57,11 +57,11 @@ pub(crate) fn find(
         return Ok(suspects);
     }
 
-    let mut created = Members::of_nodes(created);
+    let mut created = AddressSet::of_nodes(created);
     let mut shared = Vec::new();
     for (type_name, objects) in deleted {
         let instances = referenced_instances(draft, &dispatcher.pool, &objects)?;
-        shared.push((type_name, Members::of_nodes(instances)));
+        shared.push((type_name, AddressSet::of_nodes(instances)));
     }
 
     let staying = nodes().filter(|node| {
@@ -71,7 +71,7 @@ pub(crate) fn find(
     });
     for node in staying {
         let Some(head) = &node.head else { continue };
-        let has_body = node.walked && !dispatcher.rules.mode.is_destroy();
+        let has_body = node.is_declared && !dispatcher.rules.mode.is_destroy();
         let references = if has_body {
             &node.references
         } else {
@@ -97,9 +97,9 @@ pub(crate) fn find(
 /// dependencies of one type, only those count that a value of the deleted objects singles out. If
 /// there is no such value, all of them count.
 fn referenced_instances<'d>(
-    draft: &'d Draft<'_>,
+    draft: &'d DraftPlan<'_>,
     pool: &Pool,
-    deleted: &[(&Node, &Visited)],
+    deleted: &[(&Node, &VisitedNode)],
 ) -> Result<Vec<&'d Node>, StateError> {
     let held: HashSet<&str> = deleted
         .iter()

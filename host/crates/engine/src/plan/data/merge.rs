@@ -34,7 +34,7 @@ enum Shape {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Key<'v> {
+enum PartKey<'v> {
     Name(&'v Name),
     Index(usize),
 }
@@ -43,15 +43,20 @@ impl Ancestor {
     /// Hashes a struct of named values as the plan has found it, and as the plan is going to leave
     /// it.
     pub(crate) fn new(key: &[u8; 32], before: &Value, planned: &Value) -> Self {
-        Self::at(0, key, Some(before), Some(planned))
+        Self::at_depth(0, key, Some(before), Some(planned))
     }
 
     /// Hashes both versions of a value that is nested `depth` levels deep, and their parts if both
     /// have the same shape.
-    fn at(depth: usize, key: &[u8; 32], before: Option<&Value>, planned: Option<&Value>) -> Self {
+    fn at_depth(
+        depth: usize,
+        key: &[u8; 32],
+        before: Option<&Value>,
+        planned: Option<&Value>,
+    ) -> Self {
         let shape = shape(before).filter(|one| depth < MAX_DEPTH && shape(planned) == Some(*one));
-        let part = |part: Key<'_>| {
-            let ancestor = Self::at(depth + 1, key, part.of(before), part.of(planned));
+        let part = |part: PartKey<'_>| {
+            let ancestor = Self::at_depth(depth + 1, key, part.of(before), part.of(planned));
             (part.digest(key), ancestor)
         };
         Self {
@@ -69,7 +74,7 @@ impl Ancestor {
     /// Whether the plan and another run make different changes to one part of a named value.
     pub(crate) fn conflicts_in(&self, key: &[u8; 32], name: &str, stored: &Value) -> bool {
         let name = Name::from(name);
-        let part = Key::Name(&name);
+        let part = PartKey::Name(&name);
         let ancestor = self
             .parts
             .as_ref()
@@ -151,7 +156,7 @@ impl Ancestor {
     }
 }
 
-impl<'v> Key<'v> {
+impl<'v> PartKey<'v> {
     /// The entry or element that `value` has at this key.
     fn of(self, value: Option<&Value>) -> Option<&Value> {
         match (self, value?) {
@@ -189,12 +194,12 @@ fn shape(value: Option<&Value>) -> Option<Shape> {
 }
 
 /// The keys that any of the values has, in order.
-fn keys<const N: usize>(values: [Option<&Value>; N]) -> impl Iterator<Item = Key<'_>> {
+fn keys<const N: usize>(values: [Option<&Value>; N]) -> impl Iterator<Item = PartKey<'_>> {
     let mut keys = BTreeSet::new();
     for value in values.into_iter().flatten() {
         match value {
-            Value::Map(entries) => keys.extend(entries.keys().map(Key::Name)),
-            Value::List(elements) => keys.extend((0..elements.len()).map(Key::Index)),
+            Value::Map(entries) => keys.extend(entries.keys().map(PartKey::Name)),
+            Value::List(elements) => keys.extend((0..elements.len()).map(PartKey::Index)),
             _ => {}
         }
     }

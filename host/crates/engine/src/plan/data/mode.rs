@@ -10,7 +10,7 @@ use crate::run::options::PlanOptions;
 
 /// What a plan is for.
 #[derive(Clone, Copy)]
-pub(crate) enum Mode<'a> {
+pub(crate) enum PlanMode<'a> {
     /// Makes the objects match the specification.
     Change,
     /// Deletes the objects. See [`super::destroy`].
@@ -23,7 +23,7 @@ pub(crate) enum Mode<'a> {
     NextRound(&'a Remaining),
 }
 
-impl<'a> Mode<'a> {
+impl<'a> PlanMode<'a> {
     /// The mode of a first round.
     pub(crate) fn of(options: &'a PlanOptions) -> Result<Self, Diagnostic> {
         match (options.destroy, &options.import, options.invoke.as_slice()) {
@@ -111,7 +111,7 @@ mod tests {
                 ..PlanOptions::default()
             };
             assert_eq!(
-                Mode::of(&options).is_ok(),
+                PlanMode::of(&options).is_ok(),
                 bits.count_ones() <= 1,
                 "{options:?}"
             );

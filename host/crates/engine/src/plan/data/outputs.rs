@@ -11,7 +11,7 @@ use pravo_model::{Name, Path, Type, Value};
 use serde::{Deserialize, Serialize};
 
 use super::merge::{Ancestor, merged_type};
-use super::mode::Mode;
+use super::mode::PlanMode;
 use super::plan::Content;
 use super::publication::{PublishAction, PublishedChange};
 use super::withheld::mask;
@@ -43,7 +43,7 @@ pub(crate) struct PlannedOutputs {
 /// `None` if the plan leaves the outputs alone.
 pub(crate) fn plan(
     content: &Content,
-    mode: Mode<'_>,
+    mode: PlanMode<'_>,
     state: &dyn StateView,
     specification: &mut dyn Conversation,
     secrets: &ConfiguredSecrets,
@@ -65,7 +65,7 @@ pub(crate) fn plan(
     // Unless the previous round has held something back, it has stored all outputs, and the
     // results of `uuid()` and `timestamp()` must stay those that its resources got.
     let is_whole = covers_all(content)
-        && !matches!(mode, Mode::NextRound(remaining) if remaining.waiting.is_empty());
+        && !matches!(mode, PlanMode::NextRound(remaining) if remaining.waiting.is_empty());
     let mut planned = PlannedOutputs {
         is_whole,
         secret: evaluated

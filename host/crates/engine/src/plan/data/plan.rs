@@ -33,7 +33,7 @@ use crate::records::addresses::AddressChanges;
 use crate::records::fingerprint::digest;
 use crate::records::foreign_changes::ForeignChanges;
 use crate::records::input_files::FileLists;
-use crate::records::renewal::Observed;
+use crate::records::renewal::RenewingTypes;
 use crate::records::settings::ProviderSettings;
 use crate::records::{Handle, Head, Load, Record};
 use crate::run::failure::Failure;
@@ -370,7 +370,7 @@ pub(crate) struct Content {
     pub(crate) addresses: AddressChanges,
     /// The types that this plan has seen become due as time passes.
     #[serde(default)]
-    pub(crate) renewing: Observed,
+    pub(crate) renewing: RenewingTypes,
     #[serde(default)]
     pub(crate) provenance: Option<Provenance>,
     #[serde(default)]

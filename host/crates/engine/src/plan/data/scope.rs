@@ -31,10 +31,10 @@ impl FromIterator<Address> for Scope {
 }
 
 /// Direct dependencies of every address in the specification or the state.
-pub(crate) type Edges = HashMap<Address, Dependencies>;
+pub(crate) type EdgesByAddress = HashMap<Address, Dependencies>;
 
 /// The bodies and records that the command line names.
-pub(crate) struct Selection<'a> {
+pub(crate) struct TargetSelection<'a> {
     /// `None` without `--target`. Targets that have no instances select nothing.
     pub(crate) targets: Option<Vec<Address>>,
     pub(crate) excludes: Vec<Address>,
@@ -48,7 +48,11 @@ pub(crate) struct Selection<'a> {
 /// Computes the addresses that the `named` targets and excludes select. `needed` is what each
 /// address needs in order to be planned, and `edges` also has the dependencies in the state. A
 /// target does not select what it only used to depend on.
-pub(crate) fn scope(needed: &Edges, edges: &Edges, named: Selection<'_>) -> Scope {
+pub(crate) fn scope(
+    needed: &EdgesByAddress,
+    edges: &EdgesByAddress,
+    named: TargetSelection<'_>,
+) -> Scope {
     let mut held: HashSet<Address> = match named.targets {
         None => edges.keys().cloned().collect(),
         Some(targets) if named.destroy => with_dependents(&targets, edges),
@@ -88,7 +92,7 @@ enum Vertex<'e> {
 }
 
 /// Everything that some addresses depend on, themselves included.
-pub(crate) fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<Address> {
+pub(crate) fn with_dependencies(start: Vec<Address>, edges: &EdgesByAddress) -> HashSet<Address> {
     let mut gone_through = HashSet::new();
     let mut found: HashSet<Address> = start.iter().cloned().collect();
     let mut open = start;
@@ -107,7 +111,7 @@ pub(crate) fn with_dependencies(start: Vec<Address>, edges: &Edges) -> HashSet<A
 }
 
 /// Everything that depends on some addresses, themselves included.
-fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
+fn with_dependents(start: &[Address], edges: &EdgesByAddress) -> HashSet<Address> {
     dependents(start, edges)
         .into_iter()
         .chain(start.iter().cloned())
@@ -115,7 +119,7 @@ fn with_dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
 }
 
 /// Everything that depends on one of the `start` addresses, directly or not.
-pub(crate) fn dependents(start: &[Address], edges: &Edges) -> HashSet<Address> {
+pub(crate) fn dependents(start: &[Address], edges: &EdgesByAddress) -> HashSet<Address> {
     // Reverse the edges. A junction stays one vertex, whose halves are visited only once.
     let mut backwards: HashMap<Vertex<'_>, Vec<Vertex<'_>>> = HashMap::new();
     #[expect(clippy::iter_over_hash_type, reason = "the result is a set")]
@@ -167,7 +171,7 @@ mod tests {
     fn check(targets: &[&str], excludes: &[&str], destroy: bool, expected: &[&str]) {
         let address = |text: &str| text.parse::<Address>().unwrap();
         // c -> b -> a, g.x on its own, and user -> gone, which was removed from the specification.
-        let edges: Edges = [
+        let edges: EdgesByAddress = [
             ("a", vec![]),
             ("b", vec!["a"]),
             ("c", vec!["b"]),
@@ -187,7 +191,7 @@ mod tests {
         let mut needed = edges.clone();
         needed.remove(&address("user"));
         let left = address("gone");
-        let named = Selection {
+        let named = TargetSelection {
             inputs: &[],
             targets: (!targets.is_empty()).then(|| parse(targets)),
             excludes: parse(excludes),

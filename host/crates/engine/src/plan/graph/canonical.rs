@@ -19,13 +19,13 @@ pub(crate) struct KnownProviders<'a> {
 }
 
 /// A provider package, and the address and the login of a location.
-type Site = (String, BTreeMap<String, String>, BTreeMap<String, String>);
+type LocationKey = (String, BTreeMap<String, String>, BTreeMap<String, String>);
 
 /// Maps each instance to the first one that was seen with the same provider and location.
 #[derive(Default)]
 pub(crate) struct CanonicalInstances {
     by_instance: HashMap<Address, Address>,
-    by_site: HashMap<Site, Address>,
+    by_site: HashMap<LocationKey, Address>,
 }
 
 impl CanonicalInstances {
@@ -59,7 +59,7 @@ fn site(
     providers: KnownProviders<'_>,
     instance: &Address,
     binding: &ProviderBinding,
-) -> Option<Site> {
+) -> Option<LocationKey> {
     let slot = providers
         .instances
         .slot_for_record(providers.pool, instance, binding)?;

@@ -37,7 +37,7 @@ pub(crate) fn through(graph: &Graph, locator: &dyn Locator) -> Option<Diagnostic
     let waits = |vertex: Vertex| -> Vec<Vertex> {
         graph.next(vertex).into_iter().filter(is_open).collect()
     };
-    let cycle = find(graph.ids().map(Vertex::Node).filter(is_open), waits)?;
+    let cycle = find_cycle(graph.ids().map(Vertex::Node).filter(is_open), waits)?;
     let addresses = cycle.into_iter().filter_map(|vertex| match vertex {
         Vertex::Node(id) => Some(graph.node(id).address.clone()),
         Vertex::Junction(_) => None,
@@ -86,7 +86,7 @@ pub(crate) fn diagnostic(cycle: &[Address]) -> Diagnostic {
 
 /// Finds a cycle in a graph, in the order of its edges. It is iterative, because a chain may be as
 /// long as the specification.
-fn find(
+fn find_cycle(
     vertices: impl Iterator<Item = Vertex>,
     edges: impl Fn(Vertex) -> Vec<Vertex>,
 ) -> Option<Vec<Vertex>> {

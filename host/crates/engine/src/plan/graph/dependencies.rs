@@ -10,12 +10,12 @@ use pravo_model::dependencies::Parts;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
-use super::node::{Node, NodeId, Upstream, Vertex, Waits};
+use super::node::{DependencyProgress, Node, NodeId, UpstreamSummary, Vertex};
 
 /// A junction in a plan.
 struct JunctionVertex {
     junction: Arc<Junction>,
-    waits: Waits,
+    waits: DependencyProgress,
     waiters: Vec<Vertex>,
 }
 
@@ -92,7 +92,7 @@ impl Graph {
 
     /// Makes a node wait for all its dependencies.
     pub(crate) fn connect(&mut self, id: NodeId, dependencies: Dependencies) {
-        let waits = self.wait(Vertex::Node(id), &dependencies);
+        let waits = self.register_waiter(Vertex::Node(id), &dependencies);
         let node = self.node_mut(id);
         node.waits = waits;
         node.dependencies = dependencies;
@@ -101,13 +101,19 @@ impl Graph {
     /// Whether any of `dependencies`, which belong to the node `id`, changes. They must all be
     /// decided.
     pub(crate) fn any_changes(&mut self, id: NodeId, dependencies: &Dependencies) -> bool {
-        self.wait(Vertex::Node(id), dependencies).upstream.changes
+        self.register_waiter(Vertex::Node(id), dependencies)
+            .upstream
+            .changes
     }
 
     /// Registers `waiter` with each undecided member of `dependencies`. Returns how many those are,
     /// and a summary of the decided members.
-    fn wait(&mut self, waiter: Vertex, dependencies: &Dependencies) -> Waits {
-        let mut waits = Waits::default();
+    fn register_waiter(
+        &mut self,
+        waiter: Vertex,
+        dependencies: &Dependencies,
+    ) -> DependencyProgress {
+        let mut waits = DependencyProgress::default();
         match dependencies.parts() {
             Parts::Addresses(addresses) => {
                 for address in addresses {
@@ -146,14 +152,14 @@ impl Graph {
         self.shared.numbers.insert(junction.id(), number);
         self.shared.junctions.push(JunctionVertex {
             junction: Arc::clone(junction),
-            waits: Waits::default(),
+            waits: DependencyProgress::default(),
             waiters: Vec::new(),
         });
         let waits = junction
             .halves()
             .iter()
-            .map(|half| self.wait(Vertex::Junction(number), half))
-            .fold(Waits::default(), Waits::with);
+            .map(|half| self.register_waiter(Vertex::Junction(number), half))
+            .fold(DependencyProgress::default(), DependencyProgress::with);
         if let Some(vertex) = self.shared.junctions.get_mut(number) {
             vertex.waits = waits;
         }
@@ -164,7 +170,7 @@ impl Graph {
     pub(crate) fn release_waiters(&mut self, id: NodeId) -> Vec<NodeId> {
         let node = self.node_mut(id);
         let upstream = node.as_upstream();
-        let mut released: Vec<(Vertex, Upstream)> = std::mem::take(&mut node.waiters)
+        let mut released: Vec<(Vertex, UpstreamSummary)> = std::mem::take(&mut node.waiters)
             .into_iter()
             .map(|waiter| (waiter, upstream))
             .collect();

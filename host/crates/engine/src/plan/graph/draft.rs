@@ -6,34 +6,34 @@ use pravo_model::state::{IntentAction, StateError, StateView};
 
 use super::canonical::CanonicalInstances;
 use super::dependencies::Graph;
-use super::node::{Hold, NodeId, NodeOutcome};
-use super::prior::Prior;
+use super::node::{HoldReason, NodeId, NodeOutcome};
+use super::prior::PriorState;
 use super::recovery::uncertain;
-use super::report::Report;
+use super::report::PlanReport;
 use crate::objects::Index;
 use crate::plan::data::plan::Content;
 use crate::records::Record;
 use crate::records::fingerprint::Match;
 
 /// A plan under construction: the state that it starts from, and everything that is decided so far.
-pub(crate) struct Draft<'a> {
-    pub(crate) prior: Prior<'a>,
+pub(crate) struct DraftPlan<'a> {
+    pub(crate) prior: PriorState<'a>,
     pub(crate) graph: Graph,
     /// So far, only what the apply writes before its first step.
     pub(crate) content: Content,
-    pub(crate) report: Report,
+    pub(crate) report: PlanReport,
     pub(crate) objects: Index,
     pub(crate) canonical: CanonicalInstances,
 }
 
-impl<'a> Draft<'a> {
+impl<'a> DraftPlan<'a> {
     pub(crate) fn new(state: &'a dyn StateView) -> Result<Self, StateError> {
-        let prior = Prior::read(state)?;
+        let prior = PriorState::read(state)?;
         Ok(Self {
             graph: Graph::with_capacity(prior.unclaimed.len()),
             prior,
             content: Content::default(),
-            report: Report::default(),
+            report: PlanReport::default(),
             objects: Index::default(),
             canonical: CanonicalInstances::default(),
         })
@@ -76,7 +76,7 @@ impl<'a> Draft<'a> {
         if !self.prior.intents_of(self.graph.node(id)).is_empty() {
             self.content.puts.push(record);
         }
-        NodeOutcome::Blocked(Hold::Uncertain)
+        NodeOutcome::Blocked(HoldReason::Uncertain)
     }
 
     /// Has the apply close the intents that a killed run left for a node.

@@ -4,17 +4,17 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 
 use super::dependencies::Graph;
-use super::node::{Hold, NodeId, NodeOutcome};
-use crate::plan::data::scope::{Edges, dependents};
+use super::node::{HoldReason, NodeId, NodeOutcome};
+use crate::plan::data::scope::{EdgesByAddress, dependents};
 
 /// Takes `nodes`, which were already decided, out of the plan, together with everything that
 /// depends on them. A node that is already held keeps its reason, unless that is temporary and
 /// `why` is not.
-pub(crate) fn hold(graph: &mut Graph, nodes: &[NodeId], why: Hold) {
+pub(crate) fn hold(graph: &mut Graph, nodes: &[NodeId], why: HoldReason) {
     if nodes.is_empty() {
         return;
     }
-    let edges: Edges = graph
+    let edges: EdgesByAddress = graph
         .iter()
         .map(|(_, node)| (node.address.clone(), node.edges.clone()))
         .collect();

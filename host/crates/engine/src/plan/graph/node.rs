@@ -26,7 +26,7 @@ pub(crate) struct Node {
     pub(crate) address: Address,
     pub(crate) kind: Kind,
     /// Whether the specification has a body at this address.
-    pub(crate) walked: bool,
+    pub(crate) is_declared: bool,
     pub(crate) role: Role,
     pub(crate) storage: Storage,
     /// Whether its body has `prevent_destroy`.
@@ -78,7 +78,7 @@ pub(crate) struct Node {
     pub(crate) fingerprint: Option<Fingerprint>,
     /// How the fingerprint of its record compares.
     pub(crate) matched: Match,
-    pub(crate) reading: Reading,
+    pub(crate) reading: ReadStatus,
     /// Whether its refresh age and `-refresh` allow a read at all.
     pub(crate) may_read: bool,
     /// Where its object was found as recorded, if the record has no location and nothing else to
@@ -86,7 +86,7 @@ pub(crate) struct Node {
     pub(crate) found_at: Option<Box<Location>>,
     /// The digest of its body. A resource that matches its record has none.
     pub(crate) body_digest: Option<[u8; 16]>,
-    pub(crate) waits: Waits,
+    pub(crate) waits: DependencyProgress,
     /// What waits for this one.
     pub(crate) waiters: Vec<Vertex>,
     /// Questions that wait for this one.
@@ -98,7 +98,7 @@ pub(crate) struct Node {
 
 /// Whether the plan has read the object of a resource.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Reading {
+pub(crate) enum ReadStatus {
     Read,
     /// It is taken to be unchanged, on the evidence of its record alone.
     Skipped,
@@ -120,7 +120,7 @@ pub(crate) enum NodeOutcome {
     /// It is a data source that could not be read, which does not fail the plan.
     Unread,
     /// It was visited: read, planned, or both.
-    Visited(Box<Visited>),
+    Visited(Box<VisitedNode>),
     /// An ephemeral, opened or not.
     Ephemeral(Box<(Value, Subject)>),
     /// An action, which is planned at the end if something triggers it.
@@ -128,12 +128,12 @@ pub(crate) enum NodeOutcome {
     /// It cannot be planned, and the plan fails.
     Failed,
     /// It cannot be planned, and the plan continues without it.
-    Blocked(Hold),
+    Blocked(HoldReason),
 }
 
 /// Why a node is held back, ordered from the most temporary reason to the most permanent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(crate) enum Hold {
+pub(crate) enum HoldReason {
     /// The configuration of a provider depends on other changes of the plan.
     ForProvider,
     /// A provider has asked for other changes to be applied first.
@@ -145,7 +145,7 @@ pub(crate) enum Hold {
     Uncertain,
 }
 
-impl Hold {
+impl HoldReason {
     /// Whether it can be planned once the rest of the plan is applied.
     pub(crate) fn ends_with_round(self) -> bool {
         self <= Self::Deferred
@@ -164,7 +164,7 @@ pub(crate) enum RecordWrite {
 }
 
 /// What the plan has found out about a node that it has read or planned, including its change.
-pub(crate) struct Visited {
+pub(crate) struct VisitedNode {
     pub(crate) subject: Subject,
     /// The address of its provider instance.
     pub(crate) instance_address: Address,
@@ -202,7 +202,7 @@ pub(crate) struct Visited {
     pub(crate) triggers: Vec<(Trigger, Address)>,
 }
 
-impl Visited {
+impl VisitedNode {
     /// Whether it gets a new object, including through a replacement.
     pub(crate) fn creates(&self) -> bool {
         self.action == Action::Create || self.action.is_replace()
@@ -246,8 +246,8 @@ impl Visited {
     }
 }
 
-impl From<Visited> for NodeOutcome {
-    fn from(visited: Visited) -> Self {
+impl From<VisitedNode> for NodeOutcome {
+    fn from(visited: VisitedNode) -> Self {
         Self::Visited(Box::new(visited))
     }
 }
@@ -258,7 +258,7 @@ impl Node {
         Self {
             address,
             kind,
-            walked: false,
+            is_declared: false,
             role: Role::Ordinary,
             storage: Storage::Service,
             is_protected: false,
@@ -284,11 +284,11 @@ impl Node {
             edges: Dependencies::default(),
             fingerprint: None,
             matched: Match::Unknown,
-            reading: Reading::Other,
+            reading: ReadStatus::Other,
             may_read: false,
             found_at: None,
             body_digest: None,
-            waits: Waits::default(),
+            waits: DependencyProgress::default(),
             waiters: Vec::new(),
             questions: Vec::new(),
             body: None,
@@ -304,7 +304,7 @@ impl Node {
     /// Whether the plan has skipped this node, although pravo has never read its object in a
     /// service.
     pub(crate) fn is_assumed(&self) -> bool {
-        self.reading == Reading::Skipped && self.awaits_first_read()
+        self.reading == ReadStatus::Skipped && self.awaits_first_read()
     }
 
     /// Whether pravo has never read its object in a service, and the options allow a read.
@@ -319,7 +319,7 @@ impl Node {
     }
 
     /// The result of its visit, if there was one.
-    pub(crate) fn visited(&self) -> Option<&Visited> {
+    pub(crate) fn visited(&self) -> Option<&VisitedNode> {
         match &self.outcome {
             Some(NodeOutcome::Visited(visited)) => Some(visited),
             _ => None,
@@ -327,7 +327,7 @@ impl Node {
     }
 
     /// Why it is held back, if it is.
-    pub(crate) fn hold(&self) -> Option<Hold> {
+    pub(crate) fn hold(&self) -> Option<HoldReason> {
         match self.outcome {
             Some(NodeOutcome::Blocked(why)) => Some(why),
             _ => None,
@@ -336,33 +336,33 @@ impl Node {
 
     /// Whether something waits for this node even though it is not in the specification.
     pub(crate) fn is_dangling(&self) -> bool {
-        !self.walked
+        !self.is_declared
             && self.outcome.is_none()
             && !(self.waiters.is_empty() && self.questions.is_empty())
     }
 
-    /// What this node contributes to the [`Upstream`] of its dependents.
-    pub(crate) fn as_upstream(&self) -> Upstream {
+    /// What this node contributes to the [`UpstreamSummary`] of its dependents.
+    pub(crate) fn as_upstream(&self) -> UpstreamSummary {
         match &self.outcome {
-            Some(NodeOutcome::Failed) => Upstream {
+            Some(NodeOutcome::Failed) => UpstreamSummary {
                 failed: true,
-                ..Upstream::default()
+                ..UpstreamSummary::default()
             },
-            Some(NodeOutcome::Blocked(why)) => Upstream {
-                blocked: Some(Hold::Indefinitely.min(*why)),
-                uncertain: *why == Hold::Uncertain || self.waits.upstream.uncertain,
-                ..Upstream::default()
+            Some(NodeOutcome::Blocked(why)) => UpstreamSummary {
+                blocked: Some(HoldReason::Indefinitely.min(*why)),
+                uncertain: *why == HoldReason::Uncertain || self.waits.upstream.uncertain,
+                ..UpstreamSummary::default()
             },
-            Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => Upstream {
+            Some(NodeOutcome::Ephemeral(..) | NodeOutcome::Action(_)) => UpstreamSummary {
                 ephemeral: true,
                 changes: self.waits.upstream.changes,
                 defers: self.waits.upstream.defers,
-                ..Upstream::default()
+                ..UpstreamSummary::default()
             },
-            _ => Upstream {
+            _ => UpstreamSummary {
                 changes: self.has_action(),
                 defers: self.passes_on_wait,
-                ..Upstream::default()
+                ..UpstreamSummary::default()
             },
         }
     }
@@ -380,11 +380,11 @@ impl Node {
 
 /// A summary of the decided dependencies of a node.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) struct Upstream {
+pub(crate) struct UpstreamSummary {
     /// A dependency has failed.
     pub(crate) failed: bool,
     /// The most permanent reason for which a dependency is held back.
-    pub(crate) blocked: Option<Hold>,
+    pub(crate) blocked: Option<HoldReason>,
     /// A dependency is held back because its own creation, or one further upstream, was
     /// interrupted.
     pub(crate) uncertain: bool,
@@ -396,7 +396,7 @@ pub(crate) struct Upstream {
     pub(crate) ephemeral: bool,
 }
 
-impl Upstream {
+impl UpstreamSummary {
     /// Combines the summaries of two sets of dependencies.
     pub(crate) fn with(self, other: Self) -> Self {
         Self {
@@ -412,14 +412,14 @@ impl Upstream {
 
 /// The progress of the dependencies of a vertex.
 #[derive(Clone, Copy, Debug, Default)]
-pub(crate) struct Waits {
+pub(crate) struct DependencyProgress {
     /// How many are not decided yet.
     pub(crate) open: u32,
     /// The results of the decided ones.
-    pub(crate) upstream: Upstream,
+    pub(crate) upstream: UpstreamSummary,
 }
 
-impl Waits {
+impl DependencyProgress {
     pub(crate) fn with(self, other: Self) -> Self {
         Self {
             open: self.open + other.open,
@@ -428,7 +428,7 @@ impl Waits {
     }
 
     /// Notes that one more dependency is decided. Returns whether it was the last.
-    pub(crate) fn release(&mut self, upstream: Upstream) -> bool {
+    pub(crate) fn release(&mut self, upstream: UpstreamSummary) -> bool {
         self.open = self.open.saturating_sub(1);
         self.upstream = self.upstream.with(upstream);
         self.open == 0

@@ -7,9 +7,9 @@ use pravo_model::state::StateError;
 
 use super::canonical::KnownProviders;
 use super::dependencies::Graph;
-use super::draft::Draft;
-use super::node::{Node, RecordWrite, Visited};
-use super::recovery::{Recovery, recover};
+use super::draft::DraftPlan;
+use super::node::{Node, RecordWrite, VisitedNode};
+use super::recovery::{RecoveredRecord, recover};
 use crate::bodies::Body;
 use crate::objects::{Description, Place, Side};
 use crate::providers::subject::Subject;
@@ -17,7 +17,7 @@ use crate::records::{Handle, Load, Record};
 
 impl Graph {
     /// What the plan does at an address. `None` if it was not visited, or is held back.
-    pub(crate) fn change(&self, address: &Address) -> Option<&Visited> {
+    pub(crate) fn change(&self, address: &Address) -> Option<&VisitedNode> {
         self.node(self.find(address)?).visited()
     }
 
@@ -25,12 +25,12 @@ impl Graph {
     pub(crate) fn changes<'g>(
         &'g self,
         objects: impl Iterator<Item = &'g Description>,
-    ) -> impl Iterator<Item = (&'g Description, &'g Visited)> {
+    ) -> impl Iterator<Item = (&'g Description, &'g VisitedNode)> {
         objects.filter_map(|object| Some((object, self.change(&object.address)?)))
     }
 }
 
-impl Draft<'_> {
+impl DraftPlan<'_> {
     /// Adds the object of a body that its provider does not plan: one outside the targets, or any
     /// in a destroy.
     pub(crate) fn index_declared(
@@ -170,7 +170,7 @@ impl Draft<'_> {
         for id in self.graph.ids() {
             let node = self.graph.node(id);
             if is_wanted(&node.address)
-                && let Recovery::Unverified(record) =
+                && let RecoveredRecord::Unverified(record) =
                     recover(&node.address, None, self.prior.intents_of(node))
                 && let Ok(subject) = Subject::of_record(providers.pool, &record)
                 && subject.schema().exclusive
@@ -233,14 +233,14 @@ impl Draft<'_> {
     }
 
     /// The objects that the plan deletes, including through a replacement.
-    pub(crate) fn deleted(&self) -> impl Iterator<Item = (&Description, &Visited)> {
+    pub(crate) fn deleted(&self) -> impl Iterator<Item = (&Description, &VisitedNode)> {
         self.graph
             .changes(self.objects.all(Side::Prior))
             .filter(|(_, old)| old.deletes())
     }
 
     /// The objects that the plan creates, including through a replacement.
-    pub(crate) fn created(&self) -> impl Iterator<Item = (&Description, &Visited)> {
+    pub(crate) fn created(&self) -> impl Iterator<Item = (&Description, &VisitedNode)> {
         self.graph
             .changes(self.objects.all(Side::Planned))
             .filter(|(_, new)| new.creates())

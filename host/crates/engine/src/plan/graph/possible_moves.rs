@@ -5,16 +5,16 @@
 //! object that has moved to one of them would look as if it had been removed. Only the configured
 //! names can show that.
 
-use super::draft::Draft;
-use super::node::{Node, Visited};
+use super::draft::DraftPlan;
+use super::node::{Node, VisitedNode};
 use crate::objects::{Description, Side, names};
 use crate::records::Load;
 
 /// The objects that the plan deletes, each with a resource whose object on `side` may be the same.
 pub(crate) fn possible_moves<'d>(
-    draft: &'d Draft<'_>,
+    draft: &'d DraftPlan<'_>,
     side: Side,
-) -> impl Iterator<Item = (&'d Visited, &'d Node)> {
+) -> impl Iterator<Item = (&'d VisitedNode, &'d Node)> {
     let deleted = draft.deleted().filter(|(_, old)| !old.keeps_identity());
     deleted.flat_map(move |(object, old)| {
         // A resource whose own record has that name is for another object, such as one in a
@@ -29,11 +29,14 @@ pub(crate) fn possible_moves<'d>(
             !is_redirected
                 && Some(names::configured(old.subject.features(), &recorded)) == object.configured
         };
-        draft.objects.may_be(object, side).filter_map(move |new| {
-            let node = draft.graph.node(draft.graph.find(&new.address)?);
-            let may_move =
-                node.head.is_none() || !new.is_partly_named() && !has_namesake(node, new);
-            may_move.then_some((old, node))
-        })
+        draft
+            .objects
+            .possibly_same(object, side)
+            .filter_map(move |new| {
+                let node = draft.graph.node(draft.graph.find(&new.address)?);
+                let may_move =
+                    node.head.is_none() || !new.is_partly_named() && !has_namesake(node, new);
+                may_move.then_some((old, node))
+            })
     })
 }

@@ -13,7 +13,7 @@ use crate::records::{Head, Intent, Load, Record};
 use crate::run::failure::state_diagnostic;
 
 /// Heads and open intents, which are read up front, and records, which are read on demand.
-pub(crate) struct Prior<'a> {
+pub(crate) struct PriorState<'a> {
     pub(crate) view: &'a dyn StateView,
     /// Heads that no node has taken yet. Those that remain at the end were removed from the
     /// specification.
@@ -28,7 +28,7 @@ pub(crate) struct Prior<'a> {
     /// The open intents of runs that were killed.
     pub(crate) intents: HashMap<Address, Vec<Intent>>,
     /// The loaded records, by their stored addresses.
-    pub(crate) stamps: HashMap<Address, Stamps>,
+    pub(crate) stamps: HashMap<Address, RecordStamps>,
     pub(crate) passed: PassedInstances,
     /// The nodes whose loaded records name one of those copies in the state.
     pub(crate) with_copy: HashSet<Address>,
@@ -36,13 +36,13 @@ pub(crate) struct Prior<'a> {
 
 /// What an apply compares to find out whether a record has changed since the plan.
 #[derive(Clone, Copy)]
-pub(crate) struct Stamps {
+pub(crate) struct RecordStamps {
     pub(crate) record: [u8; 16],
     pub(crate) head: u64,
     pub(crate) written_in: TransactionId,
 }
 
-impl<'a> Prior<'a> {
+impl<'a> PriorState<'a> {
     /// Reads the heads and the open intents of a state. An interrupted create without a record gets
     /// an uncertain head.
     pub(crate) fn read(view: &'a dyn StateView) -> Result<Self, StateError> {
@@ -133,11 +133,13 @@ impl<'a> Prior<'a> {
             .load_with(stored, head)
             .map_err(|error| state_diagnostic(&error))?;
         Ok(record.map(|record| {
-            self.stamps.entry(stored.clone()).or_insert_with(|| Stamps {
-                record: record.stamp(),
-                head: record.head.stamp(),
-                written_in: record.transaction,
-            });
+            self.stamps
+                .entry(stored.clone())
+                .or_insert_with(|| RecordStamps {
+                    record: record.stamp(),
+                    head: record.head.stamp(),
+                    written_in: record.transaction,
+                });
             if self.passed.is_copy(&record.instance) {
                 self.with_copy.insert(node.address.clone());
             }

@@ -8,7 +8,7 @@ use pravo_model::state::{IntentAction, Status};
 use crate::records::{Head, Intent, Record};
 
 /// How far a record can be trusted.
-pub(crate) enum Recovery {
+pub(crate) enum RecoveredRecord {
     /// Nothing was interrupted.
     Intact(Option<Record>),
     /// A read will show what happened to the object.
@@ -19,7 +19,11 @@ pub(crate) enum Recovery {
 }
 
 /// Combines the record at `address` with the `intents` that a killed run has left open there.
-pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Intent]) -> Recovery {
+pub(crate) fn recover(
+    address: &Address,
+    record: Option<Record>,
+    intents: &[Intent],
+) -> RecoveredRecord {
     // The intent of a create carries the future record, which takes the place of the stored one.
     let create = intents
         .iter()
@@ -45,9 +49,9 @@ pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
             ..planned.clone()
         };
         return if record.object.is_some() {
-            Recovery::Unverified(record)
+            RecoveredRecord::Unverified(record)
         } else {
-            Recovery::Uncertain(record)
+            RecoveredRecord::Uncertain(record)
         };
     }
 
@@ -55,12 +59,14 @@ pub(crate) fn recover(address: &Address, record: Option<Record>, intents: &[Inte
         .iter()
         .any(|intent| matches!(intent.action, IntentAction::Update | IntentAction::Delete));
     match record {
-        Some(record) if record.head.status == Status::Uncertain => Recovery::Uncertain(Record {
-            object: None,
-            ..record
-        }),
-        Some(record) if was_changing => Recovery::Unverified(record),
-        record => Recovery::Intact(record),
+        Some(record) if record.head.status == Status::Uncertain => {
+            RecoveredRecord::Uncertain(Record {
+                object: None,
+                ..record
+            })
+        }
+        Some(record) if was_changing => RecoveredRecord::Unverified(record),
+        record => RecoveredRecord::Intact(record),
     }
 }
 

@@ -12,14 +12,14 @@ use super::node::NodeId;
 use crate::diagnostics::some_of;
 use crate::objects::losses::Loss;
 use crate::records::location::Mismatch;
-use crate::records::renewal::Observed;
+use crate::records::renewal::RenewingTypes;
 use crate::run::failure::Failure;
 
 /// The age at which a plan points out that it has not read a record.
 pub(crate) const LONG_UNREAD: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 #[derive(Default)]
-pub(crate) struct Report {
+pub(crate) struct PlanReport {
     pub(crate) counts: GraphCounts,
     pub(crate) drift: Vec<Drift>,
     pub(crate) errors: Vec<Diagnostic>,
@@ -31,7 +31,7 @@ pub(crate) struct Report {
     /// Records that have followed their provider to another default, such as a region.
     pub(crate) followed: Vec<NodeId>,
     /// The visited records of a synced state that have no location.
-    pub(crate) unlocated: Vec<Unlocated>,
+    pub(crate) unlocated: Vec<UnlocatedRecord>,
     /// The instances of `--also-at` that wait for the next round.
     pub(crate) unconfirmed: Vec<Address>,
     /// Unverified records whose objects turned out to be gone.
@@ -41,14 +41,14 @@ pub(crate) struct Report {
     /// How many of the records that were not read are older than [`LONG_UNREAD`].
     pub(crate) long_unread: u64,
     /// The types that were seen to become due as time passes.
-    pub(crate) renewing: Observed,
+    pub(crate) renewing: RenewingTypes,
     /// The files that components have read. `None` for a resource that no longer has any.
     pub(crate) input_files: BTreeMap<Address, Option<InputFiles>>,
 }
 
 /// A record without a location. Its account is taken to be that of the other records of its
 /// instance.
-pub(crate) struct Unlocated {
+pub(crate) struct UnlocatedRecord {
     pub(crate) id: NodeId,
     /// The instance in the record.
     pub(crate) instance: Address,
@@ -56,7 +56,7 @@ pub(crate) struct Unlocated {
     pub(crate) presumed: Location,
 }
 
-impl Report {
+impl PlanReport {
     /// Adds the diagnostics of one job. Both passes of a replacement produce the same warnings, so
     /// duplicates are dropped.
     pub(crate) fn add(&mut self, diagnostics: Vec<Diagnostic>) {

@@ -10,13 +10,13 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies, JunctionId};
 
 use super::dependencies::Graph;
-use crate::plan::data::scope::Edges;
+use crate::plan::data::scope::EdgesByAddress;
 
 /// Resolves the dependencies in records: follows moves, and looks through data sources.
 pub(crate) struct StoredEdges<'a> {
     graph: &'a Graph,
     moves: &'a HashMap<Address, Address>,
-    corrected: Option<&'a Edges>,
+    corrected: Option<&'a EdgesByAddress>,
     addresses: HashMap<Address, Dependencies>,
     junctions: HashMap<JunctionId, Dependencies>,
 }
@@ -33,7 +33,7 @@ impl<'a> StoredEdges<'a> {
     }
 
     /// Takes the edges of data sources from `corrected`, if it has them.
-    pub(crate) fn with_corrections(mut self, corrected: &'a Edges) -> Self {
+    pub(crate) fn with_corrections(mut self, corrected: &'a EdgesByAddress) -> Self {
         self.corrected = Some(corrected);
         self
     }
@@ -46,7 +46,7 @@ impl<'a> StoredEdges<'a> {
                 return addresses
                     .iter()
                     .fold(Dependencies::default(), |all, address| {
-                        all.union(&self.through(address))
+                        all.union(&self.resolve_address(address))
                     });
             }
             Parts::Junction(junction) => junction,
@@ -65,7 +65,7 @@ impl<'a> StoredEdges<'a> {
 
     /// The current address of `start` and, if it is a data source, everything that it depends on.
     /// The result is cached.
-    fn through(&mut self, start: &Address) -> Dependencies {
+    fn resolve_address(&mut self, start: &Address) -> Dependencies {
         let graph = self.graph;
         let moves = self.moves;
         let corrected = self.corrected;

@@ -12,15 +12,15 @@ use pravo_model::specification::{Group, Kind, Move};
 use pravo_model::{Address, Prefixes, Segment};
 
 use crate::bodies::Body;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId};
-use crate::plan::graph::prior::Prior;
+use crate::plan::graph::prior::PriorState;
 use crate::records::Load;
 use crate::records::fingerprint::Fingerprints;
 
 /// What the `$from` fields of a specification have done so far.
 #[derive(Default)]
-pub(crate) struct Moves {
+pub(crate) struct DeclaredMoves {
     pub(crate) groups: Vec<Group>,
     /// Records that move, from the old address to the new.
     pub(crate) records: HashMap<Address, Address>,
@@ -30,23 +30,23 @@ pub(crate) struct Moves {
     vacated: Vec<(NodeId, Move)>,
 }
 
-impl Moves {
+impl DeclaredMoves {
     /// Gives a node the head of its record, from its own address or from the address that it moves
     /// from. If the body lists several previous addresses, the chosen one is stored in
     /// `body.meta.from`. Fails if the move contradicts another move or a body.
     pub(crate) fn claim(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         body: &mut Body,
     ) -> Result<(), Diagnostic> {
         let previous = std::mem::take(&mut body.relations.previous);
         // A data source is read again at its new address, so there is no move to review.
         if body.kind == Kind::Resource && !previous.is_empty() {
-            self.choose(draft, id, body, previous)?;
+            self.choose_previous(draft, id, body, previous)?;
         }
 
-        let (Draft { graph, prior, .. }, address) = (draft, &body.address);
+        let (DraftPlan { graph, prior, .. }, address) = (draft, &body.address);
         if let Some(new) = self.records.get(address).and_then(|new| graph.find(new)) {
             return Err(still_there("move.struct", graph.node(new), address).at(body.span, ""));
         }
@@ -72,7 +72,7 @@ impl Moves {
                 .at(*span, "")
                 .with_help(help))
         };
-        let Wording { one, several, .. } = Wording::of(graph.node(id));
+        let MoveWording { one, several, .. } = MoveWording::of(graph.node(id));
         if let Some(other) = self.records.get(from).filter(|other| *other != address) {
             return refuse(
                 format!("{from} cannot move to both {other} and {address}"),
@@ -80,7 +80,7 @@ impl Moves {
             );
         }
         if graph.find(from).is_some_and(|old| {
-            old != id && graph.node(old).walked && graph.node(old).head.is_some()
+            old != id && graph.node(old).is_declared && graph.node(old).head.is_some()
         }) {
             return Err(still_there("move.refused", graph.node(id), from).at(*span, ""));
         }
@@ -120,9 +120,9 @@ impl Moves {
     /// Chooses the one of the `previous` addresses that has a record, and stores it in
     /// `body.meta.from`. Fails if two have records, because one object would be destroyed. The
     /// other addresses are kept for [`Self::check`].
-    fn choose(
+    fn choose_previous(
         &mut self,
-        draft: &Draft<'_>,
+        draft: &DraftPlan<'_>,
         id: NodeId,
         body: &mut Body,
         mut previous: Vec<Move>,
@@ -142,7 +142,7 @@ impl Moves {
                     "{} and {} cannot both move to {}",
                     first.from, second.from, body.address
                 );
-                let move_of_second = Wording::of(draft.graph.node(id)).entry;
+                let move_of_second = MoveWording::of(draft.graph.node(id)).entry;
                 let help = format!(
                     "pravo state rm '{}' forgets one of them, without deleting its object; or \
                      remove {move_of_second}",
@@ -175,7 +175,7 @@ impl Moves {
     }
 
     /// The moves of existing records, in the order of [`moves_in_sequence`].
-    pub(crate) fn in_sequence(&self, prior: &Prior<'_>) -> Vec<(Address, Address)> {
+    pub(crate) fn in_sequence(&self, prior: &PriorState<'_>) -> Vec<(Address, Address)> {
         moves_in_sequence(
             self.records
                 .iter()
@@ -187,12 +187,12 @@ impl Moves {
     /// Runs once every body is known. Rejects groups whose old address is still in use, and warns
     /// about moves that find no record even though one of the same type was removed from the
     /// specification.
-    pub(crate) fn check(&mut self, draft: &mut Draft<'_>) {
+    pub(crate) fn check(&mut self, draft: &mut DraftPlan<'_>) {
         let is_declared = |address| {
             draft
                 .graph
                 .find(address)
-                .is_some_and(|id| draft.graph.node(id).walked)
+                .is_some_and(|id| draft.graph.node(id).is_declared)
         };
         if let Some((id, moved)) = self
             .vacated
@@ -204,7 +204,7 @@ impl Moves {
             );
         }
 
-        let orphans = Orphans::default();
+        let orphans = OrphansByType::default();
         let groups = std::mem::take(&mut self.groups);
         let prefixes = Prefixes::from_iter(
             groups
@@ -220,7 +220,7 @@ impl Moves {
                 .iter()
                 .map(|id| draft.graph.node(*id));
             if let Some(node) =
-                old.find(|node| node.walked && !group.address.contains(&node.address))
+                old.find(|node| node.is_declared && !group.address.contains(&node.address))
                 && (records.has(&group.from.from) || node.head.is_some())
             {
                 draft.report.errors.push(
@@ -325,7 +325,12 @@ pub(crate) fn move_with_instance(
 }
 
 /// Warns about a group whose `$from` matches no records, if there is a record that it might mean.
-fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], orphans: &Orphans) {
+fn check_group_name(
+    draft: &mut DraftPlan<'_>,
+    group: &Group,
+    members: &[NodeId],
+    orphans: &OrphansByType,
+) {
     let address = &group.address;
     let from = &group.from.from;
     if draft.prior.unclaimed.is_empty()
@@ -359,7 +364,7 @@ fn check_group_name(draft: &mut Draft<'_>, group: &Group, members: &[NodeId], or
 /// read like the addresses in Terraform's `moved` blocks, which are relative and have `module.`
 /// before the name of a module.
 fn suggest_spelling(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     owner: &Address,
     from: &Address,
     id: NodeId,
@@ -389,12 +394,12 @@ fn suggest_spelling(
 /// The first record of each type that was removed from the specification. Records are decoded once,
 /// and only if a move is suspect.
 #[derive(Default)]
-struct Orphans(OnceCell<HashMap<String, Address>>);
+struct OrphansByType(OnceCell<HashMap<String, Address>>);
 
-impl Orphans {
+impl OrphansByType {
     /// The first removed record that has the type of the node `id`. `None` if there is none, or if
     /// the node was not visited.
-    fn of_same_type(&self, draft: &Draft<'_>, id: NodeId) -> Option<&Address> {
+    fn of_same_type(&self, draft: &DraftPlan<'_>, id: NodeId) -> Option<&Address> {
         let type_name = &draft.graph.node(id).visited()?.subject.type_name;
         let first_by_type = self.0.get_or_init(|| {
             let addresses: BTreeSet<_> = draft.prior.unclaimed.keys().collect();
@@ -411,7 +416,7 @@ impl Orphans {
 }
 
 /// How messages refer to what has asked for a move.
-struct Wording {
+struct MoveWording {
     one: &'static str,
     several: &'static str,
     /// One of several earlier addresses.
@@ -419,20 +424,20 @@ struct Wording {
     declaration: &'static str,
 }
 
-const FROM: Wording = Wording {
+const FROM: MoveWording = MoveWording {
     one: "$from",
     several: "$from fields",
     entry: "it from $from",
     declaration: "struct",
 };
-const MOVED: Wording = Wording {
+const MOVED: MoveWording = MoveWording {
     one: "the moved block",
     several: "moved blocks",
     entry: "a moved block",
     declaration: "block",
 };
 
-impl Wording {
+impl MoveWording {
     fn of(node: &Node) -> Self {
         match node.language {
             Language::Cue => FROM,
@@ -457,7 +462,7 @@ impl Wording {
 }
 
 fn still_there(code: &str, new: &Node, old: &Address) -> Diagnostic {
-    Wording::of(new).still_there(code, &new.address, old)
+    MoveWording::of(new).still_there(code, &new.address, old)
 }
 
 /// The error for a record whose type the provider cannot convert to that of its new address.
@@ -475,7 +480,7 @@ pub(crate) fn not_convertible(node: &Node, body: &Body, recorded_type: &str) -> 
         .at(moved.span, "")
         .with_help(format!(
             "remove {} to destroy the old object and create a new one",
-            Wording::of(node).one
+            MoveWording::of(node).one
         )),
         None => Diagnostic::error(
             "move.refused",

@@ -8,7 +8,7 @@ use pravo_model::provider::Storage;
 use pravo_model::{Address, Prefixes, Segment};
 
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::node::{Node, Visited};
+use crate::plan::graph::node::{Node, VisitedNode};
 
 /// The old addresses of groups, by their new ones.
 pub(crate) struct RenamedGroups(HashMap<Address, Address>);
@@ -25,7 +25,11 @@ impl RenamedGroups {
         let groups = Prefixes::from_iter(pairs.iter().flat_map(|(old, new)| [old, new]));
 
         let nodes = || graph.iter().map(|(_, node)| node);
-        let declared = groups.matched(nodes().filter(|node| node.walked).map(|node| &node.address));
+        let declared = groups.matched(
+            nodes()
+                .filter(|node| node.is_declared)
+                .map(|node| &node.address),
+        );
         let recorded = groups.matched(
             nodes()
                 .filter(|node| node.head.is_some())
@@ -69,7 +73,7 @@ impl RenamedGroups {
 }
 
 /// The change of a new resource whose object exists only in its record.
-pub(crate) fn generates(node: &Node) -> Option<&Visited> {
+pub(crate) fn generates(node: &Node) -> Option<&VisitedNode> {
     node.visited().filter(|new| {
         node.head.is_none()
             && new.action == Action::Create

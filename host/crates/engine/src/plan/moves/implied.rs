@@ -19,9 +19,9 @@ use crate::diagnostics::some_of;
 use crate::objects::{Description, ObjectName, Side, names};
 use crate::plan::graph::canonical::KnownProviders;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Visited};
-use crate::plan::graph::recovery::{Recovery, recover};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{Node, NodeId, NodeOutcome, VisitedNode};
+use crate::plan::graph::recovery::{RecoveredRecord, recover};
 use crate::providers::subject::Subject;
 use crate::run::failure::state_diagnostic;
 use crate::run::options::{Departures, PlanOptions};
@@ -41,7 +41,7 @@ impl ImpliedMoves {
     /// Adds the moves that a finished pass reveals. Returns the addresses whose records change.
     pub(crate) fn extend(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         providers: KnownProviders<'_>,
         options: &PlanOptions,
         language: Language,
@@ -83,7 +83,7 @@ impl ImpliedMoves {
     /// identities. Returns a map from the gaining node to the losing node.
     fn find(
         &self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         providers: KnownProviders<'_>,
         departures: &Departures,
     ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
@@ -102,11 +102,13 @@ impl ImpliedMoves {
             if arriving.is_empty() || !loses_object(node, departures) {
                 continue;
             }
-            let (Recovery::Intact(Some(record)) | Recovery::Unverified(record)) = recover(
-                &node.address,
-                draft.prior.load(node)?,
-                draft.prior.intents_of(node),
-            ) else {
+            let (RecoveredRecord::Intact(Some(record)) | RecoveredRecord::Unverified(record)) =
+                recover(
+                    &node.address,
+                    draft.prior.load(node)?,
+                    draft.prior.intents_of(node),
+                )
+            else {
                 continue;
             };
             // A provider that is no longer installed has no object in common with one that is.
@@ -170,11 +172,11 @@ fn with_displaced_records(graph: &Graph, sources: &HashMap<NodeId, NodeId>) -> V
 /// goes to the provider's current default. So after a rename, the same configuration can have
 /// another identity.
 fn across_defaults(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     providers: KnownProviders<'_>,
     arriving: &HashSet<NodeId>,
 ) -> Result<HashMap<NodeId, NodeId>, Diagnostic> {
-    let key = |object: &Description, visited: &Visited, value: &Value| {
+    let key = |object: &Description, visited: &VisitedNode, value: &Value| {
         let name = object.configured.clone();
         let name = name.filter(|name| !name.is_empty() && !object.is_partly_named())?;
         let mut qualifiers = names::qualifiers(visited.subject.features(), value);
@@ -235,12 +237,12 @@ fn across_defaults(
 }
 
 /// Whether a resource deletes or releases its object, without getting one of the same identity.
-fn gives_up_object(old: &Visited) -> bool {
+fn gives_up_object(old: &VisitedNode) -> bool {
     (old.deletes() || old.keeps_object) && !old.keeps_identity()
 }
 
 /// Whether a resource imports or creates an identified object that it did not have before.
-fn gains_object(new: &Visited) -> bool {
+fn gains_object(new: &VisitedNode) -> bool {
     new.subject.features().identifies_objects
         && (new.import.is_some() || new.creates() && !new.keeps_identity())
 }
@@ -251,7 +253,9 @@ fn loses_object(node: &Node, departures: &Departures) -> bool {
         Some(NodeOutcome::Visited(old)) => gives_up_object(old),
         // It was removed from the specification, but is outside the targets.
         Some(NodeOutcome::Recorded) => {
-            !node.walked && node.kind == Kind::Resource && !departures.keep.contains(&node.address)
+            !node.is_declared
+                && node.kind == Kind::Resource
+                && !departures.keep.contains(&node.address)
         }
         _ => false,
     }

@@ -6,7 +6,7 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::plan::Action;
 use pravo_model::state::{StateError, TransactionId};
 
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
 use crate::records::ledger::Ledger;
 
@@ -15,7 +15,7 @@ const MOST_SEARCHED: u64 = 100;
 
 /// Finds the new resources at one end of a move that a recent undo has reverted, if the plan
 /// deletes the record at the other end. Returns a map from the new node to the deleted one.
-pub(crate) fn find(draft: &Draft<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
+pub(crate) fn find(draft: &DraftPlan<'_>) -> Result<HashMap<NodeId, NodeId>, StateError> {
     let graph = &draft.graph;
     let state = draft.prior.view;
     let mut sources = HashMap::new();

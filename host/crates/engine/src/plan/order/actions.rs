@@ -9,9 +9,9 @@ use super::untargeted::is_only_needed;
 use crate::objects::{Description, Side};
 use crate::plan::data::plan::StepTarget;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{NodeId, RecordWrite};
-use crate::plan::resource::block_rules::Touched;
+use crate::plan::resource::block_rules::TouchedAddress;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::records::{Deposed, Record};
 use crate::run::failure::Failure;
@@ -26,14 +26,14 @@ pub(crate) struct PlannedAction {
 impl PlannedAction {
     /// What this action does at its address, for the rules of blocks. `None` if it is neither a
     /// visited change nor the deletion of a deposed object.
-    pub(crate) fn touched<'g>(&'g self, graph: &'g Graph) -> Option<Touched<'g>> {
+    pub(crate) fn touched<'g>(&'g self, graph: &'g Graph) -> Option<TouchedAddress<'g>> {
         let node = graph.node(self.node);
         let (creates, destroys) = if self.deposed.is_some() {
             (false, true)
         } else {
             node.visited().map(|one| (one.creates(), one.deletes()))?
         };
-        Some(Touched {
+        Some(TouchedAddress {
             address: &node.address,
             stored_address: node.stored_address(),
             type_name: &self.target.type_name,
@@ -46,7 +46,7 @@ impl PlannedAction {
 /// Collects the changes of all decided nodes and the deletions of their deposed objects, sorted by
 /// address.
 pub(crate) fn planned_actions(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<Vec<PlannedAction>, Failure> {
     let mut actions = Vec::new();
@@ -129,7 +129,7 @@ pub(crate) fn planned_actions(
 
 /// The objects in services that the actions delete, including deposed ones.
 pub(crate) fn deleted_objects<'d>(
-    draft: &'d Draft<'_>,
+    draft: &'d DraftPlan<'_>,
     actions: &[PlannedAction],
 ) -> Vec<&'d Description> {
     let retiring = actions.iter().filter(|action| action.deposed.is_some());

@@ -4,14 +4,17 @@
 use pravo_model::Address;
 
 use crate::objects::{Description, Side};
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 
 /// The resource that creates a deleted container again.
-pub(crate) fn successor<'d>(draft: &'d Draft<'_>, container: &Description) -> Option<&'d Address> {
+pub(crate) fn successor<'d>(
+    draft: &'d DraftPlan<'_>,
+    container: &Description,
+) -> Option<&'d Address> {
     let pattern = container.contents.as_ref()?;
     let same = draft
         .objects
-        .called(&container.family, pattern, Side::Planned);
+        .referenced_as(&container.family, pattern, Side::Planned);
     draft
         .graph
         .changes(same)
@@ -20,7 +23,7 @@ pub(crate) fn successor<'d>(draft: &'d Draft<'_>, container: &Description) -> Op
 
 /// Makes each new object in a deleted container depend on the resource that creates the container
 /// again.
-pub(crate) fn order(draft: &mut Draft<'_>) {
+pub(crate) fn order(draft: &mut DraftPlan<'_>) {
     let mut edges = Vec::new();
     for (container, _) in draft.deleted() {
         let Some(successor) = successor(draft, container) else {

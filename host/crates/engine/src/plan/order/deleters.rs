@@ -7,7 +7,7 @@ use pravo_model::plan::Action;
 
 use super::actions::PlannedAction;
 use crate::plan::data::plan::DeletionInstances;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::ephemerals::NeededEphemerals;
 use crate::plan::graph::node::RecordWrite;
 use crate::plan::resource::dispatch::Dispatcher;
@@ -16,7 +16,7 @@ use crate::run::failure::Failure;
 /// Finds the provider instances through which `actions` delete objects, and decides where the apply
 /// gets the configuration of each.
 pub(crate) fn deletion_instances(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &mut Dispatcher<'_>,
     actions: &[PlannedAction],
 ) -> Result<DeletionInstances, Failure> {

@@ -11,7 +11,7 @@ use pravo_model::specification::Kind;
 
 use super::actions::PlannedAction;
 use super::holds::stored_dependencies;
-use crate::plan::data::scope::{Edges, with_dependencies};
+use crate::plan::data::scope::{EdgesByAddress, with_dependencies};
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::node::{Node, NodeId};
 
@@ -30,7 +30,7 @@ pub(crate) fn former_dependencies(graph: &Graph) -> FormerDependencies {
     }
 
     let stored = stored_dependencies(graph);
-    let all: Edges = graph
+    let all: EdgesByAddress = graph
         .iter()
         .map(|(_, node)| {
             let edges = match stored.get(&node.address) {
@@ -66,7 +66,7 @@ fn has_old_object(node: &Node) -> bool {
     let creates_first = node
         .visited()
         .is_some_and(|visited| visited.action == Action::CreateThenDelete);
-    node.walked && (creates_first || node.head.as_ref().is_some_and(|head| head.has_deposed))
+    node.is_declared && (creates_first || node.head.as_ref().is_some_and(|head| head.has_deposed))
 }
 
 /// Tells the steps which edges to keep, and to drop with the last deposed object. While the current

@@ -9,10 +9,10 @@ use pravo_model::plan::Action;
 use pravo_model::provider::Storage;
 use pravo_model::{Address, Segment};
 
-use super::renames::{Rename, known};
+use super::renames::{ApparentRename, known};
 use crate::diagnostics::some_of;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::node::Visited;
+use crate::plan::graph::node::VisitedNode;
 use crate::plan::moves::groups::{RenamedGroups, generates};
 
 /// How many moves the warning spells out.
@@ -22,9 +22,13 @@ const MOST_COMPARED: usize = 64;
 
 /// The warning about deleted generated values that look like new ones under another name, with the
 /// moves that would keep them. `None` if there are no such pairs.
-pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> Option<Diagnostic> {
+pub(crate) fn warning(
+    graph: &Graph,
+    renames: &[ApparentRename],
+    language: Language,
+) -> Option<Diagnostic> {
     // A record that has moved before its deletion was in the way of another owner's value.
-    let deleted: Vec<&Visited> = graph
+    let deleted: Vec<&VisitedNode> = graph
         .iter()
         .filter(|(_, node)| node.previous.is_none())
         .filter_map(|(_, node)| node.visited())
@@ -44,7 +48,7 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> 
     let mut moves: Vec<_> = moved
         .chain(renames.iter().map(|rename| (&rename.old, &rename.new)))
         .collect();
-    let pairs = pair(graph, &deleted, &RenamedGroups::new(graph, &moves));
+    let pairs = pair_with_deleted(graph, &deleted, &RenamedGroups::new(graph, &moves));
     let (new, old) = pairs.first_key_value()?;
 
     moves.extend(pairs.iter().map(|(new, old)| (*old, *new)));
@@ -83,12 +87,12 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename], language: Language) -> 
 /// Pairs new generated values with `deleted` ones, and returns the old address for each new
 /// address. The old value comes from a group that seems to be renamed, or else has equal attributes
 /// and the longest ending of its address in common.
-fn pair<'g>(
+fn pair_with_deleted<'g>(
     graph: &'g Graph,
-    deleted: &[&'g Visited],
+    deleted: &[&'g VisitedNode],
     groups: &RenamedGroups,
 ) -> BTreeMap<&'g Address, &'g Address> {
-    let mut by_ending = HashMap::<_, BTreeMap<&Address, &Visited>>::new();
+    let mut by_ending = HashMap::<_, BTreeMap<&Address, &VisitedNode>>::new();
     for &old in deleted {
         for ending in endings(old) {
             by_ending
@@ -122,7 +126,7 @@ fn pair<'g>(
             continue;
         };
 
-        let is_equal = |old: &&Visited| {
+        let is_equal = |old: &&VisitedNode| {
             known(&new.after).all(|(name, value)| old.before.attribute(name) == value)
         };
         let found = origin
@@ -148,7 +152,7 @@ fn pair<'g>(
 }
 
 /// Each suffix of a resource's address, the longest first, together with its type.
-fn endings(change: &Visited) -> impl Iterator<Item = (&str, Vec<Segment>)> {
+fn endings(change: &VisitedNode) -> impl Iterator<Item = (&str, Vec<Segment>)> {
     let segments = change.subject.address().segments();
     (0..segments.len()).map(move |start| {
         (

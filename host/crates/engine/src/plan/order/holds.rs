@@ -12,9 +12,9 @@ use pravo_model::{Address, Dependencies};
 use crate::diagnostics::some_of;
 use crate::objects::Side;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::hold::hold;
-use crate::plan::graph::node::{Hold, Node, NodeId, Visited};
+use crate::plan::graph::node::{HoldReason, Node, NodeId, VisitedNode};
 use crate::plan::graph::possible_moves::possible_moves;
 use crate::plan::graph::stored_edges::StoredEdges;
 use crate::plan::resource::dispatch::Dispatcher;
@@ -22,9 +22,9 @@ use crate::plan::resource::dispatch::Dispatcher;
 /// A new object whose identity is not known yet may be one that the plan deletes at another
 /// address. Both wait for the round in which that is known. `lacking` are the nodes that wait for
 /// something that no round provides.
-pub(crate) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeId>) {
+pub(crate) fn hold_possible_moves(draft: &mut DraftPlan<'_>, lacking: &HashSet<NodeId>) {
     let is_created = |new: &Node| {
-        new.visited().is_some_and(Visited::creates)
+        new.visited().is_some_and(VisitedNode::creates)
             && draft
                 .graph
                 .find(&new.address)
@@ -54,7 +54,7 @@ pub(crate) fn hold_possible_moves(draft: &mut Draft<'_>, lacking: &HashSet<NodeI
         .iter()
         .filter_map(|address| draft.graph.find(address))
         .collect();
-    hold(&mut draft.graph, &held, Hold::Deferred);
+    hold(&mut draft.graph, &held, HoldReason::Deferred);
 }
 
 /// Holds back the deletion and the replacement of whatever an object that is held back still uses.
@@ -62,12 +62,16 @@ pub(crate) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
     if graph.iter().all(|(_, node)| node.hold().is_none()) {
         return;
     }
-    let awaited = awaited(graph, dispatcher);
+    let awaited = awaited_by_pending_providers(graph, dispatcher);
     let stored = stored_dependencies(graph);
     // Newly held objects may use other objects in turn.
     loop {
         let mut grew = false;
-        for why in [Hold::Indefinitely, Hold::ForProvider, Hold::Deferred] {
+        for why in [
+            HoldReason::Indefinitely,
+            HoldReason::ForProvider,
+            HoldReason::Deferred,
+        ] {
             let has_object = |node: &Node| {
                 node.head
                     .as_ref()
@@ -78,7 +82,7 @@ pub(crate) fn hold_back_deletions(graph: &mut Graph, dispatcher: &Dispatcher<'_>
                 |node| stored.get(&node.address),
             );
             // A provider that defers may be waiting for this very replacement.
-            let may_wait = |id: &NodeId| why != Hold::Deferred && !awaited.contains(id);
+            let may_wait = |id: &NodeId| why != HoldReason::Deferred && !awaited.contains(id);
             let is_held = |id: &NodeId| {
                 graph.node(*id).visited().is_some_and(|old| {
                     old.action == Action::Delete || old.deletes() && may_wait(id)
@@ -110,7 +114,7 @@ pub(crate) fn stored_dependencies(graph: &Graph) -> HashMap<Address, Dependencie
 }
 
 /// What has to be applied before the pending provider instances can be configured.
-fn awaited(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
+fn awaited_by_pending_providers(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
     let pending = dispatcher
         .pending
         .iter()
@@ -129,7 +133,7 @@ fn awaited(graph: &Graph, dispatcher: &Dispatcher<'_>) -> HashSet<NodeId> {
 
 /// Discards the findings about nodes that are held back. Returns the addresses that wait for the
 /// next round, and the other held ones.
-pub(crate) fn settle(draft: &mut Draft<'_>) -> (BTreeSet<Address>, BTreeSet<Address>) {
+pub(crate) fn settle(draft: &mut DraftPlan<'_>) -> (BTreeSet<Address>, BTreeSet<Address>) {
     let held = || {
         draft
             .graph
@@ -139,7 +143,7 @@ pub(crate) fn settle(draft: &mut Draft<'_>) -> (BTreeSet<Address>, BTreeSet<Addr
     // The intents of a killed run stay open until the object can be read. An uncertain record takes
     // the place of its intent.
     let unread: HashSet<&Address> = held()
-        .filter(|(_, why)| *why != Hold::Uncertain)
+        .filter(|(_, why)| *why != HoldReason::Uncertain)
         .flat_map(|(node, _)| [&node.address, node.stored_address()])
         .collect();
     draft
@@ -157,7 +161,7 @@ pub(crate) fn settle(draft: &mut Draft<'_>) -> (BTreeSet<Address>, BTreeSet<Addr
 
     let is_shown = |node: &Node| node.kind != Kind::Ephemeral;
     let mut for_provider: Vec<_> = held()
-        .filter(|(node, why)| *why == Hold::ForProvider && is_shown(node))
+        .filter(|(node, why)| *why == HoldReason::ForProvider && is_shown(node))
         .map(|(node, _)| node.address.clone())
         .collect();
     for_provider.sort();

@@ -16,9 +16,11 @@ use pravo_model::{Address, LocationOverride};
 
 use super::named_account::other_account;
 use crate::diagnostics::some_of;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::hold::hold;
-use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, Reading, RecordWrite, Visited};
+use crate::plan::graph::node::{
+    HoldReason, Node, NodeId, NodeOutcome, ReadStatus, RecordWrite, VisitedNode,
+};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -30,7 +32,7 @@ use crate::run::failure::Failure;
 /// Holds back what must not happen in the wrong location, and warns. Returns the provider instances
 /// that point to a different location than their records.
 pub(crate) fn hold_displaced(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<Vec<Address>, Failure> {
     let confirmed = compare_skipped_records(draft, dispatcher)?;
@@ -79,7 +81,7 @@ pub(crate) fn hold_displaced(
         .map(|(id, _)| id)
         .chain(displaced.iter().map(|(id, _)| *id))
         .collect();
-    hold(&mut draft.graph, &held, Hold::Indefinitely);
+    hold(&mut draft.graph, &held, HoldReason::Indefinitely);
 
     for (instance, (addresses, mismatch)) in &mut by_instance {
         addresses.sort();
@@ -91,7 +93,7 @@ pub(crate) fn hold_displaced(
                     .first()
                     .and_then(|address| may_be_same_server(draft, dispatcher, address))
                     .unwrap_or(false);
-                let warning = warning(instance, addresses, lines, is_guess);
+                let warning = displaced_warning(instance, addresses, lines, is_guess);
                 let attribute = addresses
                     .first()
                     .and_then(|address| changed_default(draft, dispatcher, address));
@@ -100,7 +102,7 @@ pub(crate) fn hold_displaced(
                         "point it to the original location, or set {name} on these resources to the one \
                          that they were created in"
                     ),
-                    None => help(instance, offers_also_at),
+                    None => relocation_help(instance, offers_also_at),
                 };
                 draft.report.warnings.push(warning.with_help(help));
             }
@@ -120,7 +122,7 @@ pub(crate) fn hold_displaced(
 ///
 /// Credentials alone can select a different account, and no fingerprint shows that.
 fn compare_skipped_records(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<HashSet<Address>, Failure> {
     let mut confirmed = HashSet::new();
@@ -159,7 +161,12 @@ fn compare_skipped_records(
             let is_typical = record
                 .locations()
                 .all(|one| provider.site.check(one).is_ok());
-            let compared = found.insert(compare(&dispatcher.pool, &provider.site, node, record));
+            let compared = found.insert(check_unvisited_record(
+                &dispatcher.pool,
+                &provider.site,
+                node,
+                record,
+            ));
             if is_typical || compared.is_err() {
                 break;
             }
@@ -179,7 +186,7 @@ fn compare_skipped_records(
 
 /// Checks the account or login for the records of Terraform's that the plan has visited.
 fn compare_unlocated_records(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<(), Failure> {
     if draft.report.unlocated.is_empty() {
@@ -224,7 +231,7 @@ fn compare_unlocated_records(
 /// Notes the instances of a failed pass that are in another account than Terraform's records, whose
 /// reads may have failed for that reason alone. Returns whether one is new.
 pub(crate) fn note_other_accounts(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &mut Dispatcher<'_>,
 ) -> Result<bool, Failure> {
     let instances: BTreeSet<_> = draft
@@ -258,7 +265,7 @@ pub(crate) fn note_other_accounts(
 }
 
 /// For each instance, the account of its first record that has one.
-fn recorded_accounts(draft: &Draft<'_>) -> Result<BTreeMap<Address, String>, Failure> {
+fn recorded_accounts(draft: &DraftPlan<'_>) -> Result<BTreeMap<Address, String>, Failure> {
     let state = draft.prior.view;
     let mut accounts = BTreeMap::new();
     for (address, head) in state.load_heads()? {
@@ -275,13 +282,18 @@ fn recorded_accounts(draft: &Draft<'_>) -> Result<BTreeMap<Address, String>, Fai
 
 /// Checks that the record of a node that the plan has not visited is at `site`. As in a visit, the
 /// record may follow its provider to another default, such as a region.
-fn compare(pool: &Pool, site: &Site, node: &Node, mut record: Record) -> Result<(), Mismatch> {
+fn check_unvisited_record(
+    pool: &Pool,
+    site: &Site,
+    node: &Node,
+    mut record: Record,
+) -> Result<(), Mismatch> {
     let check = |record: &Record| record.locations().try_for_each(|one| site.check(one));
     if check(&record).is_err()
         && let Some(current) = site.location()
         && let Ok(subject) = Subject::of_record(pool, &record)
     {
-        let config = if node.walked {
+        let config = if node.is_declared {
             node.own_location.as_deref().cloned().unwrap_or_default()
         } else {
             subject.recorded_own_location(&record)
@@ -309,7 +321,10 @@ fn has_object(node: &Node) -> bool {
 /// Makes sure that new objects end up where the recorded objects of their instance are, even if the
 /// plan has looked at none of those. Compares the records that nothing else has checked, and holds
 /// back the new objects of a pending provider that already has objects.
-fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+fn guard_new_objects(
+    draft: &mut DraftPlan<'_>,
+    dispatcher: &Dispatcher<'_>,
+) -> Result<(), Failure> {
     let new: Vec<NodeId> = draft
         .graph
         .iter()
@@ -328,7 +343,7 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
         // These are records that are held back for another reason, or that were removed from the
         // specification but are outside the targets.
         let is_unchecked = node.hold().is_some()
-            || !node.walked && matches!(node.outcome, Some(NodeOutcome::Recorded));
+            || !node.is_declared && matches!(node.outcome, Some(NodeOutcome::Recorded));
         if !is_unchecked || node.kind != Kind::Resource {
             continue;
         }
@@ -339,7 +354,8 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
         let instance = node.instance.get_or_insert_with(|| record.instance.clone());
         if !rules.relocates(&node.address, instance)
             && let Some(provider) = started.get(instance)
-            && let Err(mismatch) = compare(&dispatcher.pool, &provider.site, node, record)
+            && let Err(mismatch) =
+                check_unvisited_record(&dispatcher.pool, &provider.site, node, record)
         {
             draft.report.displaced.push((id, mismatch));
         }
@@ -361,13 +377,13 @@ fn guard_new_objects(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resu
             .is_some_and(|new| new.is_provisional && occupied.contains(&new.instance_address))
     };
     let waiting: Vec<NodeId> = new.into_iter().filter(must_wait).collect();
-    hold(&mut draft.graph, &waiting, Hold::ForProvider);
+    hold(&mut draft.graph, &waiting, HoldReason::ForProvider);
     Ok(())
 }
 
 /// The instances that point where they did when their records were imported.
 fn unchanged_since_import(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<HashSet<Address>, Failure> {
     if !draft.graph.iter().any(|(_, node)| node.lacks_location) {
@@ -384,7 +400,7 @@ fn unchanged_since_import(
 /// The name of an attribute such as `region`, if the resource at `address` is held back only
 /// because its provider has another default for that attribute now.
 fn changed_default(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     address: &Address,
 ) -> Option<&'static str> {
@@ -397,7 +413,7 @@ fn changed_default(
     let then = &record.locations().next()?.address;
     let now = &pool.site(&slot).location()?.address;
     let differs = |part: &str| then.get(part) != now.get(part);
-    if !node.walked {
+    if !node.is_declared {
         return None;
     }
 
@@ -418,7 +434,7 @@ fn changed_default(
 /// Whether `--also-at` may help, judging by the record of one resource that is held back. `None` if
 /// that record has no location, or its provider cannot be configured.
 fn may_be_same_server(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     address: &Address,
 ) -> Option<bool> {
@@ -435,7 +451,7 @@ fn may_be_same_server(
         .map_or_else(|| pool.site(&slot), |provider| &provider.site);
     // If this finds no difference, another instance has answered for the account.
     let differs =
-        running.is_some() || site.check(recorded).is_err() || node.reading != Reading::Skipped;
+        running.is_some() || site.check(recorded).is_err() || node.reading != ReadStatus::Skipped;
     Some(
         differs
             && node.instance.as_ref() == Some(&record.instance)
@@ -450,7 +466,7 @@ fn may_be_same_server(
 /// was only edited raises no doubt, but may be a namesake, so it does not remove any either. For
 /// the instances that are `unchanged` since their import, a missing object is drift.
 fn doubt_missing_objects(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     mut confirmed: HashSet<Address>,
     unchanged: &HashSet<Address>,
 ) {
@@ -488,8 +504,8 @@ fn doubt_missing_objects(
 
 /// Whether a read has found no object, or one without a required value. Some types are "found" in
 /// any location, but without the values that every real object has.
-pub(crate) fn looks_missing(visited: &Visited) -> bool {
-    let Visited {
+pub(crate) fn looks_missing(visited: &VisitedNode) -> bool {
+    let VisitedNode {
         subject,
         before,
         after,
@@ -509,7 +525,7 @@ pub(crate) fn looks_missing(visited: &Visited) -> bool {
 }
 
 /// The warning that `instance` points to another location than the records at `addresses`.
-fn warning(
+fn displaced_warning(
     instance: &Address,
     addresses: &[Address],
     differences: &str,
@@ -530,7 +546,7 @@ fn warning(
 }
 
 /// Advice on how to confirm the new location of `instance`.
-fn help(instance: &Address, offers_also_at: bool) -> String {
+fn relocation_help(instance: &Address, offers_also_at: bool) -> String {
     let advice = if offers_also_at {
         format!(
             "if the same server has both addresses, as with a tunnel, add this one with pravo \

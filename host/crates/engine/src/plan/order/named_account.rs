@@ -6,7 +6,7 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 
 use crate::hints::origin;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::providers::pool::{Pool, Running};
 use crate::providers::subject::Subject;
 use crate::records::Load;
@@ -16,7 +16,7 @@ use crate::run::failure::Failure;
 /// of its running `provider` less often. A few records may name another account anywhere, such as
 /// those of shared objects.
 pub(crate) fn other_account(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     pool: &Pool,
     instance: &Address,
     provider: &Running,

@@ -10,15 +10,15 @@ use pravo_model::{Address, Path};
 use crate::diagnostics::some_of;
 use crate::objects::{Index, Side};
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{NodeId, Visited};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{NodeId, VisitedNode};
 use crate::providers::consent;
 use crate::run::failure::Failure;
 
 /// A planned object with a prerequisite.
-struct Waiting<'g> {
+struct ObjectWithPrerequisite<'g> {
     id: NodeId,
-    visited: &'g Visited,
+    visited: &'g VisitedNode,
     prerequisite: &'g str,
     /// The resource that creates or changes the prerequisite in this plan.
     provider: Option<Address>,
@@ -28,8 +28,8 @@ struct Waiting<'g> {
 
 /// Orders objects after their prerequisites, and reports those that the plan does not provide.
 /// Returns the nodes that lack theirs.
-pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
-    let Draft {
+pub(crate) fn order(draft: &mut DraftPlan<'_>) -> Result<HashSet<NodeId>, Failure> {
+    let DraftPlan {
         graph,
         objects,
         report,
@@ -51,7 +51,7 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
         match found {
             None => report.warnings.push(warning),
             Some((object, _)) if object.provider.is_some() || object.predecessor.is_some() => {}
-            Some((Waiting { visited, .. }, rest)) => {
+            Some((ObjectWithPrerequisite { visited, .. }, rest)) => {
                 report.errors.push(
                     consent::refusal(&visited.subject, warning)
                         .with_path(format!("{}{rest}", visited.subject.address())),
@@ -64,7 +64,7 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
     let mut missing = BTreeMap::<_, Vec<Address>>::new();
     let mut lacking = HashSet::new();
     let mut edges = Vec::new();
-    for Waiting {
+    for ObjectWithPrerequisite {
         id,
         visited,
         prerequisite,
@@ -96,7 +96,7 @@ pub(crate) fn order(draft: &mut Draft<'_>) -> Result<HashSet<NodeId>, Failure> {
 }
 
 /// Pairs of addresses in which the first deletes an object that is in the way of the second.
-pub(crate) fn successors(draft: &Draft<'_>) -> BTreeSet<(Address, Address)> {
+pub(crate) fn successors(draft: &DraftPlan<'_>) -> BTreeSet<(Address, Address)> {
     waiting(&draft.graph, &draft.objects)
         .into_values()
         .filter_map(|new| Some((new.predecessor?, new.visited.subject.address().clone())))
@@ -104,8 +104,11 @@ pub(crate) fn successors(draft: &Draft<'_>) -> BTreeSet<(Address, Address)> {
 }
 
 /// The objects that name a prerequisite, by the path of the attribute in which they do so.
-fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<'g>> {
-    let is_changing = |(_, visited): &(_, &Visited)| visited.action != Action::NoOp;
+fn waiting<'g>(
+    graph: &'g Graph,
+    objects: &'g Index,
+) -> HashMap<String, ObjectWithPrerequisite<'g>> {
+    let is_changing = |(_, visited): &(_, &VisitedNode)| visited.action != Action::NoOp;
     let changing = graph
         .changes(objects.all(Side::Planned))
         .filter(is_changing);
@@ -113,12 +116,12 @@ fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<
         let attribute = visited.subject.schema().prerequisite.as_ref()?;
         let prerequisite = visited.after.attribute(attribute).as_str()?;
         let provider = graph
-            .changes(objects.called(&object.family, prerequisite, Side::Planned))
+            .changes(objects.referenced_as(&object.family, prerequisite, Side::Planned))
             .find(is_changing)
             .map(|(provider, _)| provider.address.clone());
         // Deleting a container never helps its contents.
         let predecessor = graph
-            .changes(objects.called(&object.family, prerequisite, Side::Prior))
+            .changes(objects.referenced_as(&object.family, prerequisite, Side::Prior))
             .find(|(old, change)| provider.is_none() && old.contents.is_none() && change.deletes())
             .map(|(old, _)| old.address.clone());
         let path = visited
@@ -127,7 +130,7 @@ fn waiting<'g>(graph: &'g Graph, objects: &'g Index) -> HashMap<String, Waiting<
             .path(&Path::attribute(attribute.clone()));
         Some((
             path,
-            Waiting {
+            ObjectWithPrerequisite {
                 id: graph.find(&object.address)?,
                 visited,
                 prerequisite,

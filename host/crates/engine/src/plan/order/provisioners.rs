@@ -12,7 +12,7 @@ use pravo_model::{Address, Value};
 
 use super::actions::PlannedAction;
 use crate::plan::data::plan::StepTarget;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::Node;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::run::shell::{PROVISIONER_SKIPPED, about};
@@ -20,11 +20,11 @@ use crate::run::shell::{PROVISIONER_SKIPPED, about};
 /// Checks the provisioners of all `actions`, and notes in each deletion which provisioners run
 /// before it.
 pub(crate) fn plan(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     actions: &mut [PlannedAction],
 ) {
-    let mut check = Check {
+    let mut check = ProvisionerCheck {
         dispatcher,
         errors: BTreeMap::new(),
         warnings: Vec::new(),
@@ -33,10 +33,10 @@ pub(crate) fn plan(
     for action in actions.iter_mut() {
         let node = draft.graph.node(action.node);
         if action.deposed.is_none() {
-            check.creation(node);
+            check.check_creation(node);
         }
         if action.target.deletes() {
-            action.target.before_destroy = check.deletion(node, &action.target);
+            action.target.before_destroy = check.check_deletion(node, &action.target);
         }
         if !action.target.before_destroy.is_empty() {
             guarded.insert(&node.address);
@@ -61,17 +61,17 @@ pub(crate) fn plan(
     draft.report.warnings.extend(check.warnings);
 }
 
-struct Check<'a> {
+struct ProvisionerCheck<'a> {
     dispatcher: &'a Dispatcher<'a>,
     /// The first of each provisioner, however many instances its block has.
     errors: BTreeMap<&'a Pin, Diagnostic>,
     warnings: Vec<Diagnostic>,
 }
 
-impl<'a> Check<'a> {
+impl<'a> ProvisionerCheck<'a> {
     /// If `node` creates an object, checks that all its provisioners are allowed, and rehearses
     /// those that run after the create.
-    fn creation(&mut self, node: &Node) {
+    fn check_creation(&mut self, node: &Node) {
         let Some(visited) = node.visited().filter(|visited| visited.creates()) else {
             return;
         };
@@ -90,7 +90,7 @@ impl<'a> Check<'a> {
 
     /// Rehearses the destroy-time provisioners of a deletion, and returns those that will run.
     /// Warns if the object is deleted without them.
-    fn deletion(&mut self, node: &Node, target: &StepTarget) -> Vec<Pin> {
+    fn check_deletion(&mut self, node: &Node, target: &StepTarget) -> Vec<Pin> {
         let rules = &self.dispatcher.block_rules;
         let provisioners = rules.before_destroy(&node.address, Some(&target.type_name));
         let Some(first) = provisioners.first() else {

@@ -13,8 +13,8 @@ use pravo_model::{Address, Name, Value};
 use crate::hints::names;
 use crate::objects::{Description, ObjectName, Side};
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::Visited;
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::VisitedNode;
 use crate::plan::moves::groups::enclosing_groups;
 
 /// How many renames a warning lists.
@@ -30,13 +30,13 @@ const MOST_COMPARED: usize = 64;
 /// Deletions that should be done before some creations, unless something else needs the opposite
 /// order.
 #[derive(Default)]
-pub(crate) struct Precedence {
+pub(crate) struct DeletionPrecedence {
     pub(crate) deletions: Vec<Address>,
     pub(crate) creations: Vec<Address>,
 }
 
 /// A deletion and a creation that look like a rename.
-pub(crate) struct Rename {
+pub(crate) struct ApparentRename {
     pub(crate) old: Address,
     pub(crate) new: Address,
     /// Whether the objects agree in their names and in all else that is known, so that they can
@@ -46,7 +46,7 @@ pub(crate) struct Rename {
 
 /// Pairs of addresses in which the second creates an object that shares a declared key with the one
 /// that the first deletes, or else its instance, type and name.
-pub(crate) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
+pub(crate) fn namesakes(draft: &DraftPlan<'_>) -> Vec<(Address, Address)> {
     let mut pairs = Vec::new();
     // The identity of a schema has already settled the question.
     let unsettled =
@@ -63,7 +63,10 @@ pub(crate) fn namesakes(draft: &Draft<'_>) -> Vec<(Address, Address)> {
 }
 
 /// Finds the objects about to be deleted that may be the same real object as `created`.
-fn possible_predecessors<'d>(draft: &'d Draft<'_>, created: &Description) -> Vec<&'d Description> {
+fn possible_predecessors<'d>(
+    draft: &'d DraftPlan<'_>,
+    created: &Description,
+) -> Vec<&'d Description> {
     let is_deleted_first = |old: &&Description| {
         old.side == Side::Prior && draft.graph.change(&old.address).is_some_and(goes_first)
     };
@@ -91,23 +94,23 @@ fn possible_predecessors<'d>(draft: &'d Draft<'_>, created: &Description) -> Vec
 }
 
 /// Whether a change deletes its object without waiting for a successor.
-fn goes_first(old: &Visited) -> bool {
+fn goes_first(old: &VisitedNode) -> bool {
     old.action == Action::Delete && !old.outlives_successor
         || old.action == Action::DeleteThenCreate
 }
 
 /// Finds the deletions that should come before creations because their objects may be the same.
 /// Objects may be the same if they share a name, or if they share a type and one has no known name.
-pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
+pub(crate) fn precedences(draft: &DraftPlan<'_>) -> Vec<DeletionPrecedence> {
     let deleted = || draft.deleted().filter(|(_, old)| goes_first(old));
     let comes_last =
-        |new: &Visited| matches!(new.action, Action::Create | Action::DeleteThenCreate);
+        |new: &VisitedNode| matches!(new.action, Action::Create | Action::DeleteThenCreate);
 
     // Each name within a provider is handled once, for all objects that have it.
     let mut precedences = Vec::new();
     let mut seen = HashSet::new();
     for (object, _) in deleted().filter(|(old, _)| seen.insert((&old.binding.package, &old.name))) {
-        let same = |side, is_wanted: fn(&Visited) -> bool| {
+        let same = |side, is_wanted: fn(&VisitedNode) -> bool| {
             let same = draft
                 .graph
                 .changes(draft.objects.namesakes_in_provider(object, side));
@@ -123,7 +126,7 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
 
     // For each type, unnamed deletions precede all creations, and all deletions precede unnamed
     // creations.
-    let mut by_type = BTreeMap::<_, [Precedence; 2]>::new();
+    let mut by_type = BTreeMap::<_, [DeletionPrecedence; 2]>::new();
     for (old, _) in deleted().filter(|(_, old)| old.action == Action::Delete) {
         let [old_unnamed, new_unnamed] = by_type.entry(type_of(old)).or_default();
         if old.name.is_none() {
@@ -150,7 +153,7 @@ pub(crate) fn precedences(draft: &Draft<'_>) -> Vec<Precedence> {
 /// Every creation follows every deletion, except that replacements of different types which both
 /// keep the name do not wait for each other. Their objects have coexisted, and if one deletion
 /// failed, the other object would stay destroyed.
-fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Precedence> {
+fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<DeletionPrecedence> {
     let mut removed: BTreeSet<_> = deleted
         .iter()
         .map(|old| (&old.address, type_of(old)))
@@ -168,16 +171,16 @@ fn among_namesakes(deleted: &[&Description], created: &[&Description]) -> Vec<Pr
     }
 
     let mut precedences = vec![
-        Precedence {
+        DeletionPrecedence {
             deletions: deleted.iter().map(|old| old.address.clone()).collect(),
             creations: added,
         },
-        Precedence {
+        DeletionPrecedence {
             deletions: removed.into_iter().map(|(old, _)| old.clone()).collect(),
             creations: kept.values().flatten().cloned().collect(),
         },
     ];
-    precedences.extend(kept.into_values().map(|same_type| Precedence {
+    precedences.extend(kept.into_values().map(|same_type| DeletionPrecedence {
         deletions: same_type.clone(),
         creations: same_type,
     }));
@@ -191,8 +194,8 @@ fn type_of(object: &Description) -> (&str, &str) {
 
 /// Pairs each new resource with a deleted one of the same type that has the same name. A name in an
 /// unusual attribute counts only if all other attributes are the same too.
-pub(crate) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
-    let mut deleted = HashMap::<_, Candidates<'_>>::new();
+pub(crate) fn renames(draft: &DraftPlan<'_>) -> Vec<ApparentRename> {
+    let mut deleted = HashMap::<_, RenameCandidates<'_>>::new();
     for (object, old) in draft
         .deleted()
         .filter(|(_, old)| old.action == Action::Delete)
@@ -213,7 +216,7 @@ pub(crate) fn renames(draft: &Draft<'_>) -> Vec<Rename> {
         }
         let old = deleted.get_mut(&type_of(object))?.take(object, new)?;
         let is_equal = known(&new.after).all(|(name, value)| old.before.attribute(name) == value);
-        Some(Rename {
+        Some(ApparentRename {
             old: old.subject.address().clone(),
             new: new.subject.address().clone(),
             collides: object.name.is_some() && is_equal && !old.outlives_successor,
@@ -233,20 +236,20 @@ pub(super) fn known(object: &Value) -> impl Iterator<Item = (&Name, &Value)> {
 
 /// The deleted objects of one type.
 #[derive(Default)]
-struct Candidates<'g> {
-    all: Vec<Deleted<'g>>,
+struct RenameCandidates<'g> {
+    all: Vec<DeletedObject<'g>>,
     /// By the attributes that are compared, then by the name and the values of those.
-    indexes: HashMap<Vec<Name>, HashMap<Key, Vec<Deleted<'g>>>>,
+    indexes: HashMap<Vec<Name>, HashMap<ComparedValues, Vec<DeletedObject<'g>>>>,
 }
 
-type Deleted<'g> = (&'g Description, &'g Visited);
-type Key = (Option<ObjectName>, Vec<Value>);
+type DeletedObject<'g> = (&'g Description, &'g VisitedNode);
+type ComparedValues = (Option<ObjectName>, Vec<Value>);
 
-impl<'g> Candidates<'g> {
+impl<'g> RenameCandidates<'g> {
     /// Finds a deleted object that looks like the `planned` one, and removes it from the index in
     /// which it was found. An object with a name is compared by its naming attributes, and any
     /// other by all its known attributes.
-    fn take(&mut self, planned: &Description, new: &Visited) -> Option<&'g Visited> {
+    fn take(&mut self, planned: &Description, new: &VisitedNode) -> Option<&'g VisitedNode> {
         let is_named = planned.name.is_some();
         let compared: Vec<Name> = known(&new.after)
             .map(|(name, _)| name.clone())
@@ -268,7 +271,7 @@ impl<'g> Candidates<'g> {
 
         // Candidates are stored in reverse, so that the first can be removed cheaply.
         if !self.indexes.contains_key(&compared) && self.indexes.len() < MOST_INDEXES {
-            let mut index = HashMap::<Key, Vec<_>>::new();
+            let mut index = HashMap::<ComparedValues, Vec<_>>::new();
             for &(prior, old) in self.all.iter().rev() {
                 index
                     .entry(key(prior, &old.before))
@@ -282,7 +285,7 @@ impl<'g> Candidates<'g> {
             .indexes
             .get_mut(&compared)?
             .get_mut(&key(planned, &new.after))?;
-        let is_beside = |(prior, old): &Deleted<'_>| {
+        let is_beside = |(prior, old): &DeletedObject<'_>| {
             !prior.place.is_apart_from(&planned.place)
                 && !names::are_in_different_places(new.subject.shape(), &old.before, &new.after)
         };
@@ -297,8 +300,8 @@ impl<'g> Candidates<'g> {
 
 /// The warning that the first of `renames` looks like a rename, with the move that would keep its
 /// object. `None` if there are no renames.
-pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
-    let (Rename { old, new, .. }, others) = renames.split_first()?;
+pub(crate) fn warning(graph: &Graph, renames: &[ApparentRename]) -> Option<Diagnostic> {
+    let (ApparentRename { old, new, .. }, others) = renames.split_first()?;
     let mut detail = vec![format!(
         "{old} will be destroyed with all its data, and {new} will be created."
     )];
@@ -336,9 +339,14 @@ pub(crate) fn warning(graph: &Graph, renames: &[Rename]) -> Option<Diagnostic> {
 }
 
 /// Whether one group is gone, the other is new, and no member seems to have gone elsewhere.
-fn is_group_renamed(graph: &Graph, renames: &[Rename], old: &Address, new: &Address) -> bool {
+fn is_group_renamed(
+    graph: &Graph,
+    renames: &[ApparentRename],
+    old: &Address,
+    new: &Address,
+) -> bool {
     let is_in_use = graph.iter().any(|(_, node)| {
-        node.walked && old.contains(&node.address)
+        node.is_declared && old.contains(&node.address)
             || node.head.is_some() && new.contains(node.stored_address())
     });
     !is_in_use

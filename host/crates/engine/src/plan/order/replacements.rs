@@ -7,7 +7,7 @@ use pravo_model::plan::Action;
 
 use crate::objects::Side;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeOutcome};
 
 /// Propagates `create_before_destroy` to the replaced dependencies of each replacement that has it.
@@ -35,7 +35,7 @@ pub(crate) fn spread_create_before_destroy(graph: &mut Graph) -> HashSet<Address
 
 /// Pairs of addresses in which the first deletes the real object that the second creates, as after
 /// a rename without `$from`.
-pub(crate) fn successors(draft: &Draft<'_>) -> Vec<(Address, Address)> {
+pub(crate) fn successors(draft: &DraftPlan<'_>) -> Vec<(Address, Address)> {
     let pairs = draft.created().filter_map(|(new, _)| {
         let same = draft.objects.with_identity_of(new, Side::Prior);
         let (old, _) = draft

@@ -9,11 +9,11 @@ use pravo_model::{Address, Value};
 use super::actions::PlannedAction;
 use crate::objects::Side;
 use crate::objects::names::{matches, string_at};
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{NodeId, Visited};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{NodeId, VisitedNode};
 
 /// The stages of one change. Those for deletions are numbered after those for creates and updates.
-pub(crate) struct Staged {
+pub(crate) struct StagedChange {
     pub(crate) address: Address,
     /// The stage of its create or update, and of a deletion that comes before the create.
     pub(crate) apply: Option<usize>,
@@ -27,12 +27,12 @@ pub(crate) struct Staged {
 /// without stages are left out. `lacking` are the nodes whose prerequisite the plan does not
 /// provide, and `destroyed_first` are the deletions that make way for a successor.
 pub(crate) fn of(
-    Draft { graph, objects, .. }: &Draft<'_>,
+    DraftPlan { graph, objects, .. }: &DraftPlan<'_>,
     actions: &[PlannedAction],
     lacking: &HashSet<NodeId>,
     destroyed_first: &HashSet<Address>,
-) -> Vec<Vec<Staged>> {
-    let mut groups = BTreeMap::<_, Vec<Staged>>::new();
+) -> Vec<Vec<StagedChange>> {
+    let mut groups = BTreeMap::<_, Vec<StagedChange>>::new();
     for action in actions.iter().filter(|action| action.deposed.is_none()) {
         let Some(visited) = graph
             .node(action.node)
@@ -63,9 +63,9 @@ pub(crate) fn of(
 }
 
 /// A deletion that makes way for a successor is staged like the first half of a replacement.
-fn making_way(old: &Visited) -> Staged {
+fn making_way(old: &VisitedNode) -> StagedChange {
     let features = old.subject.features();
-    Staged {
+    StagedChange {
         address: old.subject.address().clone(),
         apply: stage(features, &features.apply_order, &old.before),
         delete: None,
@@ -74,10 +74,10 @@ fn making_way(old: &Visited) -> Staged {
 }
 
 /// The stages of a change, according to the orders that its type declares.
-fn staged(visited: &Visited, lacks_prerequisite: bool) -> Staged {
+fn staged(visited: &VisitedNode, lacks_prerequisite: bool) -> StagedChange {
     let features = visited.subject.features();
     let deletes_last = matches!(visited.action, Action::Delete | Action::CreateThenDelete);
-    Staged {
+    StagedChange {
         address: visited.subject.address().clone(),
         apply: stage(features, &features.apply_order, &visited.after),
         delete: if deletes_last {

@@ -25,8 +25,8 @@ use pravo_model::{Address, Dependencies, Junction, JunctionId};
 
 use self::relax::relax;
 use self::sort::{explain, sorted, topological};
-use super::renames::Precedence;
-use super::stages::Staged;
+use super::renames::DeletionPrecedence;
+use super::stages::StagedChange;
 use crate::plan::data::plan::{Step, Task, Work};
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 
@@ -44,24 +44,24 @@ pub(crate) struct OrderInput {
 
 /// Ordering constraints other than the targets' edges.
 #[derive(Clone, Copy, Default)]
-pub(crate) struct Constraints<'a> {
+pub(crate) struct OrderConstraints<'a> {
     /// Their targets are numbered after the others.
     pub(crate) invocations: &'a [PlannedInvocation],
     /// The first address deletes the real object that the second creates.
     pub(crate) successors: &'a [(Address, Address)],
-    pub(crate) precedences: &'a [Precedence],
+    pub(crate) precedences: &'a [DeletionPrecedence],
     /// Unchanged addresses whose dependents still wait for their dependencies.
     pub(crate) relays: &'a [(Address, Dependencies)],
     /// Groups of changes that are applied in stages.
-    pub(crate) stages: &'a [Vec<Staged>],
+    pub(crate) stages: &'a [Vec<StagedChange>],
     /// What the targets depend on or did, directly or not, apart from other targets.
     pub(crate) unchanged: &'a [OrderInput],
-    pub(crate) outliving: &'a [Outliving],
+    pub(crate) outliving: &'a [OutlivingBlock],
 }
 
 /// A block with `create_before_destroy` that loses instances.
 #[derive(Default)]
-pub(crate) struct Outliving {
+pub(crate) struct OutlivingBlock {
     pub(crate) removed: Vec<Address>,
     /// The changes that depend on the block, directly or not.
     pub(crate) users: Vec<Address>,
@@ -83,7 +83,7 @@ struct Deletion {
 
 /// The steps of an apply while their order is worked out. A step is referred to by its index.
 #[derive(Default)]
-struct Steps<'t> {
+struct StepGraph<'t> {
     steps: Vec<DraftStep>,
     /// The step that creates, updates or reads each target, and the barrier of each relay.
     main: HashMap<&'t Address, usize>,
@@ -99,7 +99,7 @@ struct Steps<'t> {
     free: HashMap<(JunctionId, bool), Option<usize>>,
 }
 
-impl<'t> Steps<'t> {
+impl<'t> StepGraph<'t> {
     /// Adds a step that waits for `needs`, and returns its index. Without a task, the step is a
     /// barrier.
     fn add(&mut self, task: Option<Task>, needs: impl IntoIterator<Item = usize>) -> usize {
@@ -111,7 +111,7 @@ impl<'t> Steps<'t> {
     }
 
     /// Makes `step` wait for `other`, unless they are the same.
-    fn need(&mut self, step: usize, other: usize) {
+    fn add_need(&mut self, step: usize, other: usize) {
         if let Some(draft) = self.steps.get_mut(step)
             && step != other
         {
@@ -128,7 +128,7 @@ impl<'t> Steps<'t> {
     }
 
     /// Adds the steps of the target at `index`, which wait only for each other so far.
-    fn begin(&mut self, index: usize, target: &'t OrderInput) {
+    fn add_target(&mut self, index: usize, target: &'t OrderInput) {
         let task = |work| {
             Some(Task {
                 target: index,
@@ -143,9 +143,9 @@ impl<'t> Steps<'t> {
                     recreate: None,
                 })
             }
-            (Action::Create, _) => _ = self.make(target, task(Work::Create), None),
-            (Action::Update, _) => _ = self.make(target, task(Work::Update), None),
-            (Action::Read, _) => _ = self.make(target, task(Work::Read), None),
+            (Action::Create, _) => _ = self.add_main_step(target, task(Work::Create), None),
+            (Action::Update, _) => _ = self.add_main_step(target, task(Work::Update), None),
+            (Action::Read, _) => _ = self.add_main_step(target, task(Work::Read), None),
             (Action::Delete, _) => {
                 deletion = Some(Deletion {
                     step: self.add(task(Work::Delete), []),
@@ -156,11 +156,11 @@ impl<'t> Steps<'t> {
                 let step = self.add(task(Work::Delete), []);
                 deletion = Some(Deletion {
                     step,
-                    recreate: Some(self.make(target, task(Work::Create), Some(step))),
+                    recreate: Some(self.add_main_step(target, task(Work::Create), Some(step))),
                 });
             }
             (Action::CreateThenDelete, _) => {
-                let made = self.make(target, task(Work::Create), None);
+                let made = self.add_main_step(target, task(Work::Create), None);
                 deletion = Some(Deletion {
                     step: self.add(task(Work::Delete), [made]),
                     recreate: None,
@@ -181,7 +181,12 @@ impl<'t> Steps<'t> {
     }
 
     /// Adds the step that creates, updates or reads `target`, and returns its index.
-    fn make(&mut self, target: &'t OrderInput, task: Option<Task>, after: Option<usize>) -> usize {
+    fn add_main_step(
+        &mut self,
+        target: &'t OrderInput,
+        task: Option<Task>,
+        after: Option<usize>,
+    ) -> usize {
         let step = self.add(task, after);
         self.main.insert(&target.address, step);
         step
@@ -189,11 +194,11 @@ impl<'t> Steps<'t> {
 
     /// Orders the deletion at one address and the creation at another like the halves of a
     /// replacement that destroys first.
-    fn succeed(&mut self, old: &Address, new: &Address) {
+    fn order_successor(&mut self, old: &Address, new: &Address) {
         let (Some(&delete), Some(&create)) = (self.delete.get(old), self.main.get(new)) else {
             return;
         };
-        self.need(create, delete);
+        self.add_need(create, delete);
         for deletion in self
             .deletions
             .get_mut(old)
@@ -251,12 +256,12 @@ impl<'t> Steps<'t> {
                     .map(|deletion| deletion.step)
                     .collect();
                 for deletion in held {
-                    self.need(deletion, step);
+                    self.add_need(deletion, step);
                 }
             }
             Parts::Junction(junction) => {
                 if let Some(released) = self.junction_free(dependencies, junction, is_free) {
-                    self.need(released, step);
+                    self.add_need(released, step);
                 }
             }
         }
@@ -325,16 +330,16 @@ impl<'t> Steps<'t> {
 /// form a cycle.
 pub(crate) fn steps(
     targets: &[OrderInput],
-    constraints: Constraints<'_>,
+    constraints: OrderConstraints<'_>,
 ) -> Result<Vec<Step>, Diagnostic> {
-    let mut steps = Steps::default();
+    let mut steps = StepGraph::default();
     for (index, target) in targets.iter().enumerate() {
-        steps.begin(index, target);
+        steps.add_target(index, target);
     }
     make_in_order(targets, constraints.relays, &mut steps);
     invoke_in_order(targets.len(), constraints.invocations, &mut steps);
     for (old, new) in constraints.successors {
-        steps.succeed(old, new);
+        steps.order_successor(old, new);
     }
 
     if !steps.deletions.is_empty() {
@@ -367,7 +372,11 @@ pub(crate) fn steps(
 /// Adds a step for each invocation, whose targets are numbered from `first_target`. An action waits
 /// for what it reads and for the action before it in its list, and runs before or after the step
 /// that triggers it.
-fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps: &mut Steps<'_>) {
+fn invoke_in_order(
+    first_target: usize,
+    invocations: &[PlannedInvocation],
+    steps: &mut StepGraph<'_>,
+) {
     let mut previous = None;
     for (target, invocation) in (first_target..).zip(invocations) {
         let trigger = &invocation.shown.trigger;
@@ -390,7 +399,7 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
             .as_ref()
             .and_then(|(resource, trigger)| Some((*steps.main.get(resource)?, trigger)))
         {
-            Some((main, Trigger::AfterCreate | Trigger::AfterUpdate)) => steps.need(step, main),
+            Some((main, Trigger::AfterCreate | Trigger::AfterUpdate)) => steps.add_need(step, main),
             Some((main, Trigger::BeforeCreate | Trigger::BeforeUpdate)) => {
                 let needs = steps
                     .steps
@@ -398,9 +407,9 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
                     .map(|draft| draft.needs.clone())
                     .unwrap_or_default();
                 for need in needs {
-                    steps.need(step, need);
+                    steps.add_need(step, need);
                 }
-                steps.need(main, step);
+                steps.add_need(main, step);
             }
             None => {}
         }
@@ -408,7 +417,7 @@ fn invoke_in_order(first_target: usize, invocations: &[PlannedInvocation], steps
 }
 
 /// The targets that are not deposed objects.
-fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
+fn without_deposed(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
     targets.iter().filter(|target| target.deposed.is_none())
 }
 
@@ -416,30 +425,30 @@ fn own(targets: &[OrderInput]) -> impl Iterator<Item = &OrderInput> {
 fn make_in_order<'t>(
     targets: &[OrderInput],
     relays: &'t [(Address, Dependencies)],
-    steps: &mut Steps<'t>,
+    steps: &mut StepGraph<'t>,
 ) {
     for (address, _) in relays {
         let barrier = steps.add(None, []);
         steps.main.insert(address, barrier);
     }
-    let changed = own(targets).map(|target| (&target.address, &target.dependencies));
+    let changed = without_deposed(targets).map(|target| (&target.address, &target.dependencies));
     let unchanged = relays.iter().map(|(address, edges)| (address, edges));
     for (address, dependencies) in changed.chain(unchanged) {
         if let Some(main) = steps.main.get(address).copied() {
             for made in steps.all_made(dependencies) {
-                steps.need(main, made);
+                steps.add_need(main, made);
             }
         }
     }
 }
 
 /// Orders deletions after their recorded dependents.
-fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
+fn delete_in_order(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
     // An object that is destroyed first cannot wait for an update that needs its replacement.
     let dependents = steps.dependents();
     let after_any = reachable(steps.recreations(), &dependents);
     let mut after: HashMap<usize, HashSet<usize>> = HashMap::new();
-    for target in own(targets) {
+    for target in without_deposed(targets) {
         if let Some(delete) = steps.delete.get(&target.address).copied() {
             // If B's record depends on A, the deletion of A waits for that of B.
             steps.delete_after(&target.stored, delete, true);
@@ -465,7 +474,7 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
                         .or_insert_with(|| reachable(vec![recreate], &dependents))
                         .contains(&main)
                 {
-                    steps.need(deletion.step, main);
+                    steps.add_need(deletion.step, main);
                 }
             }
         }
@@ -474,7 +483,7 @@ fn delete_in_order(targets: &[OrderInput], steps: &mut Steps<'_>) {
 
 /// Orders deletions after the deposed objects of their recorded dependents, unless those have to
 /// wait for a re-creation.
-fn delete_after_deposed(targets: &[OrderInput], steps: &mut Steps<'_>) {
+fn delete_after_deposed(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
     let late = reachable(steps.recreations(), &steps.dependents());
     let deposed = steps.steps.iter().enumerate().filter_map(|(step, draft)| {
         let target = targets.get(draft.task.as_ref()?.target)?;
@@ -488,9 +497,13 @@ fn delete_after_deposed(targets: &[OrderInput], steps: &mut Steps<'_>) {
 /// Orders the deletion of an object before the updates of what its record depends on, as Terraform
 /// does. After such an update, the record may no longer lead to the object. Every other constraint
 /// takes precedence.
-fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps: &mut Steps<'_>) {
+fn delete_before_updating(
+    targets: &[OrderInput],
+    outliving: &[OutlivingBlock],
+    steps: &mut StepGraph<'_>,
+) {
     let outliving: HashSet<_> = outliving.iter().flat_map(|block| &block.removed).collect();
-    let updated: HashSet<_> = own(targets)
+    let updated: HashSet<_> = without_deposed(targets)
         .filter(|target| target.action == Action::Update)
         .map(|target| &target.address)
         .collect();
@@ -499,9 +512,9 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
     }
 
     // Deletions with the same shared set of dependencies get one precedence together.
-    let mut precedences = Vec::<Precedence>::new();
+    let mut precedences = Vec::<DeletionPrecedence>::new();
     let mut shared = HashMap::new();
-    for target in own(targets)
+    for target in without_deposed(targets)
         .filter(|target| matches!(target.action, Action::Delete | Action::DeleteThenCreate))
         .filter(|target| !outliving.contains(&target.address))
     {
@@ -511,7 +524,7 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
         };
         match precedences.get_mut(position) {
             Some(known) => known.deletions.push(target.address.clone()),
-            None => precedences.push(Precedence {
+            None => precedences.push(DeletionPrecedence {
                 deletions: vec![target.address.clone()],
                 creations: target
                     .stored
@@ -529,8 +542,8 @@ fn delete_before_updating(targets: &[OrderInput], outliving: &[Outliving], steps
 
 /// Orders deletions before the creations that could be the same object. A deletion that already
 /// waits for one of these creations is left as it is.
-fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
-    let creations = |precedence: &Precedence, steps: &Steps<'_>| {
+fn delete_before_creating(precedences: &[DeletionPrecedence], steps: &mut StepGraph<'_>) {
+    let creations = |precedence: &DeletionPrecedence, steps: &StepGraph<'_>| {
         precedence
             .creations
             .iter()
@@ -558,7 +571,7 @@ fn delete_before_creating(precedences: &[Precedence], steps: &mut Steps<'_>) {
             _ => steps.add(None, early),
         };
         for creation in creations(precedence, steps) {
-            steps.need(creation, deleted);
+            steps.add_need(creation, deleted);
         }
     }
 }

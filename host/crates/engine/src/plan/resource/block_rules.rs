@@ -25,7 +25,7 @@ pub(crate) struct BlockRules {
 }
 
 /// What a plan does to the objects at an address.
-pub(crate) struct Touched<'a> {
+pub(crate) struct TouchedAddress<'a> {
     pub(crate) address: &'a Address,
     /// The address of its record, before any move.
     pub(crate) stored_address: &'a Address,
@@ -100,11 +100,11 @@ impl BlockRules {
     /// One error for each rule that some of the changes break.
     pub(crate) fn refusals<'a>(
         &self,
-        changes: impl IntoIterator<Item = Touched<'a>>,
+        changes: impl IntoIterator<Item = TouchedAddress<'a>>,
     ) -> Vec<Diagnostic> {
         let mut broken = BTreeMap::<usize, (&Diagnostic, Vec<Address>)>::new();
         for change in changes {
-            let Touched {
+            let TouchedAddress {
                 address,
                 stored_address,
                 type_name,
@@ -175,7 +175,7 @@ impl BlockRules {
         }
         let segments = address.segments();
         let types = type_name.map_or_else(Vec::new, |name| type_positions(&segments, name));
-        let mut current = self.skipping(vec![0], 0, &types);
+        let mut current = self.with_skipped_steps(vec![0], 0, &types);
         let mut reached = vec![current.clone()];
         for (consumed, segment) in (1..).zip(segments) {
             let steps = [PatternStep::Exact(segment), PatternStep::OptionalKey];
@@ -184,7 +184,7 @@ impl BlockRules {
                     .iter()
                     .filter_map(move |step| self.next(place, step.clone()))
             });
-            current = self.skipping(next.collect(), consumed, &types);
+            current = self.with_skipped_steps(next.collect(), consumed, &types);
             reached.push(current.clone());
         }
         reached
@@ -193,7 +193,12 @@ impl BlockRules {
     /// The places in `open`, and all that can be reached from them without a further segment.
     /// `consumed` is the number of segments so far, and `types` are the positions at which the
     /// address may name its type.
-    fn skipping(&self, mut open: Vec<usize>, consumed: usize, types: &[usize]) -> Vec<usize> {
+    fn with_skipped_steps(
+        &self,
+        mut open: Vec<usize>,
+        consumed: usize,
+        types: &[usize],
+    ) -> Vec<usize> {
         let steps = [
             PatternStep::OptionalKey,
             PatternStep::BeforeType,

@@ -8,8 +8,8 @@ use pravo_model::state::{Fingerprint, IntentAction, Status};
 use pravo_model::{Address, RefreshAge};
 
 use crate::bodies::Body;
-use crate::plan::data::mode::Mode;
-use crate::plan::graph::recovery::{Recovery, recover};
+use crate::plan::data::mode::PlanMode;
+use crate::plan::graph::recovery::{RecoveredRecord, recover};
 use crate::plan::graph::report::LONG_UNREAD;
 use crate::providers::calls::ImportKey;
 use crate::providers::consent::Consent;
@@ -18,9 +18,9 @@ use crate::run::options::{PlanOptions, Refresh};
 
 /// The options and settings that apply to every decision.
 #[derive(Clone, Copy)]
-pub(crate) struct Rules<'a> {
+pub(crate) struct PlanRules<'a> {
     pub(crate) options: &'a PlanOptions,
-    pub(crate) mode: Mode<'a>,
+    pub(crate) mode: PlanMode<'a>,
     /// Provider instances, resources and groups whose objects are now looked for at the location
     /// that their provider points to.
     pub(crate) relocate: &'a [Address],
@@ -34,7 +34,7 @@ pub(crate) struct Rules<'a> {
 
 /// What is known of one resource without decoding its record.
 #[derive(Clone, Copy)]
-pub(crate) struct Facts<'a> {
+pub(crate) struct ResourceFacts<'a> {
     pub(crate) body: &'a Body,
     /// `None` while the body holds unknowns.
     pub(crate) fingerprint: Option<Fingerprint>,
@@ -59,7 +59,7 @@ pub(crate) struct Facts<'a> {
     pub(crate) stored_address: &'a Address,
 }
 
-impl Facts<'_> {
+impl ResourceFacts<'_> {
     /// Whether a record of Terraform's would be skipped if it had the fingerprint of its body.
     fn lacks_only_fingerprint(&self) -> bool {
         let is_sound = |head: &Head| {
@@ -78,17 +78,17 @@ impl Facts<'_> {
 }
 
 #[derive(Debug, PartialEq)]
-pub(crate) enum Decision {
+pub(crate) enum ResourceDecision {
     /// The record is up to date, and no provider is called.
     Unchanged,
     /// The object may exist, so the operator has to decide.
     Uncertain(Record),
     /// The provider reads it, plans it, or both.
-    Visit(Visit),
+    Visit(ProviderVisit),
 }
 
 #[derive(Debug, Default, PartialEq)]
-pub(crate) struct Visit {
+pub(crate) struct ProviderVisit {
     pub(crate) record: Option<Record>,
     /// Why it is planned. Without a reason it is only read, unless the read reveals one.
     pub(crate) reason: Option<Reason>,
@@ -103,15 +103,15 @@ pub(crate) struct Visit {
     pub(crate) is_settled: bool,
 }
 
-impl Rules<'_> {
+impl PlanRules<'_> {
     /// Decides whether a resource is unchanged or goes to its provider, and whether it is read
     /// there. `load` returns its record, and is not called if the resource is unchanged.
     pub(crate) fn decide<E>(
         &self,
-        facts: Facts<'_>,
+        facts: ResourceFacts<'_>,
         load: impl FnOnce() -> Result<Option<Record>, E>,
-    ) -> Result<Decision, E> {
-        let Facts {
+    ) -> Result<ResourceDecision, E> {
+        let ResourceFacts {
             body,
             head,
             intents,
@@ -154,14 +154,14 @@ impl Rules<'_> {
                 || is_aged(head)
         });
         if !reached && !due {
-            return Ok(Decision::Unchanged);
+            return Ok(ResourceDecision::Unchanged);
         }
 
         let (record, cause, read) = match recover(&body.address, load()?, intents) {
-            Recovery::Intact(record) => (record, cause, due),
+            RecoveredRecord::Intact(record) => (record, cause, due),
             // Only a read could show what an interrupted create left behind, and an object of a
             // different type is not read.
-            Recovery::Unverified(record)
+            RecoveredRecord::Unverified(record)
                 if *record.type_name != *body.type_name && intents.iter().any(is_create) =>
             {
                 let head = Head {
@@ -177,11 +177,13 @@ impl Rules<'_> {
                     },
                 ));
             }
-            Recovery::Unverified(record) if requested || facts.triggered => {
+            RecoveredRecord::Unverified(record) if requested || facts.triggered => {
                 (Some(record), cause, true)
             }
-            Recovery::Unverified(record) => (Some(record), Some(Reason::Configuration), true),
-            Recovery::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
+            RecoveredRecord::Unverified(record) => {
+                (Some(record), Some(Reason::Configuration), true)
+            }
+            RecoveredRecord::Uncertain(record) => return Ok(self.decide_uncertain(facts, record)),
         };
 
         let reason = match record.as_ref().filter(|record| record.object.is_some()) {
@@ -198,7 +200,7 @@ impl Rules<'_> {
             && reason == Some(Reason::Configuration)
             && self.options.refresh == Refresh::Aged
             && facts.lacks_only_fingerprint();
-        Ok(Decision::Visit(Visit {
+        Ok(ResourceDecision::Visit(ProviderVisit {
             record,
             reason,
             read,
@@ -210,8 +212,8 @@ impl Rules<'_> {
 
     /// Decides a resource whose create was interrupted. It is planned again if `--retry` names it,
     /// if it imports its object, or if creating it twice does no harm.
-    fn decide_uncertain(&self, facts: Facts<'_>, record: Record) -> Decision {
-        let Facts {
+    fn decide_uncertain(&self, facts: ResourceFacts<'_>, record: Record) -> ResourceDecision {
+        let ResourceFacts {
             body,
             repeatable,
             stored_address,
@@ -225,12 +227,12 @@ impl Rules<'_> {
         {
             Reason::New
         } else {
-            return Decision::Uncertain(record);
+            return ResourceDecision::Uncertain(record);
         };
-        Decision::Visit(Visit {
+        ResourceDecision::Visit(ProviderVisit {
             record: Some(record),
             reason: Some(reason),
-            ..Visit::default()
+            ..ProviderVisit::default()
         })
     }
 

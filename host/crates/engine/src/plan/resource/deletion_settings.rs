@@ -21,7 +21,7 @@ pub(crate) fn for_replacement(
     planned: &Value,
 ) -> Result<Option<CurrentObject>, Diagnostic> {
     let is_same_object = subject.is_same_object(&object.value, planned);
-    overlay(subject, object, config, |name| {
+    with_settings(subject, object, config, |name| {
         is_same_object
             || object.value.attribute(name).is_null()
                 && config.attribute(name).as_bool() != Some(false)
@@ -44,7 +44,7 @@ pub(crate) fn for_destroy(
     if is_renamed {
         Ok(None)
     } else {
-        overlay(subject, object, config, |_| true)
+        with_settings(subject, object, config, |_| true)
     }
 }
 
@@ -59,7 +59,7 @@ pub(crate) fn configured(features: &ResourceFeatures, config: &Value) -> Vec<(Na
 
 /// A copy of `object` with those deletion settings of `config` that `applies` accepts. `None` if
 /// none of them differs. Fails if such a setting is not known yet.
-fn overlay(
+fn with_settings(
     subject: &Subject,
     object: &CurrentObject,
     config: &Value,
@@ -80,7 +80,7 @@ fn overlay(
     for name in changed {
         let value = config.attribute(name);
         if !value.is_wholly_known() {
-            return Err(unknown(subject, name));
+            return Err(unknown_setting_error(subject, name));
         }
         attributes.insert(name.clone(), value.clone());
     }
@@ -90,7 +90,7 @@ fn overlay(
     }))
 }
 
-fn unknown(subject: &Subject, name: &Name) -> Diagnostic {
+fn unknown_setting_error(subject: &Subject, name: &Name) -> Diagnostic {
     let address = subject.address();
     Diagnostic::error(
         "plan.deletion_setting",

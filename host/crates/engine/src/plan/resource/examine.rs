@@ -8,7 +8,7 @@ use pravo_model::plan::Reason;
 use pravo_model::provider::InputFiles;
 use pravo_model::{Path, Value};
 
-use super::decide::Visit;
+use super::decide::ProviderVisit;
 use super::deletion_settings;
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
@@ -29,8 +29,8 @@ pub(crate) struct ResourceJob {
     /// `None` while the provider is pending. The resource is then a new one.
     pub(crate) slot: Option<Arc<Slot>>,
     pub(crate) body: Box<Body>,
-    pub(crate) visit: Visit,
-    pub(crate) source: Source,
+    pub(crate) visit: ProviderVisit,
+    pub(crate) source: PriorSource,
     /// Whether the record switches to the body's provider instance before any change, because its
     /// own instance can no longer reach the object.
     pub(crate) rebinds: bool,
@@ -39,7 +39,7 @@ pub(crate) struct ResourceJob {
 
 /// Where the prior object comes from.
 #[derive(PartialEq)]
-pub(crate) enum Source {
+pub(crate) enum PriorSource {
     Nothing,
     Record,
     Import(ImportKey),
@@ -55,7 +55,7 @@ pub(crate) enum Source {
 
 /// What the provider reported about a resource.
 #[derive(Default)]
-pub(crate) struct Examined {
+pub(crate) struct ExaminedResource {
     /// The recorded object in the current schema; null if there is none.
     pub(crate) recorded: Value,
     /// The object, if it was read, imported or converted.
@@ -129,12 +129,12 @@ impl ResourceJob {
     /// Has the provider read and plan a resource. With `--adopt`, an existing object that is in the
     /// way is imported. Fails on conflicts with other managers of the object, unless those are
     /// forced. `key` is the plan's key, for digests.
-    pub(crate) async fn resource(
+    pub(crate) async fn examine_resource(
         &mut self,
         services: &Services,
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Examined, Failed> {
+    ) -> Result<ExaminedResource, Failed> {
         if self.visit.plans_first
             && services.cached_read(self.subject.address()).is_none()
             && let Some(examined) =
@@ -146,7 +146,7 @@ impl ResourceJob {
         let mut examined = self.examine(services, key, diagnostics).await?;
         if let Some(id) = self.object_to_adopt(&examined, diagnostics) {
             services.forget_read(self.subject.address());
-            self.source = Source::Import(ImportKey::Id(id));
+            self.source = PriorSource::Import(ImportKey::Id(id));
             examined = self.examine(services, key, diagnostics).await?;
             // Another pass starts without the import, and must not take this read for a refresh.
             services.forget_read(self.subject.address());
@@ -181,7 +181,7 @@ impl ResourceJob {
         services: &Services,
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Option<Examined> {
+    ) -> Option<ExaminedResource> {
         // The warnings of a provider's start are given only once.
         let mut reported = Vec::new();
         let (slot, record) = self.slot.as_ref().zip(self.visit.record.as_ref())?;
@@ -208,9 +208,9 @@ impl ResourceJob {
     }
 
     /// Whether any object of the record is to be deleted.
-    fn deletes(&self, record: &Record, examined: &Examined) -> bool {
+    fn deletes(&self, record: &Record, examined: &ExaminedResource) -> bool {
         !record.deposed.is_empty()
-            || matches!(self.source, Source::Retyped { .. })
+            || matches!(self.source, PriorSource::Retyped { .. })
             || examined
                 .plan
                 .as_ref()
@@ -220,11 +220,11 @@ impl ResourceJob {
     /// With `--adopt`, the ID of the existing object that stands in the way of a create.
     fn object_to_adopt(
         &self,
-        examined: &Examined,
+        examined: &ExaminedResource,
         diagnostics: &mut Vec<Diagnostic>,
     ) -> Option<String> {
         let may_adopt =
-            self.consent.adopt && matches!(self.source, Source::Nothing | Source::Record);
+            self.consent.adopt && matches!(self.source, PriorSource::Nothing | PriorSource::Record);
         let plan = examined
             .plan
             .as_ref()
@@ -248,7 +248,7 @@ impl ResourceJob {
         services: &Services,
         key: &[u8; 32],
         diagnostics: &mut Vec<Diagnostic>,
-    ) -> Result<Examined, Failed> {
+    ) -> Result<ExaminedResource, Failed> {
         let Some(slot) = &self.slot else {
             return Ok(self.without_provider());
         };
@@ -271,8 +271,8 @@ impl ResourceJob {
             diagnostics,
         };
         provider.announce_config(&self.body.config);
-        let recorded = self.recorded(&mut calls).await?;
-        let current = self.current(services, &mut calls, &recorded).await?;
+        let recorded = self.recorded_object(&mut calls).await?;
+        let current = self.current_object(services, &mut calls, &recorded).await?;
         let prior = current.as_ref().unwrap_or(&recorded);
 
         // A record may already say that its object has expired, in which case a read finds no
@@ -288,10 +288,10 @@ impl ResourceJob {
             && self.visit.reason.is_none()
             && !self.subject.has_drifted(&recorded.value, &prior.value);
         if is_as_planned {
-            return Ok(Examined {
+            return Ok(ExaminedResource {
                 recorded: recorded.value,
                 current,
-                ..Examined::default()
+                ..ExaminedResource::default()
             });
         }
 
@@ -312,12 +312,12 @@ impl ResourceJob {
             && plan.verdict != Verdict::Replace
             && !self.subject.needs_plan(&prior.value, &plan.planned)
         {
-            return Ok(Examined {
+            return Ok(ExaminedResource {
                 ignored: input.ignores_something(shape),
                 files: plan.files,
                 recorded: recorded.value,
                 current,
-                ..Examined::default()
+                ..ExaminedResource::default()
             });
         }
 
@@ -345,7 +345,7 @@ impl ResourceJob {
                     &self.body.config,
                 )
                 .is_some();
-        Ok(Examined {
+        Ok(ExaminedResource {
             planned_from: if reads_files {
                 None
             } else {
@@ -362,7 +362,7 @@ impl ResourceJob {
     }
 
     /// Reads a data source.
-    pub(crate) async fn data(
+    pub(crate) async fn read_data_source(
         &self,
         services: &Services,
         diagnostics: &mut Vec<Diagnostic>,
@@ -383,15 +383,15 @@ impl ResourceJob {
 
     /// The recorded object, upgraded or converted to the current schema. Its value is null if the
     /// job does not start from a record.
-    async fn recorded(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
+    async fn recorded_object(&self, calls: &mut Calls<'_>) -> Result<CurrentObject, Failed> {
         let record = self.visit.record.as_ref();
         let object = record.and_then(|record| record.object.as_ref());
         match (&self.source, record, object) {
-            (Source::Record, _, Some(object)) => Ok(CurrentObject {
+            (PriorSource::Record, _, Some(object)) => Ok(CurrentObject {
                 value: calls.upgrade(object).await?,
                 handle: object.handle.clone(),
             }),
-            (Source::Converted(_), Some(record), Some(object)) => {
+            (PriorSource::Converted(_), Some(record), Some(object)) => {
                 calls.convert(record, object).await
             }
             _ => Ok(CurrentObject {
@@ -403,7 +403,7 @@ impl ResourceJob {
 
     /// The object as it is now: imported, read or converted, and cached for later passes. `None` if
     /// the `recorded` object is used as it is.
-    async fn current(
+    async fn current_object(
         &self,
         services: &Services,
         calls: &mut Calls<'_>,
@@ -414,7 +414,7 @@ impl ResourceJob {
             return Ok(Some(cached));
         }
         let current = match &self.source {
-            Source::Import(key) => calls.import(key).await?,
+            PriorSource::Import(key) => calls.import(key).await?,
             _ if self.visit.read && !recorded.value.is_null() => {
                 services.observer.event(RunEvent::Refreshing {
                     address: address.clone(),
@@ -422,7 +422,7 @@ impl ResourceJob {
                 });
                 calls.read(recorded.clone()).await?
             }
-            Source::Converted(_) => recorded.clone(),
+            PriorSource::Converted(_) => recorded.clone(),
             _ => return Ok(None),
         };
         services.cache_read(address, current.clone());
@@ -430,7 +430,7 @@ impl ResourceJob {
     }
 
     /// The plan for a new object in which everything that the provider computes is unknown.
-    fn without_provider(&self) -> Examined {
+    fn without_provider(&self) -> ExaminedResource {
         let shape = self.subject.shape();
         let planned = without_write_only(
             shape,
@@ -443,10 +443,10 @@ impl ResourceJob {
             replace_paths: Vec::new(),
             files: None,
         });
-        Examined {
+        ExaminedResource {
             reason: self.visit.reason,
             plan,
-            ..Examined::default()
+            ..ExaminedResource::default()
         }
     }
 }

@@ -11,13 +11,13 @@ use pravo_model::specification::InstanceId;
 use crate::bodies::Body;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::node::NodeOutcome;
-use crate::plan::graph::report::Report;
+use crate::plan::graph::report::PlanReport;
 use crate::providers::calls::ImportKey;
 use crate::providers::instances::Instances;
 use crate::providers::subject::Subject;
 
 /// An `$import` of the specification.
-pub(crate) struct Import {
+pub(crate) struct DeclaredImport {
     address: Address,
     type_name: Arc<str>,
     instance: InstanceId,
@@ -27,7 +27,7 @@ pub(crate) struct Import {
     span: Span,
 }
 
-impl Import {
+impl DeclaredImport {
     /// The import that `body` asks for, if there is one.
     pub(crate) fn of(body: &Body, subject: &Subject) -> Option<Self> {
         let id = ImportKey::of(&body.meta)?.text();
@@ -48,12 +48,12 @@ impl Import {
 
 /// Warns about objects that more than one address imports, even if an earlier run did the import.
 pub(crate) fn warn_of_duplicates(
-    mut imports: Vec<Import>,
+    mut imports: Vec<DeclaredImport>,
     instances: &Instances,
-    report: &mut Report,
+    report: &mut PlanReport,
 ) {
     imports.sort_by(|a, b| a.address.cmp(&b.address));
-    let mut adopted: HashMap<(&str, &str), Vec<&Import>> = HashMap::new();
+    let mut adopted: HashMap<(&str, &str), Vec<&DeclaredImport>> = HashMap::new();
     for import in &imports {
         let same = adopted.entry((&import.type_name, &import.id)).or_default();
         match same

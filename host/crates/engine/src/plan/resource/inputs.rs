@@ -14,12 +14,12 @@ use pravo_model::specification::Kind;
 use pravo_model::{Address, Dependencies};
 
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::node::{Node, NodeId, Reading};
+use crate::plan::graph::node::{Node, NodeId, ReadStatus};
 use crate::providers::old_sdk::equivalent;
 use crate::records::fingerprint::Match;
 
 #[derive(Default)]
-pub(crate) struct Inputs {
+pub(crate) struct ChangeInputs {
     /// Unchanged resources that can change outside of pravo, and are older than their refresh age.
     aged: HashSet<NodeId>,
     /// Those of them that have answered a question.
@@ -30,7 +30,7 @@ pub(crate) struct Inputs {
     moved_expansions: Vec<Dependencies>,
 }
 
-impl Inputs {
+impl ChangeInputs {
     /// Notes that an unchanged resource is older than its refresh age.
     pub(crate) fn add_aged(&mut self, id: NodeId) {
         self.aged.insert(id);
@@ -100,7 +100,7 @@ impl Inputs {
         self.used
             .iter()
             .copied()
-            .filter(|id| read.contains(id) && graph.node(*id).reading == Reading::Skipped)
+            .filter(|id| read.contains(id) && graph.node(*id).reading == ReadStatus::Skipped)
             .collect()
     }
 }

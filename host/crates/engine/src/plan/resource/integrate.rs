@@ -7,15 +7,17 @@ use pravo_model::state::{Status, TransactionId};
 use pravo_model::{Path, Value};
 use pravo_secrets::SENSITIVE;
 
-use super::decide::{Rules, Visit};
+use super::decide::{PlanRules, ProviderVisit};
 use super::deletion_settings::kept_in_replacement;
-use super::examine::{DeletionJob, Disposal, Examined, ExaminedDeletion, ResourceJob, Source};
+use super::examine::{
+    DeletionJob, Disposal, ExaminedDeletion, ExaminedResource, PriorSource, ResourceJob,
+};
 use super::jobs::JobResult;
 use crate::bodies::Body;
 use crate::bodies::ignore_changes::ignored_differences;
 use crate::plan::data::withheld::has_rules;
-use crate::plan::graph::node::{Node, NodeOutcome, Reading, RecordWrite, Visited};
-use crate::plan::graph::report::Report;
+use crate::plan::graph::node::{Node, NodeOutcome, ReadStatus, RecordWrite, VisitedNode};
+use crate::plan::graph::report::PlanReport;
 use crate::providers::calls::{ResourcePlan, Verdict};
 use crate::providers::instances::Instances;
 use crate::providers::known_config::KnownConfig;
@@ -31,8 +33,8 @@ pub(crate) struct Integrator<'a> {
     pub(crate) node: &'a mut Node,
     /// Whether a killed run has left an intent for it.
     pub(crate) was_interrupted: bool,
-    pub(crate) report: &'a mut Report,
-    pub(crate) rules: Rules<'a>,
+    pub(crate) report: &'a mut PlanReport,
+    pub(crate) rules: PlanRules<'a>,
     pub(crate) instances: &'a Instances,
     pub(crate) pool: &'a Pool,
     /// The state's key for fingerprints.
@@ -59,7 +61,7 @@ impl Integrator<'_> {
     fn integrate_resource(
         &mut self,
         job: ResourceJob,
-        examined: Examined,
+        examined: ExaminedResource,
     ) -> Result<NodeOutcome, Diagnostic> {
         let ResourceJob {
             subject,
@@ -70,7 +72,7 @@ impl Integrator<'_> {
             rebinds,
             ..
         } = job;
-        let Examined {
+        let ExaminedResource {
             recorded,
             current,
             reason,
@@ -80,25 +82,25 @@ impl Integrator<'_> {
             ignored,
             disposal,
         } = examined;
-        if matches!(source, Source::Record | Source::Converted(_)) {
-            self.count(&visit);
+        if matches!(source, PriorSource::Record | PriorSource::Converted(_)) {
+            self.count_read(&visit);
         }
         let record = visit.record.as_ref();
-        let mut visited = Visited {
+        let mut visited = VisitedNode {
             reason,
             planned_from,
             is_provisional: slot.is_none(),
-            ..self.visited(subject, &body)
+            ..self.new_visit(subject, &body)
         };
 
         let current_value = current.as_ref().map_or(&recorded, |current| &current.value);
         let (before, by_old_schema): (&Value, &[Path]) = match &source {
-            Source::Retyped { value, sensitive } => (value, sensitive),
-            Source::Converted(sensitive) => (current_value, sensitive),
+            PriorSource::Retyped { value, sensitive } => (value, sensitive),
+            PriorSource::Converted(sensitive) => (current_value, sensitive),
             _ => (current_value, &[]),
         };
         visited.before = before.clone();
-        let listed = if matches!(source, Source::Import(_)) {
+        let listed = if matches!(source, PriorSource::Import(_)) {
             visited.subject.marks_listed_by(&body, before)
         } else {
             Vec::new()
@@ -138,7 +140,7 @@ impl Integrator<'_> {
         );
         visited.set_elsewhere = marks::retained(&differences, before, &visited.after);
 
-        if let Source::Import(key) = &source {
+        if let PriorSource::Import(key) = &source {
             let is_secret = visited
                 .subject
                 .clone()
@@ -180,15 +182,17 @@ impl Integrator<'_> {
         // The object that the record is to hold before the first step.
         let object = match (&disposal, &current) {
             (Disposal::Keep, _) => None,
-            (Disposal::DeleteAs(object), _) | (_, Some(object)) => stored(&visited, object)?,
+            (Disposal::DeleteAs(object), _) | (_, Some(object)) => {
+                encoded_object(&visited, object)?
+            }
             (_, None) => match record.and_then(|record| record.object.clone()) {
                 // The apply and later plans answer questions from the record, and cannot upgrade
                 // it.
                 Some(old)
-                    if source == Source::Record
+                    if source == PriorSource::Record
                         && old.schema_version < visited.subject.schema().version =>
                 {
-                    stored(
+                    encoded_object(
                         &visited,
                         &CurrentObject {
                             value: recorded,
@@ -207,7 +211,7 @@ impl Integrator<'_> {
         // then.
         let rebinds = rebinds
             || visited.action == Action::NoOp
-            || matches!(source, Source::Import(_) | Source::Converted(_));
+            || matches!(source, PriorSource::Import(_) | PriorSource::Converted(_));
         // The setting orders the object's deletion once its block is gone. In CUE, a body does not
         // show whether it inherits one.
         let create_before_destroy = match (record, visited.subject.language) {
@@ -218,8 +222,8 @@ impl Integrator<'_> {
             (None, language) => body.meta.create_before_destroy && language != Language::Terraform,
         };
         match record {
-            Some(record) if rebinds && matches!(source, Source::Retyped { .. }) => {
-                visited.write = self.write(
+            Some(record) if rebinds && matches!(source, PriorSource::Retyped { .. }) => {
+                visited.write = self.record_write(
                     Some(record),
                     Record {
                         instance: visited.instance_address.clone(),
@@ -229,19 +233,19 @@ impl Integrator<'_> {
                 );
             }
             _ if rebinds => {
-                let mut rebound = self.rebound(&visited, &body, record);
+                let mut rebound = self.rebound_record(&visited, &body, record);
                 rebound.create_before_destroy = create_before_destroy;
-                if matches!(source, Source::Import(_)) {
+                if matches!(source, PriorSource::Import(_)) {
                     drop_imported(&mut rebound, &visited);
                 }
-                visited.write = self.write(record, rebound, object)
+                visited.write = self.record_write(record, rebound, object)
             }
             Some(record) if current.is_some() || !matches!(disposal, Disposal::Delete) => {
                 let read = Record {
                     create_before_destroy,
                     ..record.clone()
                 };
-                visited.write = self.write(Some(record), read, object)
+                visited.write = self.record_write(Some(record), read, object)
             }
             _ => {}
         }
@@ -268,12 +272,12 @@ impl Integrator<'_> {
     }
 
     /// Counts a recorded resource as read, skipped or within its refresh age.
-    fn count(&mut self, visit: &Visit) {
+    fn count_read(&mut self, visit: &ProviderVisit) {
         if visit.read {
-            self.node.reading = Reading::Read;
+            self.node.reading = ReadStatus::Read;
             self.report.counts.refreshed += 1;
         } else if visit.plans_first {
-            self.node.reading = Reading::Skipped;
+            self.node.reading = ReadStatus::Skipped;
             self.report.counts.not_read += 1;
         } else {
             self.report.counts.within_age += 1;
@@ -284,13 +288,13 @@ impl Integrator<'_> {
     /// for a replacement that `prevent_destroy` forbids.
     fn take_plan(
         &mut self,
-        visited: &mut Visited,
+        visited: &mut VisitedNode,
         body: &Body,
-        source: &Source,
+        source: &PriorSource,
         record: Option<&Record>,
         plan: ResourcePlan,
     ) -> Result<(), Diagnostic> {
-        let is_retyped = matches!(source, Source::Retyped { .. });
+        let is_retyped = matches!(source, PriorSource::Retyped { .. });
         let same_instance = record.is_none_or(|record| record.instance == visited.instance_address);
         visited.destroys_first = is_retyped
             || same_instance
@@ -335,7 +339,7 @@ impl Integrator<'_> {
     /// Turns the replacement of an object that is kept into a plain create.
     fn create_beside(
         &mut self,
-        visited: &mut Visited,
+        visited: &mut VisitedNode,
         plan: ResourcePlan,
     ) -> Result<(), Diagnostic> {
         let subject = &visited.subject;
@@ -377,13 +381,13 @@ impl Integrator<'_> {
             ..
         } = job;
         let record = visit.record.as_ref();
-        let mut visited = Visited {
+        let mut visited = VisitedNode {
             before: subject.restore_current(record),
             sensitive_before: recorded_marks(record).to_vec(),
             reason: visit.reason,
-            ..self.visited(subject, &body)
+            ..self.new_visit(subject, &body)
         };
-        self.touch();
+        self.set_read_time();
         if visit.reason.is_none() && visited.before == value {
             return Ok(self.outcome(visited));
         }
@@ -413,7 +417,8 @@ impl Integrator<'_> {
             handle: Handle::default(),
         };
         let object = Some(visited.subject.store(&current, &visited.sensitive_after)?);
-        visited.write = self.write(record, self.rebound(&visited, &body, record), object);
+        visited.write =
+            self.record_write(record, self.rebound_record(&visited, &body, record), object);
         visited.after = current.value;
         Ok(self.outcome(visited))
     }
@@ -439,7 +444,7 @@ impl Integrator<'_> {
             .as_ref()
             .map_or(&recorded, |current| &current.value)
             .clone();
-        let mut visited = Visited {
+        let mut visited = VisitedNode {
             // Deposed objects have steps of their own.
             reason: record.object.is_some().then_some(reason),
             action: if before.is_null() {
@@ -451,11 +456,11 @@ impl Integrator<'_> {
             before,
             handle,
             outlives_successor: record.create_before_destroy,
-            ..Visited::new(subject, record.instance.clone())
+            ..VisitedNode::new(subject, record.instance.clone())
         };
 
         if current.is_some() {
-            self.node.reading = Reading::Read;
+            self.node.reading = ReadStatus::Read;
             self.report.counts.refreshed += 1;
             self.note_read(&visited, recorded, None);
         }
@@ -464,15 +469,22 @@ impl Integrator<'_> {
             (Disposal::Keep, _) => {
                 visited.action = Action::Forget;
                 visited.keeps_object = true;
-                visited.write = self.write(Some(record), record.clone(), None);
+                visited.write = self.record_write(Some(record), record.clone(), None);
             }
             (Disposal::DeleteAs(object), _) => {
-                visited.write =
-                    self.write(Some(record), record.clone(), stored(&visited, &object)?);
+                visited.write = self.record_write(
+                    Some(record),
+                    record.clone(),
+                    encoded_object(&visited, &object)?,
+                );
                 visited.before = object.value;
             }
             (Disposal::Delete, Some(object)) => {
-                visited.write = self.write(Some(record), record.clone(), stored(&visited, &object)?)
+                visited.write = self.record_write(
+                    Some(record),
+                    record.clone(),
+                    encoded_object(&visited, &object)?,
+                )
             }
             (Disposal::Delete, None) => {}
         }
@@ -480,19 +492,19 @@ impl Integrator<'_> {
     }
 
     /// A visit of `body` that has found nothing to do yet.
-    fn visited(&self, subject: Subject, body: &Body) -> Visited {
+    fn new_visit(&self, subject: Subject, body: &Body) -> VisitedNode {
         let instance = self
             .instances
             .get(body.instance)
             .map_or(&body.address, |provider| &provider.instance.address);
-        Visited {
+        VisitedNode {
             triggers: body.meta.triggers.clone(),
-            ..Visited::new(subject, instance.clone())
+            ..VisitedNode::new(subject, instance.clone())
         }
     }
 
     /// The outcome for a finished visit. A visit that found no difference is not kept in memory.
-    fn outcome(&mut self, visited: Visited) -> NodeOutcome {
+    fn outcome(&mut self, visited: VisitedNode) -> NodeOutcome {
         self.node.head_changed |= visited.action == Action::NoOp;
         if visited.reason.is_none() && visited.write == RecordWrite::Keep {
             NodeOutcome::Recorded
@@ -502,7 +514,7 @@ impl Integrator<'_> {
     }
 
     /// Sets the time of the last read.
-    fn touch(&mut self) {
+    fn set_read_time(&mut self) {
         if let Some(head) = &mut self.node.head {
             // An update does not count as a read, so the first read is stored before the step.
             self.node.head_changed |= head.last_read == LastRead::Assumed;
@@ -512,9 +524,9 @@ impl Integrator<'_> {
 
     /// Notes that the object was read, and reports how it differs from `recorded` as drift, unless
     /// an earlier apply may have caused the difference.
-    fn note_read(&mut self, visited: &Visited, recorded: Value, body: Option<&Body>) {
+    fn note_read(&mut self, visited: &VisitedNode, recorded: Value, body: Option<&Body>) {
         let was_marked = self.node.head.as_ref().is_some_and(Head::is_marked);
-        self.touch();
+        self.set_read_time();
         let has_drifted = visited.subject.has_drifted(&recorded, &visited.before);
         // Some types are "found" in any location, but empty. So only an object that matches its
         // record proves its location.
@@ -535,7 +547,12 @@ impl Integrator<'_> {
     }
 
     /// The record, or a new one, with the type and the provider instance that its body has now.
-    fn rebound(&self, visited: &Visited, body: &Body, record: Option<&Record>) -> Record {
+    fn rebound_record(
+        &self,
+        visited: &VisitedNode,
+        body: &Body,
+        record: Option<&Record>,
+    ) -> Record {
         let type_name = body.type_name.to_string();
         let binding = (*visited.subject.binding).clone();
         let instance = visited.instance_address.clone();
@@ -573,7 +590,12 @@ impl Integrator<'_> {
     }
 
     /// What has to be written so that the state holds `new` with `object` in place of `old`.
-    fn write(&self, old: Option<&Record>, new: Record, object: Option<Object>) -> RecordWrite {
+    fn record_write(
+        &self,
+        old: Option<&Record>,
+        new: Record,
+        object: Option<Object>,
+    ) -> RecordWrite {
         let mut new = Record { object, ..new };
         if new.object.is_none() && new.deposed.is_empty() {
             return RecordWrite::Remove;
@@ -597,7 +619,10 @@ impl Integrator<'_> {
 }
 
 /// An object that was read, encoded for the state. `None` if it is gone.
-fn stored(visited: &Visited, current: &CurrentObject) -> Result<Option<Object>, Diagnostic> {
+fn encoded_object(
+    visited: &VisitedNode,
+    current: &CurrentObject,
+) -> Result<Option<Object>, Diagnostic> {
     (!current.value.is_null())
         .then(|| visited.subject.store(current, &visited.sensitive_before))
         .transpose()
@@ -621,7 +646,7 @@ fn destroyed_first(subject: &Subject) -> Diagnostic {
 
 /// Removes the deposed objects that have the ID of the imported object. After an interrupted
 /// replacement, an import may find the previous object, which then stays.
-fn drop_imported(record: &mut Record, import: &Visited) {
+fn drop_imported(record: &mut Record, import: &VisitedNode) {
     let id = import.before.attribute("id");
     record
         .deposed

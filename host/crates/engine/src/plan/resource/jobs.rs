@@ -9,7 +9,7 @@ use pravo_model::Value;
 use tokio::sync::Notify;
 use tokio::task::{JoinError, JoinSet};
 
-use super::examine::{DeletionJob, Examined, ExaminedDeletion, ResourceJob};
+use super::examine::{DeletionJob, ExaminedDeletion, ExaminedResource, ResourceJob};
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::plan::graph::node::NodeId;
@@ -53,7 +53,7 @@ impl Job {
 }
 
 pub(crate) enum JobResult {
-    Resource(Box<ResourceJob>, Examined),
+    Resource(Box<ResourceJob>, ExaminedResource),
     Data(Box<ResourceJob>, Value),
     Open(Subject, Value),
     Destroy(Box<DeletionJob>, ExaminedDeletion),
@@ -61,7 +61,7 @@ pub(crate) enum JobResult {
     Call(Call, Option<Value>),
 }
 
-pub(crate) struct Finished {
+pub(crate) struct FinishedJob {
     /// The node that the job decides.
     pub(crate) node: Option<NodeId>,
     pub(crate) result: Result<JobResult, Failed>,
@@ -73,37 +73,37 @@ pub(crate) struct Finished {
 /// A worker that has finished a job takes the next one itself. So jobs go on while the planner is
 /// busy, and the planner does not have to be woken for each of them, which would take longer than a
 /// call to a component.
-pub(crate) struct Jobs {
-    shared: Arc<Shared>,
+pub(crate) struct JobQueue {
+    shared: Arc<SharedWithWorkers>,
     workers: JoinSet<()>,
 }
 
-struct Shared {
+struct SharedWithWorkers {
     services: Arc<Services>,
     interrupt: Interrupt,
     key: [u8; 32],
     parallelism: usize,
-    board: Mutex<Board>,
+    board: Mutex<JobBoard>,
     has_results: Notify,
 }
 
-type Queued = (Option<NodeId>, Job);
+type QueuedJob = (Option<NodeId>, Job);
 
 #[derive(Default)]
-struct Board {
-    queue: VecDeque<Queued>,
+struct JobBoard {
+    queue: VecDeque<QueuedJob>,
     running: usize,
-    finished: VecDeque<Finished>,
+    finished: VecDeque<FinishedJob>,
 }
 
-impl Jobs {
+impl JobQueue {
     pub(crate) fn new(
         services: Arc<Services>,
         interrupt: Interrupt,
         key: [u8; 32],
         parallelism: usize,
     ) -> Self {
-        let shared = Shared {
+        let shared = SharedWithWorkers {
             services,
             interrupt,
             key,
@@ -125,7 +125,7 @@ impl Jobs {
 
     /// Starts as many queued jobs as may run, and returns a finished job if there is one. Does not
     /// wait.
-    pub(crate) fn try_next(&mut self) -> Result<Option<Finished>, Failure> {
+    pub(crate) fn try_next(&mut self) -> Result<Option<FinishedJob>, Failure> {
         while let Some(ended) = self.workers.try_join_next() {
             ended.map_err(panicked)?;
         }
@@ -137,7 +137,7 @@ impl Jobs {
     }
 
     /// Waits for a job to finish. Returns `None` if there are no jobs.
-    pub(crate) async fn next(&mut self) -> Result<Option<Finished>, Failure> {
+    pub(crate) async fn next(&mut self) -> Result<Option<FinishedJob>, Failure> {
         loop {
             if let Some(finished) = self.try_next()? {
                 return Ok(Some(finished));
@@ -166,21 +166,21 @@ impl Jobs {
     }
 }
 
-impl Drop for Jobs {
+impl Drop for JobQueue {
     /// A worker is aborted only when it has to wait, so it must not find another job.
     fn drop(&mut self) {
         self.shared.board().queue.clear();
     }
 }
 
-impl Shared {
-    fn board(&self) -> MutexGuard<'_, Board> {
+impl SharedWithWorkers {
+    fn board(&self) -> MutexGuard<'_, JobBoard> {
         self.board.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Whether the first job in the queue may start: there is room for it, and no interrupt has
     /// arrived.
-    fn may_start(&self, board: &Board) -> bool {
+    fn may_start(&self, board: &JobBoard) -> bool {
         board
             .queue
             .front()
@@ -189,7 +189,7 @@ impl Shared {
     }
 
     /// Takes the first job from the queue and counts it as running, if it may start.
-    fn take_job(&self, board: &mut Board) -> Option<Queued> {
+    fn take_job(&self, board: &mut JobBoard) -> Option<QueuedJob> {
         if !self.may_start(board) {
             return None;
         }
@@ -198,14 +198,14 @@ impl Shared {
     }
 
     /// Runs a job, and then others for as long as one may start.
-    async fn work(self: Arc<Self>, first: Queued) {
+    async fn work(self: Arc<Self>, first: QueuedJob) {
         let mut next = Some(first);
         while let Some((node, job)) = next {
             let mut diagnostics = Vec::new();
             let result = run(&self.services, &self.key, job, &mut diagnostics).await;
             let mut board = self.board();
             board.running -= 1;
-            board.finished.push_back(Finished {
+            board.finished.push_back(FinishedJob {
                 node,
                 result,
                 diagnostics,
@@ -229,11 +229,11 @@ async fn run(
 ) -> Result<JobResult, Failed> {
     match job {
         Job::Resource(mut job) => job
-            .resource(services, key, diagnostics)
+            .examine_resource(services, key, diagnostics)
             .await
             .map(|examined| JobResult::Resource(job, examined)),
         Job::Data(job) => job
-            .data(services, diagnostics)
+            .read_data_source(services, diagnostics)
             .await
             .map(|value| JobResult::Data(job, value)),
         Job::Open {

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies};
 
-use super::reads::Reads;
+use super::reads::RequiredReads;
 use crate::bodies::Body;
 use crate::plan::graph::dependencies::Graph;
 
@@ -20,7 +20,7 @@ pub(crate) struct LateReads {
 
 /// A block that loses instances, and the data sources that wait for that.
 #[derive(Default)]
-pub(crate) struct Shrinking {
+pub(crate) struct ShrinkingBlock {
     pub(crate) deletions: Vec<Address>,
     pub(crate) readers: Vec<Address>,
 }
@@ -35,11 +35,11 @@ impl LateReads {
     }
 
     /// The blocks that lose instances and that a data source waits for. Every node must be decided.
-    pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<Shrinking> {
+    pub(crate) fn shrinking(&self, graph: &Graph) -> Vec<ShrinkingBlock> {
         if self.readers.is_empty() {
             return Vec::new();
         }
-        let mut blocks = BTreeMap::<Address, Shrinking>::new();
+        let mut blocks = BTreeMap::<Address, ShrinkingBlock>::new();
         for (_, node) in graph
             .iter()
             .filter(|(_, node)| node.action() == Action::Delete)
@@ -74,7 +74,7 @@ impl LateReads {
     }
 
     /// Defers the data sources that have to wait. Every node must be decided.
-    pub(crate) fn defer(&self, graph: &Graph, reads: &mut Reads) {
+    pub(crate) fn defer(&self, graph: &Graph, reads: &mut RequiredReads) {
         let blocks = self.shrinking(graph);
         for reader in blocks.into_iter().flat_map(|block| block.readers) {
             let action = graph.find(&reader).map(|id| graph.node(id).action());

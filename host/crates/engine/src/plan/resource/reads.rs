@@ -1,10 +1,10 @@
 //! What a plan has to read in addition to what its edits reach, and why.
 //!
-//! [`Rules::decide`](super::decide::Rules::decide) judges a resource by its own body and record.
-//! Every other reason to read an object goes through [`Reads`], which outlives the passes of a
-//! plan. An answer to the front end cannot be taken back, so `Reads` also knows when a pass has
-//! learned something too late and has to start over. The plan's explanation comes from the same
-//! value.
+//! [`PlanRules::decide`](super::decide::PlanRules::decide) judges a resource by its own body and
+//! record. Every other reason to read an object goes through [`RequiredReads`], which outlives the
+//! passes of a plan. An answer to the front end cannot be taken back, so `RequiredReads` also knows
+//! when a pass has learned something too late and has to start over. The plan's explanation comes
+//! from the same value.
 
 use std::collections::{HashMap, HashSet};
 
@@ -13,7 +13,7 @@ use pravo_model::Address;
 use crate::plan::data::reads::Cause;
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::ephemerals::NeededEphemerals;
-use crate::plan::graph::node::{NodeId, Reading};
+use crate::plan::graph::node::{NodeId, ReadStatus};
 use crate::records::location::Mismatch;
 
 /// A check's finding that a resource should have been read.
@@ -33,7 +33,7 @@ impl ReadRequest {
 /// Everything that the passes of one plan have learned about what to read. It only grows, so the
 /// passes come to an end.
 #[derive(Default)]
-pub(crate) struct Reads {
+pub(crate) struct RequiredReads {
     /// The resources and data sources that are read regardless of their fingerprints and ages.
     required: HashSet<Address>,
     /// The resources whose fingerprints are from another login, and do not count because nothing
@@ -51,7 +51,7 @@ pub(crate) struct Reads {
     is_pass_outdated: bool,
 }
 
-impl Reads {
+impl RequiredReads {
     /// Keeps what was learned, for a pass that has not decided anything yet.
     pub(crate) fn for_next_pass(mut self) -> Self {
         self.is_pass_outdated = false;
@@ -70,7 +70,7 @@ impl Reads {
         let mut to_read_now = Vec::new();
         for request in requests {
             let node = graph.node(request.node);
-            if node.reading == Reading::Skipped && !needs_location(request.cause) {
+            if node.reading == ReadStatus::Skipped && !needs_location(request.cause) {
                 self.note_cause(&node.address, request.cause);
                 to_read_now.push(request.node);
             } else {

@@ -14,19 +14,19 @@ use pravo_model::provider::Providers;
 use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Dependencies, JunctionId, RefreshAge};
 
-use super::decide::Rules;
-use super::reads::Reads;
+use super::decide::PlanRules;
+use super::reads::RequiredReads;
 use crate::bodies::Body;
 use crate::plan::data::reads::Cause;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::prior::Prior;
+use crate::plan::graph::prior::PriorState;
 use crate::providers::instances::Instances;
 use crate::records::{Head, LastRead};
 use crate::run::options::Refresh;
 
 /// Why a data source is not read.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Reused {
+pub(crate) enum ReuseReason {
     /// A read would return the same.
     Pure,
     /// Its refresh age is `never`.
@@ -35,18 +35,18 @@ pub(crate) enum Reused {
     Recent,
 }
 
-pub(crate) struct Reuse {
-    reused: HashMap<Address, Reused>,
+pub(crate) struct DataSourceReuse {
+    reused: HashMap<Address, ReuseReason>,
     /// What providers are configured from.
-    inputs: Closure,
+    inputs: DependencyClosure,
     purity: HashMap<(InstanceId, Arc<str>), bool>,
 }
 
-impl Reuse {
+impl DataSourceReuse {
     /// Starts from what the providers were configured from at the last apply, so that a plan rarely
     /// has to start over.
-    pub(crate) fn new(instances: &Instances, prior: &Prior<'_>) -> Self {
-        let mut inputs = Closure::default();
+    pub(crate) fn new(instances: &Instances, prior: &PriorState<'_>) -> Self {
+        let mut inputs = DependencyClosure::default();
         inputs.extend(instances.all_stored_dependencies(), |address| {
             Some(&prior.unclaimed.get(address)?.dependencies)
         });
@@ -60,12 +60,12 @@ impl Reuse {
     /// Decides a data source whose fingerprint matches `head`. Returns `None` if it has to be read.
     pub(crate) fn decide(
         &mut self,
-        rules: Rules<'_>,
+        rules: PlanRules<'_>,
         providers: &dyn Providers,
         instance: &Instance,
         body: &Body,
         head: &Head,
-    ) -> Option<Reused> {
+    ) -> Option<ReuseReason> {
         // A further round plans what had to wait for other changes, and those may affect the
         // result.
         let reads_all = rules.options.refresh == Refresh::All || !rules.mode.is_first_round();
@@ -83,9 +83,9 @@ impl Reuse {
 
         let is_repeated = providers.repeats_results(&instance.binding);
         let reused = match body.meta.refresh {
-            _ if is_repeated && self.is_pure(providers, instance, body) => Reused::Pure,
-            Some(RefreshAge::Never) => Reused::Pinned,
-            Some(RefreshAge::After(_)) => Reused::Recent,
+            _ if is_repeated && self.is_pure(providers, instance, body) => ReuseReason::Pure,
+            Some(RefreshAge::Never) => ReuseReason::Pinned,
+            Some(RefreshAge::After(_)) => ReuseReason::Recent,
             Some(RefreshAge::Always) | None => return None,
         };
         self.reused.insert(body.address.clone(), reused);
@@ -113,7 +113,7 @@ impl Reuse {
         &mut self,
         graph: &Graph,
         dependencies: &Dependencies,
-        reads: &mut Reads,
+        reads: &mut RequiredReads,
     ) {
         let added = self
             .inputs
@@ -126,7 +126,7 @@ impl Reuse {
     }
 
     /// Notes the dependencies of a body, which may arrive after the configuration that reads it.
-    pub(crate) fn add_body(&mut self, graph: &Graph, address: &Address, reads: &mut Reads) {
+    pub(crate) fn add_body(&mut self, graph: &Graph, address: &Address, reads: &mut RequiredReads) {
         if self.inputs.addresses.contains(address)
             && let Some(dependencies) = dependencies_in(graph, address)
         {
@@ -136,11 +136,11 @@ impl Reuse {
 
     /// Requires a read of each data source that was reused within its refresh age, if a change may
     /// be based on its answer. Every node must be decided.
-    pub(crate) fn check_changes(&self, graph: &Graph, reads: &mut Reads) {
+    pub(crate) fn check_changes(&self, graph: &Graph, reads: &mut RequiredReads) {
         let mut recent: Vec<_> = self
             .reused
             .iter()
-            .filter(|(_, reused)| **reused == Reused::Recent)
+            .filter(|(_, reused)| **reused == ReuseReason::Recent)
             .map(|(address, _)| address.clone())
             .collect();
         if recent.is_empty() {
@@ -158,7 +158,7 @@ impl Reuse {
             node.visited()
                 .is_some_and(|visited| visited.action == Action::Delete)
         }) {
-            let mut used = Closure::default();
+            let mut used = DependencyClosure::default();
             used.extend(changing().map(|node| &node.dependencies), |address| {
                 dependencies_in(graph, address)
             });
@@ -187,12 +187,12 @@ fn dependencies_in<'g>(graph: &'g Graph, address: &Address) -> Option<&'g Depend
 
 /// A growing set of addresses, together with everything that they depend on.
 #[derive(Default)]
-struct Closure {
+struct DependencyClosure {
     addresses: HashSet<Address>,
     junctions: HashSet<JunctionId>,
 }
 
-impl Closure {
+impl DependencyClosure {
     /// Adds the addresses in `start` and everything that they depend on. Returns the addresses that
     /// are new.
     fn extend<'d>(

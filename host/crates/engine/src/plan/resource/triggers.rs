@@ -12,9 +12,9 @@ use crate::plan::graph::dependencies::Graph;
 
 /// The triggers of a specification, by the resource that they replace.
 #[derive(Default)]
-pub(crate) struct Triggers(HashMap<Address, Vec<ReplaceTrigger>>);
+pub(crate) struct ReplaceTriggers(HashMap<Address, Vec<ReplaceTrigger>>);
 
-impl Triggers {
+impl ReplaceTriggers {
     pub(crate) fn add(&mut self, trigger: ReplaceTrigger) {
         self.0
             .entry(trigger.resource.clone())

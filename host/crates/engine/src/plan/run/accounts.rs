@@ -19,11 +19,11 @@ use pravo_diag::Diagnostic;
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Location, Value};
 
-use super::planner::{Halt, Planner, restart_if_outdated};
+use super::planner::{AbortedPass, Planner, restart_if_outdated};
 use super::request::PlanRun;
 use crate::diagnostics::some_of;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{NodeId, Reading};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{NodeId, ReadStatus};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances::{self, ProviderInstance};
 use crate::providers::pool::{Pool, Slot};
@@ -38,14 +38,14 @@ use crate::run::options::Refresh;
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 /// An instance whose account is to be compared.
-struct Question {
+struct AccountQuestion {
     provider: Arc<ProviderInstance>,
     slot: Arc<Slot>,
     skipped: Vec<NodeId>,
     recorded: String,
 }
 
-enum Answer {
+enum AccountAnswer {
     /// `None` if the login may not ask.
     Account(Option<String>),
     Rejected(Vec<Diagnostic>),
@@ -59,7 +59,7 @@ pub(super) async fn check(
     request: &PlanRun<'_>,
     planner: &mut Planner<'_>,
     parallelism: usize,
-) -> Result<HashSet<Address>, Halt> {
+) -> Result<HashSet<Address>, AbortedPass> {
     let Planner {
         draft, dispatcher, ..
     } = planner;
@@ -67,14 +67,17 @@ pub(super) async fn check(
     if dispatcher.rules.options.refresh == Refresh::Off {
         return Ok(compared);
     }
-    let questions = questions(draft, dispatcher)?;
+    let questions = instances_to_ask(draft, dispatcher)?;
     restart_if_outdated(&dispatcher.reads)?;
 
     let pool = &*dispatcher.pool;
     let groups = by_login(pool, questions);
-    let asking: Vec<_> = groups.iter().map(|group| ask(pool, group)).collect();
+    let asking: Vec<_> = groups
+        .iter()
+        .map(|group| ask_for_account(pool, group))
+        .collect();
     let answers = stream::iter(asking).buffered(parallelism.max(1)).collect();
-    let answers: Vec<Answer> = tokio::select! {
+    let answers: Vec<AccountAnswer> = tokio::select! {
         biased;
         answers = answers => answers,
         () = request.engine.interrupt.reached(1) => {
@@ -86,22 +89,25 @@ pub(super) async fn check(
     let mut settled = HashSet::new();
     for (group, answer) in groups.iter().zip(answers) {
         match answer {
-            Answer::Account(Some(account)) => {
+            AccountAnswer::Account(Some(account)) => {
                 for question in group {
-                    settled.extend(compare(draft, question, &account)?);
+                    settled.extend(compare_account(draft, question, &account)?);
                     compared.insert(question.provider.instance.address.clone());
                 }
             }
-            Answer::Account(None) => {}
-            Answer::Rejected(errors) => draft.report.add(errors),
-            Answer::Unavailable(reason) => draft.report.warnings.extend(warning(group, reason)),
+            AccountAnswer::Account(None) => {}
+            AccountAnswer::Rejected(errors) => draft.report.add(errors),
+            AccountAnswer::Unavailable(reason) => draft
+                .report
+                .warnings
+                .extend(unconfirmed_warning(group, reason)),
         }
     }
     draft.report.check()?;
 
     // A record from another login cannot be skipped unless the answers have settled it.
     for (id, node) in draft.graph.iter() {
-        if node.reading == Reading::Skipped
+        if node.reading == ReadStatus::Skipped
             && node.matched == Match::OtherLogin
             && !settled.contains(&id)
         {
@@ -115,7 +121,7 @@ pub(super) async fn check(
 /// The nodes of a kind that have records, by their provider instances and in the order of their
 /// addresses. `wanted` selects the instances.
 pub(super) fn recorded(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     kind: Kind,
     wanted: &HashSet<&Address>,
 ) -> BTreeMap<Address, Vec<NodeId>> {
@@ -140,7 +146,10 @@ pub(super) fn recorded(
 /// Finds the provider instances to ask: those that have skipped resources and a recorded account,
 /// and that are running or may be started. Also requests the ephemerals that the providers log in
 /// with.
-fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Question>, Failure> {
+fn instances_to_ask(
+    draft: &DraftPlan<'_>,
+    dispatcher: &mut Dispatcher<'_>,
+) -> Result<Vec<AccountQuestion>, Failure> {
     let pool = Arc::clone(&dispatcher.pool);
     let instances = &dispatcher.instances;
     let able = instances
@@ -158,7 +167,7 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
         let node = |id: &NodeId| draft.graph.node(*id);
         let (skipped, others): (Vec<_>, Vec<_>) = ids
             .into_iter()
-            .partition(|id| node(id).reading == Reading::Skipped);
+            .partition(|id| node(id).reading == ReadStatus::Skipped);
         if skipped.is_empty() {
             continue;
         }
@@ -185,7 +194,7 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
         }
         let slot = instances::slot(&pool, &provider);
         if may_start || slot.running().is_some() {
-            questions.push(Question {
+            questions.push(AccountQuestion {
                 provider,
                 slot,
                 skipped,
@@ -198,13 +207,13 @@ fn questions(draft: &Draft<'_>, dispatcher: &mut Dispatcher<'_>) -> Result<Vec<Q
 
 /// The account of the first of these records that belongs to the instance and has one.
 fn recorded_account<'i>(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     instance: &Address,
     ids: impl Iterator<Item = &'i NodeId>,
 ) -> Result<Option<String>, Failure> {
     for node in ids.map(|id| draft.graph.node(*id)) {
         if let Some(record) = draft.prior.view.load(node.stored_address())?
-            && (node.reading == Reading::Skipped || record.instance == *instance)
+            && (node.reading == ReadStatus::Skipped || record.instance == *instance)
             && let Some(account) = record.locations().find_map(|one| one.account.clone())
         {
             return Ok(Some(account));
@@ -214,7 +223,7 @@ fn recorded_account<'i>(
 }
 
 /// Groups the instances for which one answer serves.
-fn by_login(pool: &Pool, questions: Vec<Question>) -> Vec<Vec<Question>> {
+fn by_login(pool: &Pool, questions: Vec<AccountQuestion>) -> Vec<Vec<AccountQuestion>> {
     let mut groups = BTreeMap::<_, Vec<_>>::new();
     for question in questions {
         let provider = &question.provider;
@@ -234,23 +243,23 @@ fn by_login(pool: &Pool, questions: Vec<Question>) -> Vec<Vec<Question>> {
 }
 
 /// Asks one provider of `group` for its account, preferably one that is already running.
-async fn ask(pool: &Pool, group: &[Question]) -> Answer {
+async fn ask_for_account(pool: &Pool, group: &[AccountQuestion]) -> AccountAnswer {
     let running = group.iter().find(|one| one.slot.running().is_some());
-    let Some(Question { provider, slot, .. }) = running.or(group.first()) else {
-        return Answer::Account(None);
+    let Some(AccountQuestion { provider, slot, .. }) = running.or(group.first()) else {
+        return AccountAnswer::Account(None);
     };
     let mut errors = Vec::new();
     let Ok(started) = tokio::time::timeout(TIMEOUT, pool.get_for_account(slot, &mut errors)).await
     else {
         let seconds = TIMEOUT.as_secs();
-        return Answer::Unavailable(format!(
+        return AccountAnswer::Unavailable(format!(
             "The provider did not log in within {seconds} seconds."
         ));
     };
     if let Ok(running) = started {
         return match running.site.account() {
-            Ok(account) => Answer::Account(account.map(str::to_owned)),
-            Err(reason) => Answer::Unavailable(reason.to_owned()),
+            Ok(account) => AccountAnswer::Account(account.map(str::to_owned)),
+            Err(reason) => AccountAnswer::Unavailable(reason.to_owned()),
         };
     }
 
@@ -265,21 +274,21 @@ async fn ask(pool: &Pool, group: &[Question]) -> Answer {
         .iter()
         .any(|phrase| reason.to_lowercase().contains(phrase))
     {
-        Answer::Rejected(errors)
+        AccountAnswer::Rejected(errors)
     } else {
-        Answer::Unavailable(reason.trim_end().to_owned())
+        AccountAnswer::Unavailable(reason.trim_end().to_owned())
     }
 }
 
 /// Compares the provider's `account` with the recorded one, and reports the skipped resources as
 /// displaced if they differ. Returns the nodes that need no read even with another login: those in
 /// this account, or all if they are held back.
-fn compare(
-    draft: &mut Draft<'_>,
-    question: &Question,
+fn compare_account(
+    draft: &mut DraftPlan<'_>,
+    question: &AccountQuestion,
     account: &str,
 ) -> Result<Vec<NodeId>, Failure> {
-    let Question {
+    let AccountQuestion {
         skipped, recorded, ..
     } = question;
     if recorded != account {
@@ -307,7 +316,7 @@ fn compare(
 
 /// The warning that the account of the unused providers in `group` is not confirmed. A provider
 /// that the plan has used gets an error instead, when the locations are compared.
-fn warning(group: &[Question], reason: String) -> Option<Diagnostic> {
+fn unconfirmed_warning(group: &[AccountQuestion], reason: String) -> Option<Diagnostic> {
     let unused = group.iter().filter(|one| one.slot.in_use().is_none());
     let instances: Vec<_> = unused
         .map(|one| one.provider.instance.address.clone())

@@ -15,12 +15,12 @@ use pravo_model::{Address, Dependencies, Value};
 use super::skipped::DecidedPass;
 use crate::objects::effects::{touched_by_deletions, touched_by_update};
 use crate::objects::{Description, Index, Place, Side};
-use crate::plan::checks::referrers::{Members, held_name, names_of};
-use crate::plan::data::mode::Mode;
+use crate::plan::checks::referrers::{AddressSet, held_name, names_of};
+use crate::plan::data::mode::PlanMode;
 use crate::plan::data::reads::Cause;
-use crate::plan::data::scope::{Edges, dependents};
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Node, NodeId, Reading};
+use crate::plan::data::scope::{EdgesByAddress, dependents};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{Node, NodeId, ReadStatus};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::reads::ReadRequest;
 use crate::providers::subject::Subject;
@@ -46,7 +46,7 @@ pub(super) fn affected_by_terraform(
     let unread = draft.graph.iter().filter(|(id, node)| {
         node.may_read
             && node.head.is_some()
-            && node.reading != Reading::Read
+            && node.reading != ReadStatus::Read
             && node.hold().is_none()
             && !pass.queued.contains(id)
             && !rules.mode.has_planned(&node.address)
@@ -59,11 +59,11 @@ pub(super) fn affected_by_terraform(
 /// Has the apply take Terraform's changes off the list, if [`affected_by_terraform`] has looked at
 /// the whole specification.
 pub(super) fn note_checked_changes(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
 ) -> Result<(), Failure> {
     let rules = dispatcher.rules;
-    if matches!(rules.mode, Mode::Change)
+    if matches!(rules.mode, PlanMode::Change)
         && dispatcher.scope.is_none()
         && rules.options.refresh != Refresh::Off
     {
@@ -76,14 +76,14 @@ pub(super) fn note_checked_changes(
 /// reference or a name. Returns all candidates if the changed objects are no longer known.
 fn affected_among<'g>(
     candidates: Vec<(NodeId, &'g Node)>,
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     changes: &[ForeignChanges],
 ) -> Result<Vec<(NodeId, &'g Node)>, Failure> {
     let Some((_, first)) = candidates.first() else {
         return Ok(candidates);
     };
-    let objects = Objects {
+    let objects = ObjectDescriber {
         draft,
         dispatcher,
         instance: &first.address,
@@ -101,12 +101,12 @@ fn affected_among<'g>(
         .collect();
     // A reference may pass through data sources, such as a policy document.
     let data = nodes().filter(|node| node.kind == Kind::Data);
-    let edges: Edges = data
+    let edges: EdgesByAddress = data
         .map(|node| (node.address.clone(), node.references.clone()))
         .collect();
     let source_addresses: Vec<_> = sources.iter().map(|node| node.address.clone()).collect();
     let carriers = dependents(&source_addresses, &edges);
-    let mut sources = Members::of_nodes(
+    let mut sources = AddressSet::of_nodes(
         nodes()
             .filter(|node| carriers.contains(&node.address))
             .chain(sources),
@@ -145,7 +145,7 @@ pub(super) fn related_to_changes(pass: &DecidedPass<'_, '_>) -> Result<Vec<ReadR
     let Some(&(_, first)) = candidates.first() else {
         return Ok(Vec::new());
     };
-    let objects = Objects {
+    let objects = ObjectDescriber {
         draft,
         dispatcher,
         instance: &first.address,
@@ -198,19 +198,19 @@ pub(super) fn in_missing_containers(
     let nodes = || draft.graph.iter().map(|(_, node)| node);
     let is_gone = |node: &Node| {
         node.head.is_some()
-            && node.reading == Reading::Read
+            && node.reading == ReadStatus::Read
             && node
                 .visited()
                 .is_some_and(|one| one.before.is_null() && one.subject.has_declarations())
     };
-    let is_skipped = |node: &Node| node.reading == Reading::Skipped && node.may_read;
+    let is_skipped = |node: &Node| node.reading == ReadStatus::Skipped && node.may_read;
     let Some(first) = nodes().find(|node| is_gone(node)) else {
         return Ok(Vec::new());
     };
     if !dispatcher.rules.mode.is_first_round() || !nodes().any(is_skipped) {
         return Ok(Vec::new());
     }
-    let objects = Objects {
+    let objects = ObjectDescriber {
         draft,
         dispatcher,
         instance: &first.address,
@@ -237,7 +237,7 @@ pub(super) fn in_missing_containers(
     for (contents, container) in groups.values() {
         let read: Vec<_> = contents
             .iter()
-            .filter(|node| node.reading == Reading::Read)
+            .filter(|node| node.reading == ReadStatus::Read)
             .collect();
         if read.is_empty() || !read.iter().all(|node| is_gone(node)) {
             continue;
@@ -267,14 +267,14 @@ fn related(index: &Index, changed: &[Description]) -> BTreeSet<Address> {
 }
 
 /// Describes objects so that a missing location hides no relation between them.
-struct Objects<'a> {
-    draft: &'a Draft<'a>,
+struct ObjectDescriber<'a> {
+    draft: &'a DraftPlan<'a>,
     dispatcher: &'a Dispatcher<'a>,
     /// Any address. It stands for all provider instances, since their accounts may be the same.
     instance: &'a Address,
 }
 
-impl Objects<'_> {
+impl ObjectDescriber<'_> {
     /// An object without a location is taken to be where its `instance` points.
     fn describe(
         &self,

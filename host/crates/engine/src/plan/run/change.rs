@@ -2,9 +2,9 @@
 
 use pravo_model::front_end::Conversation;
 
-use super::planner::{Halt, Planner, restart_if_outdated};
+use super::planner::{AbortedPass, Planner, restart_if_outdated};
 use super::request::PlanRun;
-use super::surveyed::Surveyed;
+use super::surveyed::SpecificationSurvey;
 use super::{accounts, skipped};
 use crate::front_end::conversation::Advanced;
 use crate::plan::checks::options;
@@ -24,13 +24,14 @@ pub(super) async fn decide_all(
     specification: &mut Box<dyn Conversation>,
     ahead: Option<Advanced>,
     scope: &mut Option<Scope>,
-) -> Result<Vec<PlannedInvocation>, Halt> {
+) -> Result<Vec<PlannedInvocation>, AbortedPass> {
     let rules = planner.dispatcher.rules;
     let departures = &rules.options.departures;
     if request.needs_scope(rules.mode) {
         if scope.is_none() {
             let purpose = request.first_purpose(rules.mode);
-            let mut surveyed = Surveyed::read(request, services, &purpose, specification).await?;
+            let mut surveyed =
+                SpecificationSurvey::read(request, services, &purpose, specification).await?;
             planner.draft.report.warnings.append(&mut surveyed.warnings);
             // The plan itself does not meet the instances outside its scope.
             logins::check(

@@ -3,7 +3,7 @@
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::records::addresses::ConfirmedAddresses;
 use crate::records::location::addresses_of;
@@ -13,7 +13,7 @@ use crate::run::failure::Failure;
 /// replaces. An address is confirmed only if the provider has started there, and the instance is
 /// not among the `displaced` ones.
 pub(super) fn confirm(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     displaced: &[Address],
 ) -> Result<(), Failure> {

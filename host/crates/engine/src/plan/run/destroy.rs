@@ -11,14 +11,14 @@ use pravo_model::{Address, Value};
 use super::destroy_order::corrected_edges;
 use super::planner::Planner;
 use super::request::PlanRun;
-use super::surveyed::Surveyed;
+use super::surveyed::SpecificationSurvey;
 use crate::bodies::Body;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::provider_configs::{Configured, Configuring};
 use crate::objects::Side;
 use crate::plan::checks::options::check_relocated;
-use crate::plan::data::mode::Mode;
-use crate::plan::graph::draft::Draft;
+use crate::plan::data::mode::PlanMode;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::possible_moves::possible_moves;
 use crate::plan::resource::deletion_settings;
 use crate::providers::services::Services;
@@ -38,11 +38,11 @@ pub(super) async fn decide_all(
         front_end,
         state: request.state,
         services,
-        purpose: request.first_purpose(Mode::Destroy),
+        purpose: request.first_purpose(PlanMode::Destroy),
         reads_data: options.refresh != Refresh::Off,
         readers: &[],
     };
-    let collect = |(surveyed, secrets): &mut (Surveyed, ConfiguredSecrets), found| {
+    let collect = |(surveyed, secrets): &mut (SpecificationSurvey, ConfiguredSecrets), found| {
         secrets.add(services.pool.providers(), &found);
         surveyed.add_for_destroy(services.pool.providers(), found);
     };
@@ -82,7 +82,10 @@ pub(super) async fn decide_all(
 
 /// Plans the deletion of every record in the scope, first those that have a body and then the rest.
 /// No object is read before `prevent_destroy` is checked.
-async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Result<(), Failure> {
+async fn plan_deletions(
+    planner: &mut Planner<'_>,
+    surveyed: &SpecificationSurvey,
+) -> Result<(), Failure> {
     let mut bodies: Vec<(&Address, &Body)> = surveyed
         .bodies
         .values()
@@ -104,7 +107,7 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
         } = planner;
         let id = draft.graph.enter(address, body.kind);
         let node = draft.graph.node_mut(id);
-        node.walked = true;
+        node.is_declared = true;
         node.kind = body.kind;
         node.is_protected = body.meta.prevent_destroy;
         if body.kind == Kind::Resource
@@ -150,7 +153,10 @@ async fn plan_deletions(planner: &mut Planner<'_>, surveyed: &Surveyed) -> Resul
 
 /// Refuses to delete an object that may have moved to a resource which protects it, or which has
 /// other deletion settings.
-fn check_unapplied_moves(draft: &Draft<'_>, bodies: &[(&Address, &Body)]) -> Option<Diagnostic> {
+fn check_unapplied_moves(
+    draft: &DraftPlan<'_>,
+    bodies: &[(&Address, &Body)],
+) -> Option<Diagnostic> {
     let bodies: HashMap<&Address, &Body> = bodies.iter().copied().collect();
     let (old, new) = possible_moves(draft, Side::Declared).find(|(old, new)| {
         let settings =

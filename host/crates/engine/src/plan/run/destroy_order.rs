@@ -6,22 +6,22 @@ use std::collections::{HashMap, HashSet};
 
 use pravo_model::{Address, Dependencies};
 
-use super::surveyed::{Surveyed, recorded_edges};
+use super::surveyed::{SpecificationSurvey, recorded_edges};
 use crate::bodies::Body;
-use crate::plan::data::scope::{Edges, dependents, with_dependencies};
-use crate::plan::graph::prior::Prior;
+use crate::plan::data::scope::{EdgesByAddress, dependents, with_dependencies};
+use crate::plan::graph::prior::PriorState;
 
 /// Adds the dependencies that bodies have gained to the stored edges, and removes stored edges that
 /// contradict them. Returns all edges of the records that this changes. Each body comes with the
 /// address of its record.
 pub(super) fn corrected_edges(
-    surveyed: &Surveyed,
-    prior: &Prior<'_>,
+    surveyed: &SpecificationSurvey,
+    prior: &PriorState<'_>,
     bodies: &[(&Address, &Body)],
-) -> Edges {
-    let specified = Specified::new(surveyed, prior, bodies);
+) -> EdgesByAddress {
+    let specified = SpecifiedEdges::new(surveyed, prior, bodies);
     let mut edges = recorded_edges(prior);
-    let mut corrected = Edges::new();
+    let mut corrected = EdgesByAddress::new();
     for &(address, body) in bodies {
         let Some(stored) = edges.get(address) else {
             continue;
@@ -51,32 +51,32 @@ pub(super) fn corrected_edges(
 fn leads_to<'a>(
     start: impl IntoIterator<Item = &'a Address>,
     end: &Address,
-    edges: &Edges,
+    edges: &EdgesByAddress,
 ) -> bool {
     with_dependencies(start.into_iter().cloned().collect(), edges).contains(end)
 }
 
 /// What the specification says about the records.
-struct Specified<'a> {
-    surveyed: &'a Surveyed,
-    prior: &'a Prior<'a>,
+struct SpecifiedEdges<'a> {
+    surveyed: &'a SpecificationSurvey,
+    prior: &'a PriorState<'a>,
     /// By the addresses of their records.
     bodies: HashMap<&'a Address, &'a Body>,
     /// The edges of the bodies that have no record.
-    unrecorded: Edges,
+    unrecorded: EdgesByAddress,
 }
 
-impl<'a> Specified<'a> {
+impl<'a> SpecifiedEdges<'a> {
     fn new(
-        surveyed: &'a Surveyed,
-        prior: &'a Prior<'a>,
+        surveyed: &'a SpecificationSurvey,
+        prior: &'a PriorState<'a>,
         bodies: &[(&'a Address, &'a Body)],
     ) -> Self {
         let mut specified = Self {
             surveyed,
             prior,
             bodies: bodies.iter().copied().collect(),
-            unrecorded: Edges::new(),
+            unrecorded: EdgesByAddress::new(),
         };
         specified.unrecorded = bodies
             .iter()
@@ -113,8 +113,8 @@ impl<'a> Specified<'a> {
         &self,
         address: &Address,
         new: &HashSet<Address>,
-        edges: &Edges,
-    ) -> Edges {
+        edges: &EdgesByAddress,
+    ) -> EdgesByAddress {
         let mut leading_back = dependents(std::slice::from_ref(address), edges);
         let reached = with_dependencies(new.iter().cloned().collect(), edges);
         let on_path: HashSet<Address> = reached.intersection(&leading_back).cloned().collect();

@@ -7,7 +7,7 @@ use pravo_model::plan::{Action, PlanDocument, Reason, ResourceChange, Summary};
 use pravo_model::specification::Kind;
 use pravo_model::{Address, Value};
 
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome};
 use crate::plan::order::actions::PlannedAction;
 use crate::plan::resource::dispatch::Dispatcher;
@@ -22,14 +22,14 @@ use crate::secrets::marks;
 /// Builds what the plan shows. This moves the values out of the visited nodes, and the drift and
 /// the warnings out of the report.
 pub(super) fn document(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     actions: &[PlannedAction],
 ) -> Result<PlanDocument, Failure> {
     let pool = &*dispatcher.pool;
     let mut changes: BTreeMap<(Address, Option<String>), ResourceChange> = BTreeMap::new();
     for action in actions {
-        let change = change(draft, pool, action);
+        let change = shown_change(draft, pool, action);
         changes.insert(
             (action.target.address.clone(), action.deposed.clone()),
             change,
@@ -61,7 +61,7 @@ pub(super) fn document(
     }
 
     let held_back = held_back(draft, dispatcher);
-    count(draft, dispatcher, &held_back);
+    complete_counts(draft, dispatcher, &held_back);
     let changes: Vec<ResourceChange> = changes.into_values().collect();
     let mut drift = std::mem::take(&mut draft.report.drift);
     drift.sort_by(|one, other| one.address.cmp(&other.address));
@@ -78,7 +78,7 @@ pub(super) fn document(
 }
 
 /// Whether the plan warns that a provider points to another location than its records.
-fn is_displaced(draft: &Draft<'_>) -> bool {
+fn is_displaced(draft: &DraftPlan<'_>) -> bool {
     draft
         .report
         .warnings
@@ -88,7 +88,7 @@ fn is_displaced(draft: &Draft<'_>) -> bool {
 
 /// The sorted addresses that are held back. Another location holds back a whole instance, but a
 /// partial plan lists only its own part, if it has one.
-fn held_back(draft: &Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
+fn held_back(draft: &DraftPlan<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
     let blocked = draft
         .graph
         .iter()
@@ -106,16 +106,17 @@ fn held_back(draft: &Draft<'_>, dispatcher: &Dispatcher<'_>) -> Vec<Address> {
 
 /// Completes the counts in the report: how many addresses the plan covers, and how many of them it
 /// has planned. `held_back` must be sorted.
-fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Address]) {
+fn complete_counts(draft: &mut DraftPlan<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Address]) {
     let options = dispatcher.rules.options;
     let mut planned = 0;
     let mut total = 0;
     for (_, node) in draft.graph.iter() {
-        if node.kind == Kind::Ephemeral || !(node.walked || node.head.is_some()) {
+        if node.kind == Kind::Ephemeral || !(node.is_declared || node.head.is_some()) {
             continue;
         }
         let visited = node.visited();
-        let only_deposed = !node.walked && visited.is_some_and(|visited| visited.reason.is_none());
+        let only_deposed =
+            !node.is_declared && visited.is_some_and(|visited| visited.reason.is_none());
         if only_deposed {
             continue;
         }
@@ -151,7 +152,7 @@ fn count(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>, held_back: &[Addres
 }
 
 /// The change that is shown for `action`.
-fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> ResourceChange {
+fn shown_change(draft: &mut DraftPlan<'_>, pool: &Pool, action: &PlannedAction) -> ResourceChange {
     if action.deposed.is_none()
         && let Some(change) = change_of(draft.graph.node_mut(action.node))
     {
@@ -179,7 +180,7 @@ fn change(draft: &mut Draft<'_>, pool: &Pool, action: &PlannedAction) -> Resourc
 /// The attributes and the sensitive paths of the deposed object that `action` deletes. The value is
 /// null if the object cannot be loaded.
 fn deposed_value(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     pool: &Pool,
     action: &PlannedAction,
 ) -> (Value, Vec<pravo_model::Path>) {
@@ -211,7 +212,7 @@ fn deposed_value(
 
 /// The change for a move or an import of something that is otherwise unchanged.
 fn change_without_action(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     pool: &Pool,
     id: NodeId,
 ) -> Result<Option<ResourceChange>, Diagnostic> {

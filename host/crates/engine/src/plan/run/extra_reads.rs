@@ -6,8 +6,8 @@ use pravo_model::Address;
 use pravo_model::state::{AnnotationKey, StateError};
 
 use crate::plan::data::reads::{Cause, ExtraReads};
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::Reading;
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::ReadStatus;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances::settings::digests;
 use crate::records::fingerprint::Match;
@@ -18,7 +18,7 @@ use crate::run::options::Refresh;
 /// has the apply store the providers' settings, except for the changed settings of a partial plan
 /// or of the `displaced` instances.
 pub(super) fn explain(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     displaced: &[Address],
 ) -> Result<(), StateError> {
@@ -57,7 +57,7 @@ pub(super) fn explain(
     for (_, node) in draft
         .graph
         .iter()
-        .filter(|(_, node)| node.reading == Reading::Read)
+        .filter(|(_, node)| node.reading == ReadStatus::Read)
     {
         let settings = node.instance.as_ref().and_then(|one| changed.get(one));
         let is_expected = node.has_action() || !rules.mode.is_first_round();

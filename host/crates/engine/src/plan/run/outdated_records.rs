@@ -12,7 +12,7 @@ use pravo_model::settings::DefaultTags;
 
 use super::skipped::DecidedPass;
 use crate::plan::data::reads::Cause;
-use crate::plan::graph::node::{Node, Reading, Visited};
+use crate::plan::graph::node::{Node, ReadStatus, VisitedNode};
 use crate::plan::resource::reads::ReadRequest;
 use crate::providers::old_sdk::equivalent;
 use crate::providers::subject::Subject;
@@ -53,7 +53,7 @@ fn has_hidden_change(pass: &DecidedPass<'_, '_>, node: &Node) -> Result<bool, Fa
     let Some(change) = node.visited() else {
         return Ok(false);
     };
-    if node.reading != Reading::Read
+    if node.reading != ReadStatus::Read
         || !node.has_action()
         || change.before.is_null()
         || change.after.is_null()
@@ -79,7 +79,7 @@ fn has_hidden_change(pass: &DecidedPass<'_, '_>, node: &Node) -> Result<bool, Fa
 
 /// Whether a change sets an attribute to the value that the stored record already had. A plan of
 /// that record could not have shown this part of the change.
-fn restores_stored_value(change: &Visited, stored: &Value) -> bool {
+fn restores_stored_value(change: &VisitedNode, stored: &Value) -> bool {
     let mut planned_attributes = change.after.as_map().into_iter().flatten();
     planned_attributes.any(|(name, planned)| {
         equivalent(stored.attribute(name), planned)
@@ -102,7 +102,7 @@ pub(super) fn with_leftover_default_tags(
     let mut to_read = Vec::new();
     for (id, node) in draft.graph.iter() {
         // Other skipped records have a fingerprint from a read with the provider's current tags.
-        let was_planned_as_stored = node.reading == Reading::Skipped
+        let was_planned_as_stored = node.reading == ReadStatus::Skipped
             && node.storage == Storage::Service
             && node.visited().is_some();
         if (node.is_assumed() || was_planned_as_stored)

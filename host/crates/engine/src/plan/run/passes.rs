@@ -12,8 +12,8 @@
 //! - one address gains the object that another one loses, which is a move.
 //!
 //! Each restart adds an ephemeral, a record to read, an account, a deferred read or a matched
-//! resource, and none is added twice, so the passes come to an end. [`Reads`] keeps all of those
-//! but the moves.
+//! resource, and none is added twice, so the passes come to an end. [`RequiredReads`] keeps all of
+//! those but the moves.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -23,30 +23,30 @@ use pravo_model::front_end::{Conversation, Language};
 use pravo_model::plan::Action;
 use pravo_model::specification::Output;
 
-use super::planner::{Halt, Planner};
+use super::planner::{AbortedPass, Planner};
 use super::request::PlanRun;
 use super::surveyed::resolve_aliases;
 use super::{also_at, change, copies, deletion_reasons, destroy, finish};
 use crate::diagnostics::locate;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{overlap, read_output};
-use crate::plan::data::mode::Mode;
+use crate::plan::data::mode::PlanMode;
 use crate::plan::data::plan::Plan;
 use crate::plan::data::publication::{PUBLISH, Publication};
-use crate::plan::data::scope::{Edges, Scope};
+use crate::plan::data::scope::{EdgesByAddress, Scope};
 use crate::plan::data::{outputs, withheld};
 use crate::plan::moves::implied::ImpliedMoves;
 use crate::plan::order::locations::note_other_accounts;
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
-use crate::plan::resource::reads::Reads;
+use crate::plan::resource::reads::RequiredReads;
 use crate::providers::instances::{PassedInstances, logins, stored};
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
 /// What one pass leaves to the next.
 #[derive(Default)]
-struct Learned {
-    reads: Reads,
+struct LearnedFacts {
+    reads: RequiredReads,
     moves: ImpliedMoves,
     scope: Option<Scope>,
 }
@@ -78,8 +78,8 @@ impl PlanRun<'_> {
     /// that are copies of others. Ephemerals are closed even if planning fails.
     async fn run_with(self, passed: &PassedInstances) -> Result<Plan, Failure> {
         let mode = match self.remaining {
-            Some(remaining) => Mode::NextRound(remaining),
-            None => Mode::of(&self.options).map_err(Failure::of)?,
+            Some(remaining) => PlanMode::NextRound(remaining),
+            None => PlanMode::of(&self.options).map_err(Failure::of)?,
         };
         self.engine.providers.set_project(self.state.project_id());
         let services = Services::new(&self.engine.providers, &self.engine.observer);
@@ -113,10 +113,10 @@ impl PlanRun<'_> {
 /// the plan from that pass.
 async fn plan(
     request: &PlanRun<'_>,
-    mode: Mode<'_>,
+    mode: PlanMode<'_>,
     services: &Arc<Services>,
 ) -> Result<Plan, Failure> {
-    let mut learned = Learned::default();
+    let mut learned = LearnedFacts::default();
     loop {
         let mut specification = request
             .engine
@@ -139,7 +139,7 @@ async fn plan(
             destroy::decide_all(request, services, &mut planner, &mut specification)
                 .await
                 .map(|()| Vec::new())
-                .map_err(Halt::Failed)
+                .map_err(AbortedPass::Failed)
         } else {
             change::decide_all(
                 request,
@@ -153,7 +153,7 @@ async fn plan(
         };
 
         match decided {
-            Err(Halt::Failed(failure)) => {
+            Err(AbortedPass::Failed(failure)) => {
                 if failure.interrupted
                     || !note_other_accounts(&planner.draft, &mut planner.dispatcher)?
                 {
@@ -161,7 +161,7 @@ async fn plan(
                 }
                 planner.dispatcher.jobs.abandon().await?;
             }
-            Err(Halt::Restart) => planner.dispatcher.jobs.abandon().await?,
+            Err(AbortedPass::Restart) => planner.dispatcher.jobs.abandon().await?,
             // An import must not take over another address's record, so it implies no move.
             Ok(invocations) if mode.is_import() => {
                 return complete(request, planner, invocations, specification);
@@ -216,7 +216,12 @@ fn complete(
 
     let secrets = planner.secrets.take().unwrap_or_default();
     let mut credentials = ConfiguredSecrets::default();
-    if planner.draft.graph.iter().any(|(_, node)| !node.walked) {
+    if planner
+        .draft
+        .graph
+        .iter()
+        .any(|(_, node)| !node.is_declared)
+    {
         // The reason for a deletion must not show these, and `secrets` is not always collected.
         for instance in planner.dispatcher.instances.specified() {
             credentials.add_instance(planner.dispatcher.pool.providers(), instance);
@@ -237,7 +242,11 @@ fn complete(
 
     plan.content.inputs = inputs;
     plan.content.planned_at = Some(request.planned_at);
-    plan.targets = resolve_aliases(&options.targets, &Edges::new(), specification.locator());
+    plan.targets = resolve_aliases(
+        &options.targets,
+        &EdgesByAddress::new(),
+        specification.locator(),
+    );
     plan.content.tags.clone_from(&options.tags);
     let is_secret = |tag: &&String| {
         tag.split_once('=').is_some_and(|(_, value)| {

@@ -20,21 +20,21 @@ use crate::diagnostics::{DEFERRED, Failed, Reporter, tolerate};
 use crate::front_end::answers::{self, Answers, MarkedAnswer, UNKNOWN};
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{Advanced, Ending, Participant, converse, declared_twice};
-use crate::plan::data::mode::Mode;
-use crate::plan::data::scope::Edges;
+use crate::plan::data::mode::PlanMode;
+use crate::plan::data::scope::EdgesByAddress;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Hold, NodeId, NodeOutcome};
-use crate::plan::graph::report::Report;
-use crate::plan::moves::declared::{Moves, move_with_instance};
-use crate::plan::resource::decide::Rules;
-use crate::plan::resource::dispatch::{Dispatched, Dispatcher};
-use crate::plan::resource::imports::{Import, warn_of_duplicates};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{HoldReason, NodeId, NodeOutcome};
+use crate::plan::graph::report::PlanReport;
+use crate::plan::moves::declared::{DeclaredMoves, move_with_instance};
+use crate::plan::resource::decide::PlanRules;
+use crate::plan::resource::dispatch::{DispatchResult, Dispatcher};
+use crate::plan::resource::imports::{DeclaredImport, warn_of_duplicates};
 use crate::plan::resource::integrate::Integrator;
 use crate::plan::resource::interrupted::check_adoption;
-use crate::plan::resource::jobs::{Finished, Job, JobResult, Jobs};
-use crate::plan::resource::reads::Reads;
-use crate::plan::resource::reuse::Reuse;
+use crate::plan::resource::jobs::{FinishedJob, Job, JobQueue, JobResult};
+use crate::plan::resource::reads::RequiredReads;
+use crate::plan::resource::reuse::DataSourceReuse;
 use crate::providers::functions::Functions;
 use crate::providers::instances::{self, Instances, ProviderInstance, unavailable};
 use crate::providers::services::Services;
@@ -42,47 +42,47 @@ use crate::providers::subject::Subject;
 use crate::records::fingerprint::{Match, plan_key};
 use crate::records::input_files::{CurrentFiles, FileLists};
 use crate::records::location::Mismatch;
-use crate::records::renewal::{self, Observed};
+use crate::records::renewal::{self, RenewingTypes};
 use crate::run::failure::Failure;
 use crate::run::options::Refresh;
 
 /// Why a conversation ends without a plan.
-pub(super) enum Halt {
+pub(super) enum AbortedPass {
     Failed(Failure),
     /// The pass has learned something too late, so the plan starts over.
     Restart,
 }
 
-impl From<Failure> for Halt {
+impl From<Failure> for AbortedPass {
     fn from(failure: Failure) -> Self {
         Self::Failed(failure)
     }
 }
 
 /// Ends a pass that has decided an address without something that it has learned since.
-pub(super) fn restart_if_outdated(reads: &Reads) -> Result<(), Halt> {
+pub(super) fn restart_if_outdated(reads: &RequiredReads) -> Result<(), AbortedPass> {
     if reads.needs_new_pass() {
-        Err(Halt::Restart)
+        Err(AbortedPass::Restart)
     } else {
         Ok(())
     }
 }
 
 pub(super) struct Planner<'a> {
-    pub(super) draft: Draft<'a>,
+    pub(super) draft: DraftPlan<'a>,
     pub(super) dispatcher: Dispatcher<'a>,
     pub(super) answers: Answers,
-    pub(super) moves: Moves,
+    pub(super) moves: DeclaredMoves,
     /// The state's key for fingerprints.
     pub(super) key: [u8; 32],
     /// Collected only if tags or published values will be shown.
     pub(super) secrets: Option<ConfiguredSecrets>,
     /// In a destroy, the edges that take the place of outdated ones in the state.
-    pub(super) corrected_edges: Edges,
-    imports: Vec<Import>,
+    pub(super) corrected_edges: EdgesByAddress,
+    imports: Vec<DeclaredImport>,
     types: HashMap<(InstanceId, Kind, Arc<str>), Subject>,
     /// The types that earlier plans have seen become due as time passes.
-    renewing: Observed,
+    renewing: RenewingTypes,
     input_files: CurrentFiles,
     /// Nodes whose dependencies are decided.
     ready: VecDeque<NodeId>,
@@ -90,7 +90,7 @@ pub(super) struct Planner<'a> {
 }
 
 impl Participant for Planner<'_> {
-    type Error = Halt;
+    type Error = AbortedPass;
     const CONCURRENT: bool = true;
 
     fn on_instance(&mut self, instance: Instance) {
@@ -153,7 +153,7 @@ impl Participant for Planner<'_> {
         self.dispatcher.triggers.add(trigger);
     }
 
-    fn after_batch(&mut self) -> Result<(), Halt> {
+    fn after_batch(&mut self) -> Result<(), AbortedPass> {
         for call in self.answers.take_calls() {
             self.dispatcher.jobs.push(None, Job::Call(call));
         }
@@ -178,7 +178,7 @@ impl Participant for Planner<'_> {
         answers
     }
 
-    async fn wait(&mut self, done: bool) -> Result<bool, Halt> {
+    async fn wait(&mut self, done: bool) -> Result<bool, AbortedPass> {
         let Some(finished) = self.dispatcher.jobs.next().await? else {
             return Ok(done && self.release_dangling());
         };
@@ -191,16 +191,16 @@ impl<'a> Planner<'a> {
     /// Reads the state and prepares one pass. `reads` is what earlier passes have learned.
     pub(super) fn new(
         request: &'a PlanRun<'a>,
-        mode: Mode<'a>,
+        mode: PlanMode<'a>,
         services: &Arc<Services>,
         settings: EngineSettings,
-        reads: Reads,
+        reads: RequiredReads,
     ) -> Result<Self, Failure> {
         let key = request.state.key();
-        let draft = Draft::new(request.state)?;
+        let draft = DraftPlan::new(request.state)?;
         let instances = Instances::new(request.state)?;
         let dispatcher = Dispatcher {
-            rules: Rules {
+            rules: PlanRules {
                 options: &request.options,
                 mode,
                 relocate: request.relocate,
@@ -214,7 +214,7 @@ impl<'a> Planner<'a> {
             to_replace: request.options.replace.iter().collect(),
             pool: Arc::clone(&services.pool),
             key,
-            reuse: Reuse::new(&instances, &draft.prior),
+            reuse: DataSourceReuse::new(&instances, &draft.prior),
             instances,
             reads,
             inputs: Default::default(),
@@ -226,7 +226,7 @@ impl<'a> Planner<'a> {
             late_instances: Default::default(),
             provider_inputs: Default::default(),
             retyped: Vec::new(),
-            jobs: Jobs::new(
+            jobs: JobQueue::new(
                 Arc::clone(services),
                 request.engine.interrupt.clone(),
                 plan_key(&key),
@@ -240,10 +240,10 @@ impl<'a> Planner<'a> {
             draft,
             dispatcher,
             answers,
-            moves: Moves::default(),
+            moves: DeclaredMoves::default(),
             key,
             secrets: None,
-            corrected_edges: Edges::new(),
+            corrected_edges: EdgesByAddress::new(),
             imports: Vec::new(),
             types: HashMap::new(),
             renewing,
@@ -259,7 +259,7 @@ impl<'a> Planner<'a> {
         &mut self,
         specification: &mut dyn Conversation,
         ahead: Option<Advanced>,
-    ) -> Result<(), Halt> {
+    ) -> Result<(), AbortedPass> {
         match converse(specification, self, ahead).await? {
             Ending::Invalid(errors) => {
                 // What is held back may be the cause, since its values are unknown.
@@ -272,7 +272,7 @@ impl<'a> Planner<'a> {
                     .draft
                     .graph
                     .iter()
-                    .all(|(_, node)| node.outcome.is_some() || !node.walked) => {}
+                    .all(|(_, node)| node.outcome.is_some() || !node.is_declared) => {}
             Ending::Complete | Ending::Stuck => {
                 self.draft.report.check()?;
 
@@ -375,7 +375,7 @@ impl<'a> Planner<'a> {
 
     /// Gives a body its node and enqueues it. A second body at the same address is an error.
     fn add_body(&mut self, mut body: Box<Body>) {
-        if let Mode::Import { address, id } = self.dispatcher.rules.mode
+        if let PlanMode::Import { address, id } = self.dispatcher.rules.mode
             && *address == body.address
         {
             body.meta.import = Some(id.to_owned());
@@ -386,10 +386,10 @@ impl<'a> Planner<'a> {
 
         let id = self.draft.graph.enter(&body.address, body.kind);
         let node = self.draft.graph.node_mut(id);
-        if node.walked {
+        if node.is_declared {
             return self.draft.report.errors.push(declared_twice(&body));
         }
-        node.walked = true;
+        node.is_declared = true;
         node.kind = body.kind;
         node.role = body.role;
         node.language = body.relations.language;
@@ -398,7 +398,7 @@ impl<'a> Planner<'a> {
     }
 
     /// Matches a body with its record, and keeps it until its dependencies are decided.
-    fn enqueue(&mut self, id: NodeId, mut body: Box<Body>) -> Dispatched {
+    fn enqueue(&mut self, id: NodeId, mut body: Box<Body>) -> DispatchResult {
         let Some(provider) = self.dispatcher.instances.get(body.instance).cloned() else {
             return Err(Diagnostic::error(
                 "engine.instance",
@@ -428,7 +428,7 @@ impl<'a> Planner<'a> {
             self.draft
                 .index_declared(&body.address, &subject, &provider.instance.address, &body);
         }
-        self.imports.extend(Import::of(&body, &subject));
+        self.imports.extend(DeclaredImport::of(&body, &subject));
         self.draft.graph.connect(id, provider.dependencies(&body));
         let Dispatcher { reuse, reads, .. } = &mut self.dispatcher;
         reuse.add_body(&self.draft.graph, &body.address, reads);
@@ -530,13 +530,13 @@ impl<'a> Planner<'a> {
 
     /// Reports the diagnostics of a finished job, and decides its node or answers its function
     /// call.
-    fn integrate(&mut self, finished: Finished) {
-        let Finished {
+    fn integrate(&mut self, finished: FinishedJob) {
+        let FinishedJob {
             node,
             result,
             mut diagnostics,
         } = finished;
-        let Draft {
+        let DraftPlan {
             graph,
             prior,
             report,
@@ -589,7 +589,7 @@ impl<'a> Planner<'a> {
 
     /// Settles a node that is decided or has failed: answers the questions about it, and releases
     /// what waited for it.
-    fn conclude(&mut self, id: NodeId, dispatched: Dispatched) {
+    fn conclude(&mut self, id: NodeId, dispatched: DispatchResult) {
         let outcome = dispatched.unwrap_or_else(|error| {
             self.draft.report.errors.push(error);
             Some(NodeOutcome::Failed)
@@ -679,14 +679,14 @@ fn outcome_of_failure(
     id: NodeId,
     role: Role,
     diagnostics: &mut Vec<Diagnostic>,
-    report: &mut Report,
+    report: &mut PlanReport,
 ) -> NodeOutcome {
     if let Some(deferral) = diagnostics
         .iter_mut()
         .find(|diagnostic| diagnostic.code == DEFERRED)
     {
         deferral.severity = Severity::Warning;
-        return NodeOutcome::Blocked(Hold::Deferred);
+        return NodeOutcome::Blocked(HoldReason::Deferred);
     }
     if role == Role::Check {
         tolerate(diagnostics);
@@ -695,7 +695,7 @@ fn outcome_of_failure(
     if let Some(mismatch) = diagnostics.last().and_then(Mismatch::of_error) {
         diagnostics.pop();
         report.displaced.push((id, mismatch));
-        return NodeOutcome::Blocked(Hold::Indefinitely);
+        return NodeOutcome::Blocked(HoldReason::Indefinitely);
     }
     NodeOutcome::Failed
 }

@@ -7,7 +7,7 @@ use pravo_model::state::{StateView, Timestamp};
 
 use crate::engine::Engine;
 use crate::front_end::as_of;
-use crate::plan::data::mode::Mode;
+use crate::plan::data::mode::PlanMode;
 use crate::plan::data::publication::PUBLISH;
 use crate::plan::data::remaining::Remaining;
 use crate::plan::data::scope::Scope;
@@ -29,12 +29,12 @@ pub struct PlanRun<'a> {
     pub(super) planned_at: Timestamp,
     /// See [`PlanRun::applied_at_once`].
     pub(super) is_applied_at_once: bool,
-    publishing: Option<Publishing<'a>>,
+    publishing: Option<PublishingOptions<'a>>,
 }
 
 /// How a plan treats published values.
 #[derive(Clone, Copy)]
-pub(super) struct Publishing<'a> {
+pub(super) struct PublishingOptions<'a> {
     /// Whether the new values are evaluated. If not, all values are removed.
     evaluates: bool,
     pub(super) published: Option<&'a Output>,
@@ -94,7 +94,7 @@ impl<'a> PlanRun<'a> {
     /// `published` is what the state holds.
     pub fn publishing(self, publishes: bool, published: Option<&'a Output>) -> Self {
         Self {
-            publishing: Some(Publishing {
+            publishing: Some(PublishingOptions {
                 evaluates: publishes,
                 published,
             }),
@@ -116,45 +116,45 @@ impl<'a> PlanRun<'a> {
     }
 
     /// How a plan in `mode` treats the published values. `None` if it leaves them alone.
-    pub(super) fn publishing_in(&self, mode: Mode<'_>) -> Option<Publishing<'a>> {
+    pub(super) fn publishing_in(&self, mode: PlanMode<'_>) -> Option<PublishingOptions<'a>> {
         if self.options.is_limited() {
             return None;
         }
         let publishing = self.publishing?;
         match mode {
-            Mode::Change | Mode::NextRound(_) => Some(publishing),
-            Mode::Destroy => Some(Publishing {
+            PlanMode::Change | PlanMode::NextRound(_) => Some(publishing),
+            PlanMode::Destroy => Some(PublishingOptions {
                 evaluates: false,
                 ..publishing
             }),
-            Mode::Import { .. } | Mode::Invoke(_) => None,
+            PlanMode::Import { .. } | PlanMode::Invoke(_) => None,
         }
     }
 
     /// Whether the plan evaluates new values to publish.
-    pub(super) fn publishes(&self, mode: Mode<'_>) -> bool {
+    pub(super) fn publishes(&self, mode: PlanMode<'_>) -> bool {
         self.publishing_in(mode)
             .is_some_and(|publishing| publishing.evaluates)
     }
 
     /// Whether a survey has to resolve `--target` and `--exclude` first. A further round reuses the
     /// scope of the first.
-    pub(super) fn needs_scope(&self, mode: Mode<'_>) -> bool {
+    pub(super) fn needs_scope(&self, mode: PlanMode<'_>) -> bool {
         self.options.is_limited() && mode.is_first_round()
     }
 
     /// The purpose of the first conversation. If that is a survey for the scope, another
     /// conversation follows.
-    pub(super) fn first_purpose(&self, mode: Mode<'_>) -> Purpose {
+    pub(super) fn first_purpose(&self, mode: PlanMode<'_>) -> Purpose {
         match mode {
-            Mode::Destroy => as_of(self.planned_at, Purpose::inspect(Demand::Meta)),
+            PlanMode::Destroy => as_of(self.planned_at, Purpose::inspect(Demand::Meta)),
             _ if self.needs_scope(mode) => as_of(self.planned_at, Purpose::inspect(self.demand())),
             _ => self.provisioning(mode, self.remaining.and_then(|left| left.scope.as_ref())),
         }
     }
 
     /// The purpose of the conversation in which the bodies are planned.
-    pub(super) fn provisioning(&self, mode: Mode<'_>, scope: Option<&Scope>) -> Purpose {
+    pub(super) fn provisioning(&self, mode: PlanMode<'_>, scope: Option<&Scope>) -> Purpose {
         let mut purpose = as_of(self.planned_at, Purpose::provision(self.demand()));
         purpose.selected = scope.map(Scope::addresses);
         if self.publishes(mode) {

@@ -14,8 +14,8 @@ use super::accounts::recorded;
 use super::skipped::DecidedPass;
 use crate::hints::origin;
 use crate::plan::data::reads::Cause;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Node, NodeId, Reading};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{Node, NodeId, ReadStatus};
 use crate::plan::order::locations::looks_missing;
 use crate::plan::order::named_account::other_account;
 use crate::plan::resource::reads::ReadRequest;
@@ -59,7 +59,7 @@ pub(super) fn to_confirm_accounts(pass: &DecidedPass<'_, '_>) -> Result<Vec<Read
         let (read, unread): (Vec<_>, Vec<_>) = ids
             .iter()
             .map(node)
-            .partition(|one| one.reading == Reading::Read);
+            .partition(|one| one.reading == ReadStatus::Read);
         let is_found = read.iter().any(|one| {
             !one.visited().is_some_and(looks_missing) && !namesakes.contains(&one.address)
         });
@@ -75,7 +75,7 @@ pub(super) fn to_confirm_accounts(pass: &DecidedPass<'_, '_>) -> Result<Vec<Read
             continue;
         }
 
-        ids.retain(|id| node(id).reading == Reading::Skipped && node(id).may_read);
+        ids.retain(|id| node(id).reading == ReadStatus::Skipped && node(id).may_read);
         if is_elsewhere || !read.is_empty() {
             let cause = if is_elsewhere {
                 Cause::OtherAccount
@@ -87,9 +87,9 @@ pub(super) fn to_confirm_accounts(pass: &DecidedPass<'_, '_>) -> Result<Vec<Read
         }
         let candidates: Result<Vec<_>, _> = ids
             .iter()
-            .map(|id| Clues::of(draft, &dispatcher.pool, *id))
+            .map(|id| SampleClues::of(draft, &dispatcher.pool, *id))
             .collect();
-        if let Some(sample) = candidates?.into_iter().min_by_key(Clues::rank) {
+        if let Some(sample) = candidates?.into_iter().min_by_key(SampleClues::rank) {
             requests.push(ReadRequest {
                 node: sample.id,
                 cause: Cause::Sample,
@@ -110,7 +110,7 @@ fn was_sampled(unread: &[&Node]) -> bool {
 }
 
 /// What a record says about the place of its object.
-struct Clues {
+struct SampleClues {
     id: NodeId,
     /// It would be found in the wrong region too.
     is_global: bool,
@@ -118,9 +118,9 @@ struct Clues {
     distinct_size: Option<usize>,
 }
 
-impl Clues {
+impl SampleClues {
     /// Looks at the record of the node `id`, to judge how good a sample its object would be.
-    fn of(draft: &Draft<'_>, pool: &Pool, id: NodeId) -> Result<Self, Failure> {
+    fn of(draft: &DraftPlan<'_>, pool: &Pool, id: NodeId) -> Result<Self, Failure> {
         let mut clues = Self {
             id,
             is_global: false,

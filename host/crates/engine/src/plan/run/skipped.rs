@@ -2,22 +2,22 @@
 //!
 //! Whether skipping a resource was right often depends on the other resources, so it is only known
 //! at the end of a pass. Each of the [`CHECKS`] then names the resources to read, and
-//! [`Reads::request`] chooses between reading them at once and starting over. If an object that is
-//! read at once differs from its record, the plan starts over with what was read.
+//! [`RequiredReads::request`] chooses between reading them at once and starting over. If an object
+//! that is read at once differs from its record, the plan starts over with what was read.
 //!
-//! [`Reads::request`]: crate::plan::resource::reads::Reads::request
+//! [`RequiredReads::request`]: crate::plan::resource::reads::RequiredReads::request
 
 use std::collections::{BTreeSet, HashSet};
 
 use futures::{StreamExt, stream};
 use pravo_model::Address;
 
-use super::planner::{Halt, Planner, restart_if_outdated};
+use super::planner::{AbortedPass, Planner, restart_if_outdated};
 use super::request::PlanRun;
 use super::{affected, outdated_records, samples};
 use crate::plan::data::reads::Cause;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Reading, RecordWrite};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{Node, NodeId, NodeOutcome, ReadStatus, RecordWrite};
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::reads::ReadRequest;
 use crate::providers::pool::Slot;
@@ -31,7 +31,7 @@ use crate::run::observer::RunEvent;
 /// What a check looks at: a pass in which every node is decided.
 pub(super) struct DecidedPass<'p, 'a> {
     pub(super) request: &'p PlanRun<'p>,
-    pub(super) draft: &'p Draft<'a>,
+    pub(super) draft: &'p DraftPlan<'a>,
     pub(super) dispatcher: &'p Dispatcher<'a>,
     /// The provider instances whose accounts were compared with the recorded ones.
     pub(super) compared_instances: &'p HashSet<Address>,
@@ -39,10 +39,10 @@ pub(super) struct DecidedPass<'p, 'a> {
     pub(super) queued: &'p BTreeSet<NodeId>,
 }
 
-type Check = fn(&DecidedPass<'_, '_>) -> Result<Vec<ReadRequest>, Failure>;
+type SkipCheck = fn(&DecidedPass<'_, '_>) -> Result<Vec<ReadRequest>, Failure>;
 
 /// The sample comes last, because any other read of the same provider instance can replace it.
-const CHECKS: &[Check] = &[
+const CHECKS: &[SkipCheck] = &[
     inputs_of_changes,
     affected::related_to_changes,
     affected::in_missing_containers,
@@ -60,7 +60,7 @@ pub(super) async fn read_where_needed(
     planner: &mut Planner<'_>,
     parallelism: usize,
     compared_instances: &HashSet<Address>,
-) -> Result<(), Halt> {
+) -> Result<(), AbortedPass> {
     let Planner {
         draft, dispatcher, ..
     } = planner;
@@ -177,7 +177,7 @@ async fn is_as_recorded(
 
 /// Has the apply store that the object of a skipped node was found as recorded.
 fn note_read(node: &mut Node, now: LastRead, services: &Services, lacks_location: bool) {
-    node.reading = Reading::Read;
+    node.reading = ReadStatus::Read;
     if let Some(NodeOutcome::Visited(visited)) = &mut node.outcome
         && let RecordWrite::Put(record) = &mut visited.write
     {

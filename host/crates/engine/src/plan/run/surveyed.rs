@@ -16,9 +16,11 @@ use super::request::PlanRun;
 use crate::bodies::Body;
 use crate::front_end::provider_configs::Needs;
 use crate::front_end::survey::{Found, Known, Survey};
-use crate::plan::data::scope::{Edges, Scope, Selection, names_nothing, scope, with_dependencies};
-use crate::plan::graph::prior::Prior;
-use crate::plan::resource::decide::Rules;
+use crate::plan::data::scope::{
+    EdgesByAddress, Scope, TargetSelection, names_nothing, scope, with_dependencies,
+};
+use crate::plan::graph::prior::PriorState;
+use crate::plan::resource::decide::PlanRules;
 use crate::providers::services::Services;
 use crate::records::Load;
 use crate::run::failure::Failure;
@@ -26,7 +28,7 @@ use crate::run::options::Refresh;
 
 /// The provider instances, and the bodies without their attributes.
 #[derive(Default)]
-pub(super) struct Surveyed {
+pub(super) struct SpecificationSurvey {
     pub(super) bodies: HashMap<Address, Body>,
     pub(super) instances: BTreeMap<InstanceId, Instance>,
     /// The data sources that decide loops and conditions and no longer agree with their records,
@@ -36,7 +38,7 @@ pub(super) struct Surveyed {
     pub(super) warnings: Vec<Diagnostic>,
 }
 
-impl Surveyed {
+impl SpecificationSurvey {
     /// Surveys the specification, and repeats that with fresh reads of the data sources that decide
     /// which resources exist and what those depend on. `specification` is replaced for each
     /// repetition.
@@ -45,10 +47,10 @@ impl Surveyed {
         services: &Services,
         purpose: &Purpose,
         specification: &mut Box<dyn Conversation>,
-    ) -> Result<Surveyed, Failure> {
+    ) -> Result<SpecificationSurvey, Failure> {
         let mut deciding = HashSet::new();
         loop {
-            let mut surveyed = Surveyed::default();
+            let mut surveyed = SpecificationSurvey::default();
             let mut needs = Needs::default();
             let mut unread = Vec::new();
             let note = |found| {
@@ -133,7 +135,7 @@ impl Surveyed {
     }
 
     /// The address of a body's record, which is the old one if its move has not been applied yet.
-    pub(super) fn recorded_at<'b>(&self, prior: &Prior<'_>, body: &'b Body) -> &'b Address {
+    pub(super) fn recorded_at<'b>(&self, prior: &PriorState<'_>, body: &'b Body) -> &'b Address {
         let has_record = |address: &Address| prior.unclaimed.contains_key(address);
         match &body.meta.from {
             Some(moved)
@@ -148,8 +150,8 @@ impl Surveyed {
     }
 
     /// The direct dependencies in the specification.
-    fn declared_edges(&self, prior: &Prior<'_>, rules: Rules<'_>) -> Edges {
-        let mut edges = Edges::new();
+    fn declared_edges(&self, prior: &PriorState<'_>, rules: PlanRules<'_>) -> EdgesByAddress {
+        let mut edges = EdgesByAddress::new();
         #[expect(clippy::iter_over_hash_type, reason = "each body has its own entry")]
         for (address, body) in &self.bodies {
             let dependencies = edges.entry(address.clone()).or_default();
@@ -188,8 +190,8 @@ impl Surveyed {
     /// The addresses that `--target` and `--exclude` select.
     pub(super) fn scope(
         &self,
-        prior: &Prior<'_>,
-        rules: Rules<'_>,
+        prior: &PriorState<'_>,
+        rules: PlanRules<'_>,
         locator: &dyn Locator,
     ) -> Result<Scope, Failure> {
         let mut needed = self.declared_edges(prior, rules);
@@ -219,7 +221,7 @@ impl Surveyed {
             needed.insert(address.clone(), inputs);
         }
 
-        let named = Selection {
+        let named = TargetSelection {
             targets: (!rules.options.targets.is_empty()).then_some(targets),
             excludes: select(&rules.options.excludes)?,
             destroy: rules.mode.is_destroy(),
@@ -234,9 +236,9 @@ impl Surveyed {
     fn select(
         &self,
         names: &[Address],
-        edges: &Edges,
-        prior: &Prior<'_>,
-        rules: Rules<'_>,
+        edges: &EdgesByAddress,
+        prior: &PriorState<'_>,
+        rules: PlanRules<'_>,
         locator: &dyn Locator,
     ) -> Result<Vec<Address>, Failure> {
         let names = resolve_aliases(names, edges, locator);
@@ -282,9 +284,9 @@ impl Surveyed {
     /// expired. Those that would select a resource are left out, and answered from their records.
     fn provider_inputs(
         &self,
-        prior: &Prior<'_>,
+        prior: &PriorState<'_>,
         address: &Address,
-        needed: &Edges,
+        needed: &EdgesByAddress,
     ) -> Result<Dependencies, Failure> {
         let owner = prior.view.load(address)?.map(|record| record.instance);
         let is_resource = |address: Address| {
@@ -307,7 +309,7 @@ impl Surveyed {
 }
 
 /// The direct dependencies in the state.
-pub(super) fn recorded_edges(prior: &Prior<'_>) -> Edges {
+pub(super) fn recorded_edges(prior: &PriorState<'_>) -> EdgesByAddress {
     prior
         .unclaimed
         .iter()
@@ -319,7 +321,7 @@ pub(super) fn recorded_edges(prior: &Prior<'_>) -> Edges {
 /// has its address.
 pub(super) fn resolve_aliases(
     names: &[Address],
-    edges: &Edges,
+    edges: &EdgesByAddress,
     locator: &dyn Locator,
 ) -> Vec<Address> {
     let prefixes = Prefixes::from_iter(names);

@@ -6,7 +6,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::{Address, Path, PathStep};
 
 use crate::diagnostics::some_of;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 
 /// Up to this many similar warnings are shown one by one.
 const MOST_REPEATED: usize = 3;
@@ -16,7 +16,7 @@ const ITEMS_SHOWN: usize = 30;
 ///
 /// A warning at `contains` may sum up several objects, each of which also has an item. Items are
 /// never shown themselves. If some are announced, the summary is rewritten from the others.
-pub(super) fn drop_announced(draft: &mut Draft<'_>, announced: &HashSet<String>) {
+pub(super) fn drop_announced(draft: &mut DraftPlan<'_>, announced: &HashSet<String>) {
     let mut warnings = Vec::new();
     let mut remaining = HashMap::<_, Vec<_>>::new();
     let mut outdated = HashSet::new();
@@ -79,12 +79,12 @@ fn rewritten(warning: Diagnostic, container: &str, items: &[String]) -> Diagnost
 }
 
 /// Folds the warnings that differ only in the identity of their own object into the first of them.
-pub(super) fn fold(draft: &mut Draft<'_>) {
+pub(super) fn fold(draft: &mut DraftPlan<'_>) {
     if draft.report.warnings.len() <= MOST_REPEATED {
         return;
     }
     let mut folded = HashSet::new();
-    for mut group in similar(draft).filter(|group| group.len() > MOST_REPEATED) {
+    for mut group in similar_warnings(draft).filter(|group| group.len() > MOST_REPEATED) {
         let first = group.pop_first();
         if let Some(warning) = first.and_then(|(_, at)| draft.report.warnings.get_mut(at)) {
             let others = some_of(&group.keys().cloned().collect::<Vec<_>>());
@@ -104,7 +104,9 @@ pub(super) fn fold(draft: &mut Draft<'_>) {
 
 /// Groups of similar warnings, as their positions by address. Those about deletions are left out,
 /// so that each loss is named.
-fn similar(draft: &Draft<'_>) -> impl Iterator<Item = BTreeMap<Address, usize>> + use<> {
+fn similar_warnings(
+    draft: &DraftPlan<'_>,
+) -> impl Iterator<Item = BTreeMap<Address, usize>> + use<> {
     let drifted = draft.report.drift.iter();
     let recorded: HashMap<_, _> = drifted
         .map(|drift| (&drift.address, &drift.before))

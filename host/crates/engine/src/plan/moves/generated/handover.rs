@@ -11,7 +11,9 @@ use pravo_model::state::StateError;
 use pravo_model::{Address, Segment};
 
 use super::neighbours::{GroupObjects, Neighbours, enclosing};
-use super::usage::{Fate, Object, Usage, declares_value, is_positional, without_positions};
+use super::usage::{
+    ObjectFate, TrackedObject, ValueUsage, declares_value, is_positional, without_positions,
+};
 use crate::plan::graph::node::{Node, NodeId};
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
@@ -20,7 +22,7 @@ use crate::providers::subject::Subject;
 /// the work linear.
 const MOST_READ: usize = 256;
 
-pub(super) enum Verdict {
+pub(super) enum HandoverVerdict {
     /// The record is deleted and a new value is generated, possibly with a warning.
     Regenerate(Option<Diagnostic>),
     /// The record stays. This is a warning or an error.
@@ -31,18 +33,18 @@ pub(super) enum Verdict {
 struct Handover<'u> {
     value: NodeId,
     node: &'u Node,
-    givers: Vec<&'u Object<'u>>,
-    takers: Vec<&'u Object<'u>>,
+    givers: Vec<&'u TrackedObject<'u>>,
+    takers: Vec<&'u TrackedObject<'u>>,
     /// Whether an object goes on using it, together with its counterparts in a list.
     is_still_collected: bool,
 }
 
 /// Decides about each generated value that would pass from its former users to others.
 pub(super) fn review<'u>(
-    usage: &'u Usage<'u>,
+    usage: &'u ValueUsage<'u>,
     neighbours: &Neighbours<'u>,
     pool: &Pool,
-) -> Result<Vec<(NodeId, Verdict)>, StateError> {
+) -> Result<Vec<(NodeId, HandoverVerdict)>, StateError> {
     let mut handovers = Vec::new();
     for &value in &usage.records {
         if let Some(handover) = Handover::find(usage, neighbours, value)
@@ -69,7 +71,7 @@ pub(super) fn review<'u>(
 impl<'u> Handover<'u> {
     /// The handover of `value`, if it stays with its body while all objects that own it are
     /// exchanged for others.
-    fn find(usage: &'u Usage<'u>, neighbours: &Neighbours<'u>, value: NodeId) -> Option<Self> {
+    fn find(usage: &'u ValueUsage<'u>, neighbours: &Neighbours<'u>, value: NodeId) -> Option<Self> {
         let node = usage.graph.node(value);
         let is_renamed =
             |origin: &Address| origin.segments().pop() != node.address.segments().pop();
@@ -90,8 +92,8 @@ impl<'u> Handover<'u> {
         };
         for user in usage.users_of(value) {
             match (user.former_use(value), user.present_use(value)) {
-                _ if user.fate == Fate::Unplanned => return None,
-                _ if user.fate == Fate::Unidentified => {}
+                _ if user.fate == ObjectFate::Unplanned => return None,
+                _ if user.fate == ObjectFate::Unidentified => {}
                 (Some(old), Some(new)) if !old.is_collected && !new.is_collected => return None,
                 (Some(_), Some(_)) => handover.is_still_collected = true,
                 (Some(_), None) => handover.givers.push(user),
@@ -101,7 +103,7 @@ impl<'u> Handover<'u> {
 
         // A collector that comes or goes takes nothing away from another collector.
         if handover.is_still_collected {
-            let is_owner = |user: &&Object<'_>| {
+            let is_owner = |user: &&TrackedObject<'_>| {
                 let used = user.former_use(value).or(user.present_use(value));
                 used.is_some_and(|one| !one.is_collected)
             };
@@ -126,16 +128,16 @@ impl<'u> Handover<'u> {
 
     /// Whether an object that continues reads the new user in place of the old one. That is how a
     /// Deployment switches to a Secret whose name has a version or a hash in it.
-    fn is_new_version(&self, readers: &HashMap<&Address, Vec<&Object<'_>>>) -> bool {
+    fn is_new_version(&self, readers: &HashMap<&Address, Vec<&TrackedObject<'_>>>) -> bool {
         let is_in_list = is_positional(&self.node.address);
         let olds: HashSet<&Address> = self
             .givers
             .iter()
-            .filter(|giver| giver.fate == Fate::Lost)
+            .filter(|giver| giver.fate == ObjectFate::Lost)
             .filter_map(|giver| giver.address())
             .collect();
 
-        let vouches = |reader: &Object<'_>, new: &Address| {
+        let vouches = |reader: &TrackedObject<'_>, new: &Address| {
             let (Some(head), Some(body)) = (reader.old.and_then(|n| n.head.as_ref()), reader.new)
             else {
                 return false;
@@ -153,7 +155,10 @@ impl<'u> Handover<'u> {
                 && !body.references.iter().any(is_counterpart)
                 && !head.dependencies.iter().any(is_counterpart)
         };
-        let gained = self.takers.iter().filter(|new| new.fate == Fate::Gained);
+        let gained = self
+            .takers
+            .iter()
+            .filter(|new| new.fate == ObjectFate::Gained);
         gained.filter_map(|new| new.address()).any(|new| {
             let mut readers = readers.get(new).into_iter().flatten();
             readers.any(|reader| vouches(reader, new))
@@ -162,15 +167,19 @@ impl<'u> Handover<'u> {
 
     /// Decides whether the value is regenerated, kept with a warning, or refused. `is_whole_list`
     /// says that the same happens in every element of the value's list.
-    fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> Verdict {
-        let is_lost = |giver: &&Object<'_>| giver.fate == Fate::Lost;
-        let is_gained = |taker: &&Object<'_>| taker.fate == Fate::Gained;
-        if self.takers.iter().any(|taker| taker.fate == Fate::Moves) {
-            return Verdict::Report(self.error());
+    fn judge(&self, neighbours: &Neighbours<'_>, is_whole_list: bool) -> HandoverVerdict {
+        let is_lost = |giver: &&TrackedObject<'_>| giver.fate == ObjectFate::Lost;
+        let is_gained = |taker: &&TrackedObject<'_>| taker.fate == ObjectFate::Gained;
+        if self
+            .takers
+            .iter()
+            .any(|taker| taker.fate == ObjectFate::Moves)
+        {
+            return HandoverVerdict::Report(self.error());
         }
         // The code of objects that stay where they are has been changed on purpose.
         if !self.givers.iter().any(is_lost) || !self.takers.iter().any(is_gained) {
-            return Verdict::Report(self.warning());
+            return HandoverVerdict::Report(self.warning());
         }
 
         let segments = self.node.address.segments();
@@ -188,7 +197,7 @@ impl<'u> Handover<'u> {
             && self.givers.iter().all(is_lost)
             && self.takers.iter().all(is_gained)
         {
-            return Verdict::Regenerate(Some(self.regenerated()));
+            return HandoverVerdict::Regenerate(Some(self.regenerated()));
         }
 
         // If the other objects next to it stay, they may know the value, as a database's volume
@@ -196,15 +205,15 @@ impl<'u> Handover<'u> {
         let group = enclosing(&segments).find_map(|group| neighbours.below(group));
         let is_renamed = group.is_some_and(|one| one.staying > 0 && loses_only_users(one));
         if is_renamed && (element.is_some() || !is_positional(&self.node.address)) {
-            Verdict::Report(self.warning())
+            HandoverVerdict::Report(self.warning())
         } else {
-            Verdict::Report(self.error())
+            HandoverVerdict::Report(self.error())
         }
     }
 
     /// A sentence that names the first former user and the first new user of the value.
     fn describe(&self) -> String {
-        let name = |objects: &[&Object<'_>]| {
+        let name = |objects: &[&TrackedObject<'_>]| {
             let address = objects.first().and_then(|object| object.address());
             address.map_or_else(String::new, Address::to_string)
         };
@@ -267,15 +276,17 @@ impl<'u> Handover<'u> {
 }
 
 /// Whether the code determines all of a value, so that it is nobody's secret.
-fn is_disposable(usage: &Usage<'_>, node: &Node, pool: &Pool) -> Result<bool, StateError> {
+fn is_disposable(usage: &ValueUsage<'_>, node: &Node, pool: &Pool) -> Result<bool, StateError> {
     let record = usage.load(node)?;
     let subject = record.and_then(|record| Subject::of_record(pool, &record).ok());
     Ok(subject.is_none_or(|subject| subject.is_disposable()))
 }
 
 /// The objects that continue, by each address that they read.
-fn readers_by_address<'u>(usage: &'u Usage<'u>) -> HashMap<&'u Address, Vec<&'u Object<'u>>> {
-    let mut readers: HashMap<&Address, Vec<&Object<'_>>> = HashMap::new();
+fn readers_by_address<'u>(
+    usage: &'u ValueUsage<'u>,
+) -> HashMap<&'u Address, Vec<&'u TrackedObject<'u>>> {
+    let mut readers: HashMap<&Address, Vec<&TrackedObject<'_>>> = HashMap::new();
     for object in usage.objects.iter().filter(|object| object.continues()) {
         let references = object.new.map(|new| &new.references);
         let few = references.filter(|references| references.len() <= MOST_READ);
@@ -287,7 +298,7 @@ fn readers_by_address<'u>(usage: &'u Usage<'u>) -> HashMap<&'u Address, Vec<&'u 
 }
 
 /// The values, without their positions, that change their users in each of several elements.
-fn whole_lists(usage: &Usage<'_>, handovers: &[Handover<'_>]) -> HashSet<Vec<Segment>> {
+fn whole_lists(usage: &ValueUsage<'_>, handovers: &[Handover<'_>]) -> HashSet<Vec<Segment>> {
     let mut counts: HashMap<Vec<Segment>, usize> = HashMap::new();
     for handover in handovers {
         let pattern = without_positions(&handover.node.address);

@@ -8,19 +8,21 @@ use pravo_model::front_end::{Language, Remedy};
 use pravo_model::state::StateError;
 use pravo_model::{Address, Segment};
 
-use super::usage::{Fate, Object, Usage, UsedValue, is_positional, without_positions};
+use super::usage::{
+    ObjectFate, TrackedObject, UsedValue, ValueUsage, is_positional, without_positions,
+};
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::node::NodeId;
 
 /// An object needs the record that one node holds at another node, or at the same one.
 #[derive(Clone, Copy)]
-struct Link<'u> {
-    user: &'u Object<'u>,
+struct ValueLink<'u> {
+    user: &'u TrackedObject<'u>,
     record: NodeId,
     to: NodeId,
 }
 
-impl Link<'_> {
+impl ValueLink<'_> {
     fn moves(&self) -> bool {
         self.record != self.to
     }
@@ -35,7 +37,7 @@ struct Ambiguity {
 
 /// What the users of the generated values ask for.
 #[derive(Default)]
-pub(super) struct Links {
+pub(super) struct ValueLinks {
     /// The moves on which all users agree, from the new node to the old.
     pub(super) moves: BTreeMap<NodeId, NodeId>,
     /// The nodes at either end of a link.
@@ -45,11 +47,14 @@ pub(super) struct Links {
     pub(super) errors: Vec<Diagnostic>,
 }
 
-impl Links {
+impl ValueLinks {
     /// Works out where the users of the generated values take them, and reports the links that
     /// contradict each other. `settled` are the addresses to which an earlier pass has already
     /// moved a value.
-    pub(super) fn find(usage: &Usage<'_>, settled: &HashSet<Address>) -> Result<Self, StateError> {
+    pub(super) fn find(
+        usage: &ValueUsage<'_>,
+        settled: &HashSet<Address>,
+    ) -> Result<Self, StateError> {
         let mut links = Vec::new();
         let mut ambiguities = Vec::new();
         for user in usage.objects.iter().filter(|object| object.continues()) {
@@ -58,8 +63,8 @@ impl Links {
         drop_switches(usage, &mut links);
         drop_indifferent(&mut links);
 
-        let mut by_record: BTreeMap<NodeId, BTreeMap<NodeId, Link<'_>>> = BTreeMap::new();
-        let mut by_target: HashMap<NodeId, BTreeMap<NodeId, Link<'_>>> = HashMap::new();
+        let mut by_record: BTreeMap<NodeId, BTreeMap<NodeId, ValueLink<'_>>> = BTreeMap::new();
+        let mut by_target: HashMap<NodeId, BTreeMap<NodeId, ValueLink<'_>>> = HashMap::new();
         let mut found = Self::default();
         for link in links {
             let targets = by_record.entry(link.record).or_default();
@@ -127,10 +132,10 @@ impl Links {
 
 /// Pairs the values that an object used with those that it uses now.
 fn links_of<'u>(
-    usage: &Usage<'_>,
-    user: &'u Object<'u>,
+    usage: &ValueUsage<'_>,
+    user: &'u TrackedObject<'u>,
     ambiguities: &mut Vec<Ambiguity>,
-) -> Result<Vec<Link<'u>>, StateError> {
+) -> Result<Vec<ValueLink<'u>>, StateError> {
     let owned = |values: &[UsedValue]| -> BTreeSet<NodeId> {
         let owned = values.iter().filter(|one| !one.is_collected);
         owned.map(|one| one.value).collect()
@@ -172,15 +177,15 @@ fn links_of<'u>(
     let mut links = Vec::new();
     for (record, to) in pairs {
         if record == to || usage.may_move(record, to)? {
-            links.push(Link { user, record, to });
+            links.push(ValueLink { user, record, to });
         }
     }
     Ok(links)
 }
 
 /// The outermost old and new groups in which a moved object has the same path.
-fn moved_group(user: &Object<'_>) -> Option<(Address, Address)> {
-    if user.fate != Fate::Moves {
+fn moved_group(user: &TrackedObject<'_>) -> Option<(Address, Address)> {
+    if user.fate != ObjectFate::Moves {
         return None;
     }
     let mut old = user.old?.stored_address().segments();
@@ -196,8 +201,8 @@ fn moved_group(user: &Object<'_>) -> Option<(Address, Address)> {
 
 /// Pairs each record with the value whose address is most like its own, if that is mutual.
 fn pair_by_likeness(
-    usage: &Usage<'_>,
-    user: &Object<'_>,
+    usage: &ValueUsage<'_>,
+    user: &TrackedObject<'_>,
     records: &BTreeSet<NodeId>,
     values: &BTreeSet<NodeId>,
     ambiguities: &mut Vec<Ambiguity>,
@@ -209,7 +214,7 @@ fn pair_by_likeness(
         for &value in values {
             // If an object that stays reads a value of another name, the user has chosen that, for
             // example to rotate a password. Nobody chooses a position in a list.
-            let may_follow = user.fate == Fate::Moves || has_shifted(graph, record, value);
+            let may_follow = user.fate == ObjectFate::Moves || has_shifted(graph, record, value);
             if may_follow && usage.may_move(record, value)? {
                 let old = graph.node(record).stored_address();
                 let score = likeness(old, &graph.node(value).address);
@@ -274,8 +279,8 @@ fn only_best(candidates: &[(usize, NodeId)]) -> Option<NodeId> {
 /// Drops the links of objects that stay and have switched to another element of a list on purpose,
 /// as in a rotation of keys. Such a switch leaves an element behind that nothing uses, whereas in a
 /// list that has shifted, each position has a new user or is gone.
-fn drop_switches(usage: &Usage<'_>, links: &mut Vec<Link<'_>>) {
-    let is_doubtful = |link: &Link<'_>| link.moves() && link.user.fate == Fate::Stays;
+fn drop_switches(usage: &ValueUsage<'_>, links: &mut Vec<ValueLink<'_>>) {
+    let is_doubtful = |link: &ValueLink<'_>| link.moves() && link.user.fate == ObjectFate::Stays;
     let mut targets: HashMap<NodeId, Vec<NodeId>> = HashMap::new();
     for link in links.iter().filter(|link| is_doubtful(link)) {
         targets.entry(link.record).or_default().push(link.to);
@@ -285,7 +290,7 @@ fn drop_switches(usage: &Usage<'_>, links: &mut Vec<Link<'_>>) {
         let mut uses = usage
             .users_of(*record)
             .filter_map(|user| user.present_use(*record));
-        usage.graph.node(*record).walked && uses.all(|one| one.is_collected)
+        usage.graph.node(*record).is_declared && uses.all(|one| one.is_collected)
     };
     let mut open: Vec<NodeId> = targets.keys().copied().filter(is_left_behind).collect();
 
@@ -300,7 +305,7 @@ fn drop_switches(usage: &Usage<'_>, links: &mut Vec<Link<'_>>) {
 }
 
 /// Drops the wish of an object that a value stays, if the object has both ends of a move anyway.
-fn drop_indifferent(links: &mut Vec<Link<'_>>) {
+fn drop_indifferent(links: &mut Vec<ValueLink<'_>>) {
     let mut leaving = HashMap::new();
     let mut arriving = HashMap::new();
     for link in links.iter().filter(|link| link.moves()) {
@@ -320,14 +325,14 @@ fn drop_indifferent(links: &mut Vec<Link<'_>>) {
 /// The objection to a link that would carry a value from a deleted owner to a new owner, if it
 /// would. An object that merely keeps its name, such as a Deployment, must not carry a value from a
 /// Secret that is deleted to one that is new.
-fn exchanged_user(usage: &Usage<'_>, link: Link<'_>) -> Option<String> {
+fn exchanged_user(usage: &ValueUsage<'_>, link: ValueLink<'_>) -> Option<String> {
     let is_owned = |one: Option<UsedValue>| one.is_some_and(|one| !one.is_collected);
     let lost = usage
         .users_of(link.record)
-        .find(|user| user.fate == Fate::Lost && is_owned(user.former_use(link.record)))?;
+        .find(|user| user.fate == ObjectFate::Lost && is_owned(user.former_use(link.record)))?;
     let gained = usage
         .users_of(link.to)
-        .find(|user| user.fate == Fate::Gained && is_owned(user.present_use(link.to)))?;
+        .find(|user| user.fate == ObjectFate::Gained && is_owned(user.present_use(link.to)))?;
     Some(format!(
         "{}\nBut the object that used the value at {} is deleted, and {} is a new one.",
         describe(usage.graph, link),
@@ -337,7 +342,7 @@ fn exchanged_user(usage: &Usage<'_>, link: Link<'_>) -> Option<String> {
 }
 
 /// A sentence that says which value the user of `link` had, and which it has now.
-fn describe(graph: &Graph, link: Link<'_>) -> String {
+fn describe(graph: &Graph, link: ValueLink<'_>) -> String {
     let user = link.user.address().map_or("An object", Address::as_str);
     let old = graph.node(link.record).stored_address();
     let new = &graph.node(link.to).address;
@@ -363,7 +368,7 @@ pub(super) fn undecided(
     let from = Language::Cue.spell(Remedy::MoveFrom(old));
 
     // A `$from` cannot name an address that is still in the specification.
-    let is_declared = graph.find(old).is_some_and(|id| graph.node(id).walked);
+    let is_declared = graph.find(old).is_some_and(|id| graph.node(id).is_declared);
     let keep = if is_positional(new) {
         format!("turn the list into a struct, and add {from} to the resource that is to have it")
     } else if is_declared {

@@ -26,12 +26,12 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::StateError;
 use pravo_model::{Address, Segment};
 
-use self::handover::Verdict;
-use self::links::Links;
+use self::handover::HandoverVerdict;
+use self::links::ValueLinks;
 use self::neighbours::{GroupMove, Neighbours};
-use self::usage::{Usage, is_positional};
+use self::usage::{ValueUsage, is_positional};
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
 use crate::providers::pool::Pool;
 
@@ -64,17 +64,18 @@ impl GeneratedValues {
     /// `replaced` are the addresses given to `--replace`.
     pub(super) fn follow(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         pool: &Pool,
         sources: &HashMap<NodeId, NodeId>,
         replaced: &[Address],
     ) -> Result<Vec<RecordMove>, StateError> {
-        let Some(usage) = Usage::find(&draft.graph, &draft.prior, pool, sources, replaced)? else {
+        let Some(usage) = ValueUsage::find(&draft.graph, &draft.prior, pool, sources, replaced)?
+        else {
             return Ok(Vec::new());
         };
         let graph = usage.graph;
 
-        let links = Links::find(&usage, &self.linked)?;
+        let links = ValueLinks::find(&usage, &self.linked)?;
         if !links.moves.is_empty() || !sources.is_empty() {
             let addresses = links.moves.keys().map(|new| &graph.node(*new).address);
             self.linked.extend(addresses.cloned());
@@ -98,8 +99,8 @@ impl GeneratedValues {
         let mut discarded = Vec::new();
         for (value, verdict) in verdicts {
             match verdict {
-                Verdict::Report(finding) => findings.push(finding),
-                Verdict::Regenerate(warning) => {
+                HandoverVerdict::Report(finding) => findings.push(finding),
+                HandoverVerdict::Regenerate(warning) => {
                     self.warnings.extend(warning);
                     discarded.push(value);
                 }
@@ -122,8 +123,8 @@ impl GeneratedValues {
     /// Moves the values that no user has claimed along with the objects next to them.
     fn accompany_groups(
         &mut self,
-        usage: &Usage<'_>,
-        links: &Links,
+        usage: &ValueUsage<'_>,
+        links: &ValueLinks,
         neighbours: &mut Neighbours<'_>,
     ) -> Result<BTreeMap<NodeId, NodeId>, StateError> {
         let mut candidates = Vec::new();
@@ -158,10 +159,10 @@ impl GeneratedValues {
     /// This cannot be checked before the move, because the name of an object may contain the value.
     fn verify_groups(
         &self,
-        usage: &Usage<'_>,
-        links: &Links,
+        usage: &ValueUsage<'_>,
+        links: &ValueLinks,
         neighbours: &Neighbours<'_>,
-    ) -> BTreeMap<NodeId, Verdict> {
+    ) -> BTreeMap<NodeId, HandoverVerdict> {
         let mut verdicts = BTreeMap::new();
         for &value in &usage.records {
             let node = usage.graph.node(value);
@@ -178,9 +179,9 @@ impl GeneratedValues {
                     "Some objects of {} move to {}, but others are replaced by new ones.",
                     group.old, group.new
                 );
-                Verdict::Report(links::undecided(usage.graph, value, &[value], reason))
+                HandoverVerdict::Report(links::undecided(usage.graph, value, &[value], reason))
             } else {
-                Verdict::Regenerate(None)
+                HandoverVerdict::Regenerate(None)
             };
             verdicts.insert(value, verdict);
         }
@@ -206,7 +207,7 @@ fn make_room(graph: &Graph, moves: &BTreeMap<NodeId, NodeId>) -> Vec<RecordMove>
         // of moves has vacated, unless the code still has a value there.
         let chain = std::iter::successors(Some(new), |new| moves.get(new).copied());
         let address = match chain.last().map(|vacated| graph.node(vacated)) {
-            Some(vacated) if !vacated.walked && vacated.previous.is_none() => {
+            Some(vacated) if !vacated.is_declared && vacated.previous.is_none() => {
                 vacated.address.clone()
             }
             _ => unused_address(graph, new),

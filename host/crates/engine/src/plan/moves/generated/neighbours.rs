@@ -8,7 +8,7 @@ use std::collections::HashMap;
 
 use pravo_model::{Address, Segment, Value};
 
-use super::usage::{Fate, Object, Usage, identifies_objects};
+use super::usage::{ObjectFate, TrackedObject, ValueUsage, identifies_objects};
 use crate::plan::graph::node::{Node, NodeId};
 
 /// How many users of one value are compared with each other. This keeps the work linear.
@@ -26,10 +26,10 @@ pub(super) struct GroupMove {
 pub(super) struct GroupObjects<'u> {
     /// How many are below it both before and after the plan.
     pub(super) staying: usize,
-    pub(super) lost: Vec<&'u Object<'u>>,
-    pub(super) gained: Vec<&'u Object<'u>>,
-    departures: Vec<&'u Object<'u>>,
-    arrivals: Vec<&'u Object<'u>>,
+    pub(super) lost: Vec<&'u TrackedObject<'u>>,
+    pub(super) gained: Vec<&'u TrackedObject<'u>>,
+    departures: Vec<&'u TrackedObject<'u>>,
+    arrivals: Vec<&'u TrackedObject<'u>>,
 }
 
 impl GroupObjects<'_> {
@@ -40,7 +40,7 @@ impl GroupObjects<'_> {
 }
 
 pub(super) struct Neighbours<'u> {
-    usage: &'u Usage<'u>,
+    usage: &'u ValueUsage<'u>,
     /// By the segments of each group's address, of which the root has none. Most plans never ask.
     groups: OnceCell<HashMap<Vec<Segment>, GroupObjects<'u>>>,
     destinations: HashMap<Vec<Segment>, Option<GroupMove>>,
@@ -48,12 +48,15 @@ pub(super) struct Neighbours<'u> {
 }
 
 impl<'u> Neighbours<'u> {
-    pub(super) fn new(usage: &'u Usage<'u>) -> Self {
+    pub(super) fn new(usage: &'u ValueUsage<'u>) -> Self {
         Self {
             usage,
             groups: OnceCell::new(),
             destinations: HashMap::new(),
-            has_moves: usage.objects.iter().any(|one| one.fate == Fate::Moves),
+            has_moves: usage
+                .objects
+                .iter()
+                .any(|one| one.fate == ObjectFate::Moves),
         }
     }
 
@@ -86,7 +89,9 @@ impl<'u> Neighbours<'u> {
         // only if the objects there are exchanged too.
         let old_group = self.below(&moved.old.segments())?;
         let new_group = self.below(&moved.new.segments())?;
-        let is_declared = graph.find(stored).is_some_and(|id| graph.node(id).walked);
+        let is_declared = graph
+            .find(stored)
+            .is_some_and(|id| graph.node(id).is_declared);
         let is_given_up = !is_declared || old_group.gained.len() + old_group.arrivals.len() > 0;
         let has_room =
             graph.node(new).head.is_none() || new_group.lost.len() + new_group.departures.len() > 0;
@@ -122,7 +127,7 @@ impl<'u> Neighbours<'u> {
         let new = Address::from_segments(&destination).ok()?;
         let arrived = self.below(&destination)?;
 
-        let leads_between = |object: &&Object<'_>| {
+        let leads_between = |object: &&TrackedObject<'_>| {
             object.old.zip(object.new).is_some_and(|(before, after)| {
                 old.contains(before.stored_address()) && new.contains(&after.address)
             })
@@ -151,7 +156,8 @@ impl<'u> Neighbours<'u> {
             if user.former_use(value).is_some() {
                 olds.extend(user.old);
             }
-            let is_comparable = |new: &&Node| user.fate == Fate::Gained || !identifies_objects(new);
+            let is_comparable =
+                |new: &&Node| user.fate == ObjectFate::Gained || !identifies_objects(new);
             if user.present_use(value).is_some() {
                 news.extend(user.new.filter(is_comparable));
             }
@@ -173,7 +179,7 @@ pub(super) fn enclosing(address: &[Segment]) -> impl Iterator<Item = &[Segment]>
 }
 
 /// Sorts every object into each group around its old and its new address, according to its fate.
-fn index_groups<'u>(usage: &'u Usage<'u>) -> HashMap<Vec<Segment>, GroupObjects<'u>> {
+fn index_groups<'u>(usage: &'u ValueUsage<'u>) -> HashMap<Vec<Segment>, GroupObjects<'u>> {
     let mut groups: HashMap<Vec<Segment>, GroupObjects<'u>> = HashMap::new();
     for object in &usage.objects {
         let old = object.old.map(|old| old.stored_address().segments());
@@ -186,8 +192,8 @@ fn index_groups<'u>(usage: &'u Usage<'u>) -> HashMap<Vec<Segment>, GroupObjects<
             let objects = groups.entry(group.to_vec()).or_default();
             match object.fate {
                 _ if is_in(&new, group) => objects.staying += 1,
-                Fate::Moves => objects.departures.push(object),
-                Fate::Lost => objects.lost.push(object),
+                ObjectFate::Moves => objects.departures.push(object),
+                ObjectFate::Lost => objects.lost.push(object),
                 _ => {}
             }
         }
@@ -195,8 +201,8 @@ fn index_groups<'u>(usage: &'u Usage<'u>) -> HashMap<Vec<Segment>, GroupObjects<
             let objects = groups.entry(group.to_vec()).or_default();
             match object.fate {
                 _ if is_in(&old, group) => {}
-                Fate::Moves => objects.arrivals.push(object),
-                Fate::Gained => objects.gained.push(object),
+                ObjectFate::Moves => objects.arrivals.push(object),
+                ObjectFate::Gained => objects.gained.push(object),
                 _ => {}
             }
         }

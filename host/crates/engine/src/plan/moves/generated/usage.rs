@@ -9,8 +9,8 @@ use pravo_model::state::StateError;
 use pravo_model::{Address, Dependencies, JunctionId, Segment, Value};
 
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::node::{Node, NodeId, NodeOutcome, Reading};
-use crate::plan::graph::prior::Prior;
+use crate::plan::graph::node::{Node, NodeId, NodeOutcome, ReadStatus};
+use crate::plan::graph::prior::PriorState;
 use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{Load, Record};
@@ -21,7 +21,7 @@ const MOST_USED: usize = 256;
 
 /// What a plan does with an object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Fate {
+pub(super) enum ObjectFate {
     Stays,
     Moves,
     /// Its identity is no longer in the specification.
@@ -36,8 +36,8 @@ pub(super) enum Fate {
 
 /// An object, with the generated values that it depends on. Those may be behind data sources and
 /// other generated values, as a key is behind its certificate.
-pub(super) struct Object<'g> {
-    pub(super) fate: Fate,
+pub(super) struct TrackedObject<'g> {
+    pub(super) fate: ObjectFate,
     /// The node that holds its record.
     pub(super) old: Option<&'g Node>,
     /// The node that has its body.
@@ -56,9 +56,9 @@ pub(super) struct UsedValue {
     pub(super) is_collected: bool,
 }
 
-impl Object<'_> {
+impl TrackedObject<'_> {
     pub(super) fn continues(&self) -> bool {
-        matches!(self.fate, Fate::Stays | Fate::Moves)
+        matches!(self.fate, ObjectFate::Stays | ObjectFate::Moves)
     }
 
     pub(super) fn former_use(&self, record: NodeId) -> Option<UsedValue> {
@@ -77,24 +77,24 @@ impl Object<'_> {
 }
 
 /// The generated values and the objects of one pass.
-pub(super) struct Usage<'g> {
+pub(super) struct ValueUsage<'g> {
     pub(super) graph: &'g Graph,
-    prior: &'g Prior<'g>,
+    prior: &'g PriorState<'g>,
     replaced: HashSet<&'g Address>,
     /// The nodes that give or receive the record of an object in this pass.
     busy: HashSet<NodeId>,
     /// The nodes that hold the record of a generated value.
     pub(super) records: BTreeSet<NodeId>,
-    pub(super) objects: Vec<Object<'g>>,
+    pub(super) objects: Vec<TrackedObject<'g>>,
     /// For each value, the indexes of the objects that used its record or use it now.
     users: HashMap<NodeId, BTreeSet<usize>>,
 }
 
-impl<'g> Usage<'g> {
+impl<'g> ValueUsage<'g> {
     /// Returns `None` if no value can change its owner, which is so in most plans.
     pub(super) fn find(
         graph: &'g Graph,
-        prior: &'g Prior<'g>,
+        prior: &'g PriorState<'g>,
         pool: &Pool,
         sources: &HashMap<NodeId, NodeId>,
         replaced: &'g [Address],
@@ -124,7 +124,7 @@ impl<'g> Usage<'g> {
     }
 
     /// The objects that used the record of this node, or that read the node now.
-    pub(super) fn users_of(&self, value: NodeId) -> impl Iterator<Item = &Object<'g>> {
+    pub(super) fn users_of(&self, value: NodeId) -> impl Iterator<Item = &TrackedObject<'g>> {
         let indexes = self.users.get(&value).into_iter().flatten();
         indexes.filter_map(|index| self.objects.get(*index))
     }
@@ -208,7 +208,7 @@ impl<'g> Usage<'g> {
             Some(visited) if visited.replaces_type.is_none() => {
                 Ok(visited.subject.storage() == Storage::State)
             }
-            None if node.walked => Ok(node.storage == Storage::State),
+            None if node.is_declared => Ok(node.storage == Storage::State),
             _ => Ok(self.load(node)?.is_some_and(|record| {
                 Subject::of_record(pool, &record)
                     .is_ok_and(|subject| subject.storage() == Storage::State)
@@ -225,13 +225,13 @@ impl<'g> Usage<'g> {
         for (id, node) in graph.iter().filter(|(_, node)| node.kind == Kind::Resource) {
             let has_record =
                 node.head.is_some() && !self.records.contains(&id) && !givers.contains(&id);
-            let has_body = node.walked && !declares_value(node);
+            let has_body = node.is_declared && !declares_value(node);
             let source = sources.get(&id).map(|old| graph.node(*old));
 
             if let Some(old) = source {
                 self.add_continuing(old, node);
             } else if has_record && has_body && is_unplanned(node) {
-                self.add_object(Fate::Unplanned, Some(node), Some(node));
+                self.add_object(ObjectFate::Unplanned, Some(node), Some(node));
                 continue;
             } else if has_record && has_body && keeps_its_object(node) {
                 self.add_continuing(node, node);
@@ -274,8 +274,8 @@ impl<'g> Usage<'g> {
                     recreated.insert(&old.address);
                     self.add_continuing(old, node);
                 }
-                Some(None) => self.add_object(Fate::Gained, None, Some(node)),
-                None => self.add_object(Fate::Unidentified, None, Some(node)),
+                Some(None) => self.add_object(ObjectFate::Gained, None, Some(node)),
+                None => self.add_object(ObjectFate::Unidentified, None, Some(node)),
             }
         }
 
@@ -284,9 +284,9 @@ impl<'g> Usage<'g> {
                 continue;
             }
             let fate = if identifies_objects(node) {
-                Fate::Lost
+                ObjectFate::Lost
             } else {
-                Fate::Unidentified
+                ObjectFate::Unidentified
             };
             self.add_object(fate, Some(node), None);
         }
@@ -296,15 +296,15 @@ impl<'g> Usage<'g> {
     /// Adds an object whose record is at `old` and whose body is at `new`.
     fn add_continuing(&mut self, old: &'g Node, new: &'g Node) {
         let fate = if *old.stored_address() == new.address {
-            Fate::Stays
+            ObjectFate::Stays
         } else {
-            Fate::Moves
+            ObjectFate::Moves
         };
         self.add_object(fate, Some(old), Some(new));
     }
 
-    fn add_object(&mut self, fate: Fate, old: Option<&'g Node>, new: Option<&'g Node>) {
-        self.objects.push(Object {
+    fn add_object(&mut self, fate: ObjectFate, old: Option<&'g Node>, new: Option<&'g Node>) {
+        self.objects.push(TrackedObject {
             fate,
             old,
             new,
@@ -316,14 +316,14 @@ impl<'g> Usage<'g> {
     /// Finds the generated values that each object used and uses now, and fills `users`.
     fn add_uses(&mut self) {
         let graph = self.graph;
-        let mut stored = ValueSearch::new(graph, Side::State);
-        let mut declared = ValueSearch::new(graph, Side::Specification);
+        let mut stored = ValueSearch::new(graph, SearchedSide::State);
+        let mut declared = ValueSearch::new(graph, SearchedSide::Specification);
         for (id, node) in graph.iter() {
             let is_data = node.kind == Kind::Data;
             if self.records.contains(&id) || is_data && node.head.is_some() {
                 stored.candidates.insert(node.stored_address(), id);
             }
-            if declares_value(node) || is_data && node.walked {
+            if declares_value(node) || is_data && node.is_declared {
                 declared.candidates.insert(&node.address, id);
             }
         }
@@ -343,7 +343,7 @@ impl<'g> Usage<'g> {
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Side {
+enum SearchedSide {
     State,
     Specification,
 }
@@ -351,14 +351,14 @@ enum Side {
 /// Follows the dependencies of objects to their generated values.
 struct ValueSearch<'g> {
     graph: &'g Graph,
-    side: Side,
+    side: SearchedSide,
     /// The generated values and the data sources, by their addresses on this side.
     candidates: HashMap<&'g Address, NodeId>,
     junctions: HashMap<JunctionId, Option<Vec<NodeId>>>,
 }
 
 impl<'g> ValueSearch<'g> {
-    fn new(graph: &'g Graph, side: Side) -> Self {
+    fn new(graph: &'g Graph, side: SearchedSide) -> Self {
         Self {
             graph,
             side,
@@ -376,8 +376,8 @@ impl<'g> ValueSearch<'g> {
         let patterns: Vec<Vec<Segment>> = values
             .iter()
             .map(|id| match self.side {
-                Side::State => without_positions(graph.node(*id).stored_address()),
-                Side::Specification => without_positions(&graph.node(*id).address),
+                SearchedSide::State => without_positions(graph.node(*id).stored_address()),
+                SearchedSide::Specification => without_positions(&graph.node(*id).address),
             })
             .collect();
         let mut counts: HashMap<&[Segment], usize> = HashMap::new();
@@ -414,7 +414,7 @@ impl<'g> ValueSearch<'g> {
     /// The generated values and data sources that `node` reads directly. `None` if there are too
     /// many, or if the search is in the state and the node has no record.
     fn read_by(&mut self, node: &Node) -> Option<Vec<NodeId>> {
-        if self.side == Side::State {
+        if self.side == SearchedSide::State {
             return self.candidates_in(&node.head.as_ref()?.dependencies);
         }
 
@@ -453,12 +453,12 @@ impl<'g> ValueSearch<'g> {
 
 /// Whether the specification has a generated value at this node.
 pub(super) fn declares_value(node: &Node) -> bool {
-    node.walked && node.kind == Kind::Resource && node.storage == Storage::State
+    node.is_declared && node.kind == Kind::Resource && node.storage == Storage::State
 }
 
 /// Whether a resource is new, has moved, or has other dependencies than its record.
 fn may_have_other_values(node: &Node) -> bool {
-    let has_other_edges = |stored: &Dependencies| node.walked && *stored != node.edges;
+    let has_other_edges = |stored: &Dependencies| node.is_declared && *stored != node.edges;
     node.kind != Kind::Ephemeral
         && (node.previous.is_some()
             || node.visited().is_some_and(|new| new.creates())
@@ -474,7 +474,7 @@ pub(super) fn identifies_objects(node: &Node) -> bool {
 }
 
 fn is_unplanned(node: &Node) -> bool {
-    node.visited().is_none() && node.reading != Reading::Skipped
+    node.visited().is_none() && node.reading != ReadStatus::Skipped
 }
 
 /// Whether the body of a node stands for the same thing as its record.

@@ -7,20 +7,20 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::Steps;
+use super::StepGraph;
 use super::sort::topological;
-use crate::plan::order::stages::Staged;
+use crate::plan::order::stages::StagedChange;
 
 /// The position of a step among the stages.
 #[derive(Clone, Copy, Default)]
-struct Position {
+struct StagePosition {
     rank: usize,
     /// Whether it may be waiting for a later stage, directly or not.
     waits: bool,
 }
 
 /// Orders the steps of one group by their stages. It does nothing if the steps have a cycle.
-pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
+pub(super) fn add(group: &[StagedChange], steps: &mut StepGraph<'_>) {
     let Some(order) = topological(steps) else {
         return;
     };
@@ -29,12 +29,12 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     for change in group {
         let Some(rank) = change.apply else { continue };
         if let Some(&step) = steps.delete.get(&change.address) {
-            staged.insert(step, Position { rank, waits: false });
+            staged.insert(step, StagePosition { rank, waits: false });
         }
         if let Some(&step) = steps.main.get(&change.address) {
             staged.insert(
                 step,
-                Position {
+                StagePosition {
                     rank,
                     waits: change.waits,
                 },
@@ -44,11 +44,11 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     staged.extend(
         deletion_ranks(group, &order, steps)
             .into_iter()
-            .map(|(step, rank)| (step, Position { rank, waits: false })),
+            .map(|(step, rank)| (step, StagePosition { rank, waits: false })),
     );
 
     // Steps without a stage pass on the position of their prerequisites.
-    let mut positions: HashMap<usize, Position> = HashMap::new();
+    let mut positions: HashMap<usize, StagePosition> = HashMap::new();
     let mut ranks = BTreeMap::<usize, Vec<(usize, bool)>>::new();
     for step in order {
         let own = staged.get(&step);
@@ -57,7 +57,7 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
             .filter_map(|need| positions.get(&need))
             .chain(own)
             .copied();
-        let Some(position) = inherited.reduce(|a, b| Position {
+        let Some(position) = inherited.reduce(|a, b| StagePosition {
             rank: a.rank.max(b.rank),
             waits: a.waits || b.waits,
         }) else {
@@ -78,7 +78,7 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
     while let Some((_, members)) = ranks.pop_first() {
         if let Some(barrier) = barrier {
             for &(step, _) in &members {
-                steps.need(step, barrier);
+                steps.add_need(step, barrier);
             }
         }
         let awaited = members
@@ -92,7 +92,11 @@ pub(super) fn add(group: &[Staged], steps: &mut Steps<'_>) {
 
 /// The rank of each step that has a stage for deletions, lowered to at most the rank of the
 /// deletions that wait for it. `order` is a topological order of all steps.
-fn deletion_ranks(group: &[Staged], order: &[usize], steps: &Steps<'_>) -> HashMap<usize, usize> {
+fn deletion_ranks(
+    group: &[StagedChange],
+    order: &[usize],
+    steps: &StepGraph<'_>,
+) -> HashMap<usize, usize> {
     let mut ranks: HashMap<usize, usize> = group
         .iter()
         .filter_map(|change| Some((*steps.delete.get(&change.address)?, change.delete?)))

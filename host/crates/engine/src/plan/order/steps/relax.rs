@@ -9,11 +9,11 @@ use std::collections::{HashMap, HashSet};
 use petgraph::algo::kosaraju_scc;
 use pravo_model::plan::Action;
 
-use super::{OrderInput, Steps};
+use super::{OrderInput, StepGraph};
 use crate::plan::data::plan::{Task, Work};
 
 /// Within each cycle, stops deletions from waiting for the steps that end a use of the object.
-pub(super) fn relax(targets: &[OrderInput], steps: &mut Steps<'_>) {
+pub(super) fn relax(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
     let components = kosaraju_scc(&steps.graph());
     let component: HashMap<usize, usize> = components
         .iter()

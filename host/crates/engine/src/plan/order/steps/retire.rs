@@ -14,7 +14,7 @@ use pravo_model::dependencies::Parts;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies, JunctionId};
 
-use super::{Constraints, OrderInput, Steps, own};
+use super::{OrderConstraints, OrderInput, StepGraph, without_deposed};
 use crate::plan::data::plan::Work;
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash)]
@@ -25,9 +25,9 @@ enum Vertex<'t> {
 
 /// What directly depends on each vertex.
 #[derive(Default)]
-struct Users<'t>(BTreeMap<Vertex<'t>, Vec<Vertex<'t>>>);
+struct UsersByVertex<'t>(BTreeMap<Vertex<'t>, Vec<Vertex<'t>>>);
 
-impl<'t> Users<'t> {
+impl<'t> UsersByVertex<'t> {
     /// Notes that `user` depends on everything in `dependencies`.
     fn add(&mut self, dependencies: &'t Dependencies, user: Vertex<'t>) {
         match dependencies.parts() {
@@ -66,7 +66,7 @@ impl<'t> Users<'t> {
 /// The steps that delete an object which already has a successor, each with its address.
 pub(super) fn old_objects<'t>(
     targets: &'t [OrderInput],
-    steps: &Steps<'_>,
+    steps: &StepGraph<'_>,
 ) -> Vec<(usize, &'t Address)> {
     let deletions = steps.steps.iter().enumerate().filter_map(|(step, draft)| {
         let task = draft.task.as_ref()?;
@@ -81,16 +81,16 @@ pub(super) fn old_objects<'t>(
 /// every deletion waits for the deletions of its former dependents.
 pub(super) fn after_dependents<'t>(
     targets: &'t [OrderInput],
-    constraints: Constraints<'t>,
-    steps: &mut Steps<'t>,
+    constraints: OrderConstraints<'t>,
+    steps: &mut StepGraph<'t>,
 ) {
     if steps.deletions.is_empty() {
         return;
     }
 
-    let mut present = Users::default();
-    let mut former = Users::default();
-    for one in own(targets).chain(constraints.unchanged) {
+    let mut present = UsersByVertex::default();
+    let mut former = UsersByVertex::default();
+    for one in without_deposed(targets).chain(constraints.unchanged) {
         present.add(&one.dependencies, Vertex::Resource(&one.address));
         former.add(&one.stored, Vertex::Resource(&one.address));
     }
@@ -120,17 +120,18 @@ pub(super) fn after_dependents<'t>(
     let writes = steps.main.clone();
     let deletions = steps.delete.clone();
     after_successors(targets, steps);
-    wait(steps, &old, &present, &writes);
-    wait(steps, &old, &former, &writes);
-    wait(steps, &old, &former.reversed(), &writes);
-    let all = own(targets).filter_map(|one| Some((*deletions.get(&one.address)?, &one.address)));
-    wait(steps, &all.collect::<Vec<_>>(), &former, &deletions);
+    wait_for_users(steps, &old, &present, &writes);
+    wait_for_users(steps, &old, &former, &writes);
+    wait_for_users(steps, &old, &former.reversed(), &writes);
+    let all = without_deposed(targets)
+        .filter_map(|one| Some((*deletions.get(&one.address)?, &one.address)));
+    wait_for_users(steps, &all.collect::<Vec<_>>(), &former, &deletions);
 }
 
 /// Makes the deletion of a deposed object wait for the create or update at its address, unless that
 /// closes a cycle. An object that an earlier run has deposed may be the only one that works until
 /// then.
-fn after_successors(targets: &[OrderInput], steps: &mut Steps<'_>) {
+fn after_successors(targets: &[OrderInput], steps: &mut StepGraph<'_>) {
     let first_barrier = steps.steps.len();
     let deposed: HashSet<_> = targets
         .iter()
@@ -142,7 +143,7 @@ fn after_successors(targets: &[OrderInput], steps: &mut Steps<'_>) {
             && let Some(&write) = steps.main.get(address)
         {
             let barrier = steps.add(None, [write]);
-            steps.need(step, barrier);
+            steps.add_need(step, barrier);
         }
     }
     if steps.steps.len() > first_barrier {
@@ -151,10 +152,10 @@ fn after_successors(targets: &[OrderInput], steps: &mut Steps<'_>) {
 }
 
 /// Makes each deletion wait for the `awaited` steps of all direct and indirect users of an address.
-fn wait<'t>(
-    steps: &mut Steps<'_>,
+fn wait_for_users<'t>(
+    steps: &mut StepGraph<'_>,
     deletions: &[(usize, &'t Address)],
-    users: &Users<'t>,
+    users: &UsersByVertex<'t>,
     awaited: &HashMap<&Address, usize>,
 ) {
     // Each vertex with users gets one barrier.
@@ -177,7 +178,7 @@ fn wait<'t>(
             waiting.extend(users.iter().map(|user| (barrier, *user)));
             barrier
         });
-        steps.need(step, barrier);
+        steps.add_need(step, barrier);
     }
 
     if !barriers.is_empty() {
@@ -189,7 +190,7 @@ fn wait<'t>(
 
 /// Stops the barriers from `first_barrier` on from waiting for the steps that are on a cycle and
 /// that `may_drop` accepts.
-fn break_cycles(steps: &mut Steps<'_>, first_barrier: usize, may_drop: impl Fn(usize) -> bool) {
+fn break_cycles(steps: &mut StepGraph<'_>, first_barrier: usize, may_drop: impl Fn(usize) -> bool) {
     let cycles = kosaraju_scc(&steps.graph())
         .into_iter()
         .filter(|members| members.len() > 1);

@@ -7,13 +7,13 @@ use petgraph::graph::{DiGraph, NodeIndex};
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
-use super::Steps;
+use super::StepGraph;
 use crate::plan::data::plan::Step;
 use crate::plan::graph::cycle;
 
 /// Sorts the steps by their prerequisites, and otherwise by address. Returns `None` if there is a
 /// cycle.
-pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
+pub(super) fn topological(steps: &StepGraph<'_>) -> Option<Vec<usize>> {
     let dependents = steps.dependents();
     let mut waiting: Vec<usize> = steps.steps.iter().map(|draft| draft.needs.len()).collect();
     // Barriers are processed immediately, so that they do not affect the order of other steps.
@@ -50,7 +50,7 @@ pub(super) fn topological(steps: &Steps<'_>) -> Option<Vec<usize>> {
 }
 
 /// The steps in [`topological`] order, renumbered accordingly.
-pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
+pub(super) fn sorted(steps: &StepGraph<'_>) -> Option<Vec<Step>> {
     let order = topological(steps)?;
     let mut position = vec![0; order.len()];
     for (at, step) in order.iter().enumerate() {
@@ -77,7 +77,7 @@ pub(super) fn sorted(steps: &Steps<'_>) -> Option<Vec<Step>> {
 
 /// The error that lists the addresses on a cycle among the steps. `targets` has the address for
 /// each index of a target.
-pub(super) fn explain(targets: &[&Address], steps: &Steps<'_>) -> Diagnostic {
+pub(super) fn explain(targets: &[&Address], steps: &StepGraph<'_>) -> Diagnostic {
     let mut graph: DiGraph<usize, ()> = DiGraph::with_capacity(steps.steps.len(), 0);
     let nodes: Vec<NodeIndex> = (0..steps.steps.len())
         .map(|step| graph.add_node(step))

@@ -24,7 +24,7 @@ fn check(targets: &[(&str, Action, &[usize], &[usize])], expected: &[&str]) {
             stored: names(&|other| targets[other].3.contains(&index)),
         })
         .collect();
-    let steps = steps(&ordered, Constraints::default()).unwrap();
+    let steps = steps(&ordered, OrderConstraints::default()).unwrap();
     let name = |index: usize| {
         let task = steps[index].task.as_ref().expect("it is not a barrier");
         format!("{}{}", sign(&task.work), targets[task.target].0)
@@ -193,7 +193,7 @@ fn cycles_are_named() {
     };
     let error = steps(
         &[ordered("b", "a"), ordered("a", "b")],
-        Constraints::default(),
+        OrderConstraints::default(),
     )
     .unwrap_err();
     assert_eq!(error.summary, "cycle: a -> b -> a");
@@ -204,34 +204,34 @@ fn address(index: usize) -> Address {
 }
 
 /// The steps with an explicit edge for every pair that the rules order, without barriers.
-fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
-    let mut steps = Steps::default();
+fn pairwise(targets: &[OrderInput]) -> StepGraph<'_> {
+    let mut steps = StepGraph::default();
     targets
         .iter()
         .enumerate()
-        .for_each(|(index, target)| steps.begin(index, target));
-    for target in own(targets) {
+        .for_each(|(index, target)| steps.add_target(index, target));
+    for target in without_deposed(targets) {
         for dependency in target.dependencies.iter() {
             if let (Some(main), Some(other)) = (
                 steps.main.get(&target.address).copied(),
                 steps.main.get(dependency).copied(),
             ) {
-                steps.need(main, other);
+                steps.add_need(main, other);
             }
         }
     }
     let dependents = steps.dependents();
     for (ended, deletions) in std::collections::BTreeMap::from_iter(steps.deletions.clone()) {
-        for other in own(targets).filter(|other| other.stored.contains(ended)) {
+        for other in without_deposed(targets).filter(|other| other.stored.contains(ended)) {
             for deletion in &deletions {
                 if let Some(delete) = steps.delete.get(&other.address).copied() {
-                    steps.need(deletion.step, delete);
+                    steps.add_need(deletion.step, delete);
                 } else if let Some(main) = steps.main.get(&other.address).copied()
                     && !deletion.recreate.is_some_and(|recreate| {
                         reachable(vec![recreate], &dependents).contains(&main)
                     })
                 {
-                    steps.need(deletion.step, main);
+                    steps.add_need(deletion.step, main);
                 }
             }
         }
@@ -266,7 +266,7 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
             next.stored.contains(&one.address)
         }),
     ];
-    let inputs = Vec::from_iter(own(targets));
+    let inputs = Vec::from_iter(without_deposed(targets));
     for (waiting, awaited, follows) in rules {
         let next = |one: &&OrderInput| {
             Vec::from_iter((0..inputs.len()).filter(|next| follows(one, inputs[*next])))
@@ -295,7 +295,7 @@ fn pairwise(targets: &[OrderInput]) -> Steps<'_> {
                 .entry(step)
                 .or_insert_with(|| reachable(dependents[step].clone(), &dependents).contains(&step))
             {
-                steps.need(deletion, step);
+                steps.add_need(deletion, step);
             }
         }
     }
@@ -370,7 +370,7 @@ proptest! {
             }
         }
         // Even if waiting for every former user would close a cycle, an order is found.
-        let steps = steps(&targets, Constraints::default()).unwrap();
+        let steps = steps(&targets, OrderConstraints::default()).unwrap();
         if let Some(pairwise) = sorted(&pairwise(&targets)) {
             prop_assert_eq!(befores(&steps), befores(&pairwise));
         }

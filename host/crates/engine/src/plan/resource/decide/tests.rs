@@ -58,8 +58,8 @@ fn record() -> Record {
     }
 }
 
-fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
-    Facts {
+fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> ResourceFacts<'a> {
+    ResourceFacts {
         body,
         fingerprint: APPLIED,
         head,
@@ -76,10 +76,10 @@ fn facts<'a>(body: &'a Body, head: Option<&'a Head>) -> Facts<'a> {
 }
 
 /// The reason of a visit, and whether it reads.
-fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
-    let rules = Rules {
+fn visit(refresh: Refresh, facts: ResourceFacts<'_>) -> Option<(Option<Reason>, bool)> {
+    let rules = PlanRules {
         language: Language::Cue,
-        mode: Mode::Change,
+        mode: PlanMode::Change,
         relocate: &[],
         also_at: &[],
         consent: Consent::default(),
@@ -98,16 +98,16 @@ fn visit(refresh: Refresh, facts: Facts<'_>) -> Option<(Option<Reason>, bool)> {
         })
         .unwrap()
     {
-        Decision::Visit(visit) => Some((visit.reason, visit.read)),
-        Decision::Unchanged | Decision::Uncertain(_) => None,
+        ResourceDecision::Visit(visit) => Some((visit.reason, visit.read)),
+        ResourceDecision::Unchanged | ResourceDecision::Uncertain(_) => None,
     }
 }
 
 #[test]
 fn the_record_of_an_unchanged_resource_is_not_loaded() {
-    let rules = Rules {
+    let rules = PlanRules {
         language: Language::Cue,
-        mode: Mode::Change,
+        mode: PlanMode::Change,
         relocate: &[],
         also_at: &[],
         consent: Consent::default(),
@@ -116,7 +116,7 @@ fn the_record_of_an_unchanged_resource_is_not_loaded() {
     };
     assert_eq!(
         rules.decide(facts(&body(), Some(&record().head)), || Err("loaded")),
-        Ok(Decision::Unchanged)
+        Ok(ResourceDecision::Unchanged)
     );
 }
 
@@ -131,7 +131,7 @@ fn each_cause_gives_its_reason() {
     assert_eq!(
         visit(
             Refresh::Aged,
-            Facts {
+            ResourceFacts {
                 expires: true,
                 ..same
             }
@@ -141,7 +141,7 @@ fn each_cause_gives_its_reason() {
     assert_eq!(
         visit(
             Refresh::Off,
-            Facts {
+            ResourceFacts {
                 expires: true,
                 ..same
             }
@@ -160,7 +160,7 @@ fn each_cause_gives_its_reason() {
     assert_eq!(
         visit(
             Refresh::Aged,
-            Facts {
+            ResourceFacts {
                 fingerprint: None,
                 ..same
             }
@@ -170,7 +170,7 @@ fn each_cause_gives_its_reason() {
     assert_eq!(
         visit(
             Refresh::Off,
-            Facts {
+            ResourceFacts {
                 dependency_changes: true,
                 ..same
             }
@@ -196,7 +196,7 @@ fn an_interrupted_create_runs_again_only_if_its_type_is_repeatable() {
             transaction: TransactionId(1),
         }]
     };
-    let interrupted = Facts {
+    let interrupted = ResourceFacts {
         intents: &create("thing"),
         ..facts(&body, None)
     };
@@ -204,7 +204,7 @@ fn an_interrupted_create_runs_again_only_if_its_type_is_repeatable() {
     assert_eq!(
         visit(
             Refresh::Aged,
-            Facts {
+            ResourceFacts {
                 repeatable: true,
                 ..interrupted
             }
@@ -214,7 +214,7 @@ fn an_interrupted_create_runs_again_only_if_its_type_is_repeatable() {
     assert_eq!(
         visit(
             Refresh::Aged,
-            Facts {
+            ResourceFacts {
                 repeatable: true,
                 intents: &create("other"),
                 ..interrupted

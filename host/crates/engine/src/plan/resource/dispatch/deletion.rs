@@ -9,13 +9,13 @@ use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 use pravo_model::state::Status;
 
-use super::{Dispatched, Dispatcher};
+use super::{DispatchResult, Dispatcher};
 use crate::bodies::Body;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::hold::hold;
-use crate::plan::graph::node::{Hold, NodeId, NodeOutcome};
-use crate::plan::graph::recovery::{Recovery, recover};
+use crate::plan::graph::node::{HoldReason, NodeId, NodeOutcome};
+use crate::plan::graph::recovery::{RecoveredRecord, recover};
 use crate::plan::resource::examine::DeletionJob;
 use crate::plan::resource::jobs::Job;
 use crate::providers::pool::Slot;
@@ -30,12 +30,12 @@ impl Dispatcher<'_> {
     /// this is a destroy.
     pub(crate) fn dispatch_deletion(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         address: &Address,
         due: bool,
         body: Option<&Body>,
-    ) -> Dispatched {
+    ) -> DispatchResult {
         let departures = &self.rules.options.departures;
         if !self.may_delete(address) {
             let node = draft.graph.node(id);
@@ -54,7 +54,7 @@ impl Dispatcher<'_> {
             return Ok(Some(NodeOutcome::Recorded));
         }
         if self.rules.mode.stays_held(address) {
-            return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
+            return Ok(Some(NodeOutcome::Blocked(HoldReason::Indefinitely)));
         }
         if draft.graph.node(id).kind == Kind::Data {
             draft.content.removes.push(address.clone());
@@ -72,10 +72,12 @@ impl Dispatcher<'_> {
             draft.prior.load(node)?,
             draft.prior.intents_of(node),
         ) {
-            Recovery::Intact(None) => return Ok(Some(NodeOutcome::Absent)),
-            Recovery::Intact(Some(record)) => (record, due),
-            Recovery::Unverified(record) => (record, true),
-            Recovery::Uncertain(record) => return Ok(Some(self.give_up_create(draft, id, record))),
+            RecoveredRecord::Intact(None) => return Ok(Some(NodeOutcome::Absent)),
+            RecoveredRecord::Intact(Some(record)) => (record, due),
+            RecoveredRecord::Unverified(record) => (record, true),
+            RecoveredRecord::Uncertain(record) => {
+                return Ok(Some(self.give_up_create(draft, id, record)));
+            }
         };
 
         // If a type was renamed, a record without a body probably lacks only its `moved` block.
@@ -87,11 +89,11 @@ impl Dispatcher<'_> {
         let subject = subject?.hiding_record(Some(&record));
         draft.graph.node_mut(id).instance = Some(record.instance.clone());
         let Some(slot) = self.deletion_slot(draft, &record)? else {
-            return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider)));
+            return Ok(Some(NodeOutcome::Blocked(HoldReason::ForProvider)));
         };
         let relocates = self.rules.relocates(address, &record.instance);
         if !self.locate(draft, id, &mut record, None, &slot, relocates) {
-            return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
+            return Ok(Some(NodeOutcome::Blocked(HoldReason::Indefinitely)));
         }
 
         // An undo brings the object back as it is now, including what was set by hand.
@@ -123,7 +125,7 @@ impl Dispatcher<'_> {
     }
 
     /// Whether the rule of a block, such as `removed`, forgets a record.
-    fn is_released(&self, draft: &mut Draft<'_>, id: NodeId) -> Result<bool, Diagnostic> {
+    fn is_released(&self, draft: &mut DraftPlan<'_>, id: NodeId) -> Result<bool, Diagnostic> {
         if !self
             .block_rules
             .forgets(&draft.graph.node(id).address, None)
@@ -143,7 +145,7 @@ impl Dispatcher<'_> {
     /// Holds back the replacements with another type whose old provider instance is pending. Call
     /// this once all instances are known: the old object is deleted through the instance that
     /// created it, which may be announced after the body that replaces it.
-    pub(crate) fn check_retyped(&mut self, draft: &mut Draft<'_>) {
+    pub(crate) fn check_retyped(&mut self, draft: &mut DraftPlan<'_>) {
         let mut waiting = Vec::new();
         for id in std::mem::take(&mut self.retyped) {
             match draft.load(id).and_then(|record| {
@@ -156,12 +158,12 @@ impl Dispatcher<'_> {
                 Err(error) => draft.report.errors.push(error),
             }
         }
-        hold(&mut draft.graph, &waiting, Hold::ForProvider);
+        hold(&mut draft.graph, &waiting, HoldReason::ForProvider);
     }
 
     /// Whether a record's instance can be configured, and still points to the location of its
     /// objects.
-    pub(super) fn is_within_reach(&mut self, draft: &Draft<'_>, record: &Record) -> bool {
+    pub(super) fn is_within_reach(&mut self, draft: &DraftPlan<'_>, record: &Record) -> bool {
         let Ok(Some(slot)) = self.deletion_slot(draft, record) else {
             return false;
         };
@@ -174,7 +176,7 @@ impl Dispatcher<'_> {
     /// round.
     pub(super) fn deletion_slot(
         &mut self,
-        draft: &Draft<'_>,
+        draft: &DraftPlan<'_>,
         record: &Record,
     ) -> Result<Option<Arc<Slot>>, Diagnostic> {
         let Record {
@@ -264,7 +266,7 @@ impl Dispatcher<'_> {
     /// says that it did not. Deposed objects are still deleted.
     fn give_up_create(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         mut record: Record,
     ) -> NodeOutcome {
@@ -297,7 +299,7 @@ impl Dispatcher<'_> {
 
 /// Removes a record from the state without deleting its object. Fails if the record has deposed
 /// objects.
-fn forget(draft: &mut Draft<'_>, id: NodeId, address: &Address) -> Dispatched {
+fn forget(draft: &mut DraftPlan<'_>, id: NodeId, address: &Address) -> DispatchResult {
     if draft
         .graph
         .node(id)

@@ -11,7 +11,7 @@ use pravo_model::specification::Trigger;
 use super::Dispatcher;
 use crate::bodies::Role;
 use crate::plan::data::plan::StepTarget;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeOutcome;
 use crate::plan::resource::jobs::Job;
 use crate::providers::subject::Subject;
@@ -28,7 +28,7 @@ impl Dispatcher<'_> {
     /// Finds the invocations, and queues a job for each action among them.
     pub(crate) fn plan_invocations(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         locator: &dyn Locator,
     ) -> Vec<PlannedInvocation> {
         let original = |name: &Address| match locator.originals(name).as_slice() {
@@ -74,7 +74,7 @@ impl Dispatcher<'_> {
     /// its runs.
     fn plan_invocation(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         address: &Address,
         trigger: Option<(Address, Trigger)>,
         is_first: bool,

@@ -2,9 +2,9 @@
 
 use super::Dispatcher;
 use crate::bodies::Body;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
-use crate::plan::graph::report::Unlocated;
+use crate::plan::graph::report::UnlocatedRecord;
 use crate::providers::pool::Slot;
 use crate::providers::subject::Subject;
 use crate::records::Record;
@@ -16,7 +16,7 @@ impl Dispatcher<'_> {
     /// If `relocates` is set, the record takes the provider's location. A deletion has no `body`.
     pub(super) fn locate(
         &self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         record: &mut Record,
         body: Option<&Body>,
@@ -70,7 +70,7 @@ impl Dispatcher<'_> {
         });
 
         if self.instances.is_synced {
-            draft.report.unlocated.push(Unlocated {
+            draft.report.unlocated.push(UnlocatedRecord {
                 id,
                 instance: record.instance.clone(),
                 presumed: presumed.as_ref().unwrap_or(current).clone(),

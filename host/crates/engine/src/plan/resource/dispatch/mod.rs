@@ -18,22 +18,22 @@ use pravo_model::provider::Storage;
 use pravo_model::specification::Kind;
 
 use super::block_rules::BlockRules;
-use super::decide::{Decision, Facts, Rules, Visit, is_never_known};
-use super::examine::{ResourceJob, Source};
-use super::inputs::Inputs;
-use super::jobs::{Job, Jobs};
+use super::decide::{PlanRules, ProviderVisit, ResourceDecision, ResourceFacts, is_never_known};
+use super::examine::{PriorSource, ResourceJob};
+use super::inputs::ChangeInputs;
+use super::jobs::{Job, JobQueue};
 use super::late_reads::LateReads;
-use super::reads::Reads;
-use super::reuse::{Reuse, Reused};
-use super::triggers::Triggers;
+use super::reads::RequiredReads;
+use super::reuse::{DataSourceReuse, ReuseReason};
+use super::triggers::ReplaceTriggers;
 use crate::bodies::{Body, Role};
-use crate::plan::data::mode::Mode;
+use crate::plan::data::mode::PlanMode;
 use crate::plan::data::reads::Cause;
 use crate::plan::data::scope::Scope;
 use crate::plan::graph::canonical::KnownProviders;
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
-use crate::plan::graph::node::{Hold, Node, NodeId, NodeOutcome, Reading, Visited};
+use crate::plan::graph::draft::DraftPlan;
+use crate::plan::graph::node::{HoldReason, Node, NodeId, NodeOutcome, ReadStatus, VisitedNode};
 use crate::plan::moves::declared::not_convertible;
 use crate::proposed::placeholder;
 use crate::providers::calls::ImportKey;
@@ -46,11 +46,11 @@ use crate::run::options::Refresh;
 use crate::run::shell::Provisioning;
 
 /// The outcome of a node, or `None` while a job is working on it.
-pub(crate) type Dispatched = Result<Option<NodeOutcome>, Diagnostic>;
+pub(crate) type DispatchResult = Result<Option<NodeOutcome>, Diagnostic>;
 
 /// Decides which nodes need their provider, and owns the calls that follow.
 pub(crate) struct Dispatcher<'a> {
-    pub(crate) rules: Rules<'a>,
+    pub(crate) rules: PlanRules<'a>,
     /// `None` if everything is planned.
     pub(crate) scope: Option<Scope>,
     /// Whether the same command goes on to apply the plan.
@@ -62,11 +62,11 @@ pub(crate) struct Dispatcher<'a> {
     pub(crate) key: [u8; 32],
     pub(crate) instances: Instances,
     /// The only part that is kept from one pass to the next.
-    pub(crate) reads: Reads,
-    pub(crate) reuse: Reuse,
-    pub(crate) inputs: Inputs,
+    pub(crate) reads: RequiredReads,
+    pub(crate) reuse: DataSourceReuse,
+    pub(crate) inputs: ChangeInputs,
     pub(crate) late_reads: LateReads,
-    pub(crate) triggers: Triggers,
+    pub(crate) triggers: ReplaceTriggers,
     pub(crate) block_rules: BlockRules,
     pub(crate) provisioning: Provisioning,
     /// The instances that were announced after the first answer, and so may have waited for one.
@@ -78,7 +78,7 @@ pub(crate) struct Dispatcher<'a> {
     /// Resources whose recorded objects are of a different type, and are deleted through their own
     /// instances.
     pub(crate) retyped: Vec<NodeId>,
-    pub(crate) jobs: Jobs,
+    pub(crate) jobs: JobQueue,
 }
 
 impl Dispatcher<'_> {
@@ -101,7 +101,7 @@ impl Dispatcher<'_> {
     /// Whether the plan compares the whole specification with the state. An undo goes by the
     /// history instead.
     pub(crate) fn covers_everything(&self) -> bool {
-        matches!(self.rules.mode, Mode::Change | Mode::NextRound(_))
+        matches!(self.rules.mode, PlanMode::Change | PlanMode::NextRound(_))
             && self.scope.is_none()
             && !self.rules.options.departures.is_undo
     }
@@ -116,7 +116,7 @@ impl Dispatcher<'_> {
 
     /// Decides a node whose dependencies are all decided. Returns its outcome, or `None` if a job
     /// has been queued for it or it has no body.
-    pub(crate) fn dispatch(&mut self, draft: &mut Draft<'_>, id: NodeId) -> Dispatched {
+    pub(crate) fn dispatch(&mut self, draft: &mut DraftPlan<'_>, id: NodeId) -> DispatchResult {
         let Some(body) = draft.graph.node_mut(id).body.take() else {
             return Ok(None);
         };
@@ -130,7 +130,7 @@ impl Dispatcher<'_> {
         };
 
         let held = if self.rules.mode.stays_held(&body.address) {
-            Some(Hold::Indefinitely)
+            Some(HoldReason::Indefinitely)
         } else {
             node.waits.upstream.blocked
         };
@@ -162,11 +162,11 @@ impl Dispatcher<'_> {
     /// other to its provider.
     fn dispatch_resource(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         body: Box<Body>,
         provider: &ProviderInstance,
-    ) -> Dispatched {
+    ) -> DispatchResult {
         draft.close_intents(id);
         let dependency_changes = uses_change(&mut draft.graph, id, &body, provider);
         draft.graph.node_mut(id).may_read = self.rules.is_due(&body, LastRead::Never, true);
@@ -178,7 +178,7 @@ impl Dispatcher<'_> {
         };
         self.check_last_read(node);
 
-        let facts = Facts {
+        let facts = ResourceFacts {
             body: &body,
             fingerprint,
             head: node.head.as_ref(),
@@ -200,7 +200,7 @@ impl Dispatcher<'_> {
         };
 
         match self.rules.decide(facts, || draft.prior.load(node))? {
-            Decision::Unchanged => {
+            ResourceDecision::Unchanged => {
                 if node.storage != Storage::State
                     && node
                         .head
@@ -215,15 +215,17 @@ impl Dispatcher<'_> {
                 {
                     draft.report.long_unread += 1;
                 }
-                draft.graph.node_mut(id).reading = Reading::Skipped;
+                draft.graph.node_mut(id).reading = ReadStatus::Skipped;
                 Ok(Some(draft.unchanged(id)))
             }
-            Decision::Uncertain(record) => Ok(Some(draft.block_uncertain(
+            ResourceDecision::Uncertain(record) => Ok(Some(draft.block_uncertain(
                 id,
                 record,
                 body.relations.language,
             ))),
-            Decision::Visit(visit) => self.examine(draft, id, body, provider, visit),
+            ResourceDecision::Visit(visit) => {
+                self.queue_examination(draft, id, body, provider, visit)
+            }
         }
     }
 
@@ -259,30 +261,35 @@ impl Dispatcher<'_> {
 
     /// Queues the job in which the provider reads and plans a resource. Holds the resource back
     /// instead if it needs a provider that is pending, or if its object is in another location.
-    fn examine(
+    fn queue_examination(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         body: Box<Body>,
         provider: &ProviderInstance,
-        mut visit: Visit,
-    ) -> Dispatched {
+        mut visit: ProviderVisit,
+    ) -> DispatchResult {
         let subject = provider
             .subject(&self.pool, &body)?
             .hiding_record(visit.record.as_ref());
         self.note_body(draft, id, &body, provider);
         let slot = self.slot(&draft.graph, id, &body, provider);
-        let source = self.source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
+        let source =
+            self.prior_source(draft.graph.node(id), &subject, &body, visit.record.as_ref())?;
         let has_objects = visit
             .record
             .as_ref()
             .is_some_and(|record| record.object.is_some() || !record.deposed.is_empty());
         match (&source, &slot) {
-            (Source::Import(_), None) if self.rules.mode.is_import() => {
+            (PriorSource::Import(_), None) if self.rules.mode.is_import() => {
                 return Err(needs_provider(&body, provider));
             }
-            (Source::Import(_), None) => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
-            (_, None) if has_objects => return Ok(Some(NodeOutcome::Blocked(Hold::ForProvider))),
+            (PriorSource::Import(_), None) => {
+                return Ok(Some(NodeOutcome::Blocked(HoldReason::ForProvider)));
+            }
+            (_, None) if has_objects => {
+                return Ok(Some(NodeOutcome::Blocked(HoldReason::ForProvider)));
+            }
             _ => {}
         }
 
@@ -294,14 +301,14 @@ impl Dispatcher<'_> {
             // Only a location shows that the body's instance can delete an object of a different
             // type.
             let is_located = record.binding.package == slot.package() && !record.lacks_location();
-            if matches!(source, Source::Retyped { .. }) && !is_located {
+            if matches!(source, PriorSource::Retyped { .. }) && !is_located {
                 self.retyped.push(id);
             } else {
                 let relocates = self
                     .rules
                     .relocates(&body.address, &provider.instance.address);
                 if !self.locate(draft, id, record, Some(&body), slot, relocates) {
-                    return Ok(Some(NodeOutcome::Blocked(Hold::Indefinitely)));
+                    return Ok(Some(NodeOutcome::Blocked(HoldReason::Indefinitely)));
                 }
                 self.instances.check_handover(
                     self.pool.providers(),
@@ -319,7 +326,7 @@ impl Dispatcher<'_> {
         // A record can be planned without a read only if its provider instance and its schema are
         // still the same.
         let record = visit.record.as_ref();
-        visit.plans_first &= source == Source::Record
+        visit.plans_first &= source == PriorSource::Record
             && !rebinds
             && record.is_some_and(|record| record.instance == provider.instance.address);
         let version = record.and_then(|record| Some(record.object.as_ref()?.schema_version));
@@ -352,7 +359,7 @@ impl Dispatcher<'_> {
     /// Keeps the digest of a body that may turn out to be a change, or to be used by one.
     fn note_body(
         &self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         body: &Body,
         provider: &ProviderInstance,
@@ -364,20 +371,20 @@ impl Dispatcher<'_> {
     /// Decides where the prior object of a resource comes from: its record, an import, or a
     /// conversion from another type. Fails if the record's type or provider has changed in a way
     /// that needs the user's decision.
-    fn source(
+    fn prior_source(
         &self,
         node: &Node,
         subject: &Subject,
         body: &Body,
         record: Option<&Record>,
-    ) -> Result<Source, Diagnostic> {
+    ) -> Result<PriorSource, Diagnostic> {
         let Some(record) = record.filter(|record| record.object.is_some()) else {
-            return Ok(ImportKey::of(&body.meta).map_or(Source::Nothing, Source::Import));
+            return Ok(ImportKey::of(&body.meta).map_or(PriorSource::Nothing, PriorSource::Import));
         };
 
         let same_type = *record.type_name == *subject.type_name;
         if same_type && record.binding.package == subject.binding.package {
-            return Ok(Source::Record);
+            return Ok(PriorSource::Record);
         }
         let old = Subject::of_stored_type(&self.pool, record);
         if same_type
@@ -385,7 +392,7 @@ impl Dispatcher<'_> {
                 .as_ref()
                 .is_ok_and(|old| publisher::is_same_provider(old, subject))
         {
-            return Ok(Source::Record);
+            return Ok(PriorSource::Record);
         }
 
         let old = old.map(|old| {
@@ -402,7 +409,7 @@ impl Dispatcher<'_> {
 
         if has_moved && (is_renamed || subject.converts_records()) && record.deposed.is_empty() {
             // The old type need not exist any more.
-            Ok(Source::Converted(
+            Ok(PriorSource::Converted(
                 old.map(|(sensitive, _)| sensitive).unwrap_or_default(),
             ))
         } else if has_moved && !same_type {
@@ -414,7 +421,7 @@ impl Dispatcher<'_> {
                 subject.package(),
             ))
         } else {
-            old.map(|(sensitive, value)| Source::Retyped { value, sensitive })
+            old.map(|(sensitive, value)| PriorSource::Retyped { value, sensitive })
         }
     }
 
@@ -446,11 +453,11 @@ impl Dispatcher<'_> {
     /// reads it now.
     fn dispatch_data(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         body: Box<Body>,
         provider: &ProviderInstance,
-    ) -> Dispatched {
+    ) -> DispatchResult {
         // No change can affect a pure result whose arguments and provider's settings are known.
         let is_determined = draft.graph.node(id).fingerprint.is_some()
             && self
@@ -500,22 +507,22 @@ impl Dispatcher<'_> {
             )
         {
             match reused {
-                Reused::Pure => draft.report.counts.not_read += 1,
-                Reused::Pinned | Reused::Recent => draft.report.counts.within_age += 1,
+                ReuseReason::Pure => draft.report.counts.not_read += 1,
+                ReuseReason::Pinned | ReuseReason::Recent => draft.report.counts.within_age += 1,
             }
             return Ok(Some(draft.unchanged(id)));
         }
 
         let slot = self.slot(&draft.graph, id, &body, provider);
         if must_wait || slot.is_none() || !body.config.is_wholly_known() {
-            let visited = Visited {
+            let visited = VisitedNode {
                 reason: Some(Reason::Deferred),
                 action: Action::Read,
                 before: subject.restore_current(record.as_ref()),
                 after: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
                 sensitive_before: recorded_marks(record.as_ref()).to_vec(),
                 sensitive_after: body.sensitive,
-                ..Visited::new(subject, provider.instance.address.clone())
+                ..VisitedNode::new(subject, provider.instance.address.clone())
             };
             return Ok(Some(visited.into()));
         }
@@ -528,18 +535,18 @@ impl Dispatcher<'_> {
         } else {
             (!same).then_some(Reason::Configuration)
         };
-        let visit = Visit {
+        let visit = ProviderVisit {
             record,
             reason,
             read: true,
-            ..Visit::default()
+            ..ProviderVisit::default()
         };
         let job = ResourceJob {
             subject,
             slot,
             body,
             visit,
-            source: Source::Nothing,
+            source: PriorSource::Nothing,
             rebinds: false,
             consent: self.rules.consent,
         };
@@ -551,11 +558,11 @@ impl Dispatcher<'_> {
     /// Otherwise, what the ephemeral computes stays unknown.
     fn dispatch_ephemeral(
         &mut self,
-        draft: &mut Draft<'_>,
+        draft: &mut DraftPlan<'_>,
         id: NodeId,
         body: Box<Body>,
         provider: &ProviderInstance,
-    ) -> Dispatched {
+    ) -> DispatchResult {
         let subject = provider.subject(&self.pool, &body)?;
         let can_open = body.config.is_wholly_known() && !must_wait(&mut draft.graph, id, &body);
         if can_open

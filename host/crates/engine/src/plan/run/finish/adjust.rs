@@ -6,14 +6,14 @@ use pravo_model::Address;
 use pravo_model::schema::Relation;
 use pravo_model::state::StateError;
 
-use super::check::Checked;
+use super::check::CheckedPlan;
 use crate::objects::Side;
 use crate::plan::checks::{containers, losses, other_projects, overwrites, referrers, suspects};
 use crate::plan::graph::canonical::KnownProviders;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
 use crate::plan::order::actions::{PlannedAction, planned_actions};
-use crate::plan::order::renames::Rename;
+use crate::plan::order::renames::ApparentRename;
 use crate::plan::order::{
     contents, generated, holds, prerequisites, provisioners, renames, replacements,
 };
@@ -24,17 +24,17 @@ use crate::plan::run::warnings;
 use crate::run::failure::Failure;
 
 /// The final actions of a plan, which are not ordered yet.
-pub(super) struct Adjusted<'a> {
+pub(super) struct AdjustedPlan<'a> {
     pub(super) planner: Planner<'a>,
     pub(super) actions: Vec<PlannedAction>,
     pub(super) invocations: Vec<PlannedInvocation>,
     pub(super) left_out: LeftOut,
-    /// See [`Checked::lacking`].
+    /// See [`CheckedPlan::lacking`].
     pub(super) lacking: HashSet<NodeId>,
     /// Pairs in which the first deletes the object that the second creates, or one in its way.
     pub(super) successors: Vec<(Address, Address)>,
     /// Pairs that only look like that.
-    pub(super) renames: Vec<Rename>,
+    pub(super) renames: Vec<ApparentRename>,
     /// The addresses whose objects have to be deleted before their successors are created.
     pub(super) destroyed_first: HashSet<Address>,
 }
@@ -45,17 +45,17 @@ pub(super) struct LeftOut {
     pub(super) waiting: BTreeSet<Address>,
     /// The addresses that no round can plan.
     pub(super) held: BTreeSet<Address>,
-    /// See [`Checked::displaced`].
+    /// See [`CheckedPlan::displaced`].
     pub(super) displaced: Vec<Address>,
 }
 
 /// Extends the holds, settles the order within each replacement, and collects and checks the final
 /// actions.
 pub(super) fn adjust(
-    checked: Checked<'_>,
+    checked: CheckedPlan<'_>,
     mut invocations: Vec<PlannedInvocation>,
-) -> Result<Adjusted<'_>, Failure> {
-    let Checked {
+) -> Result<AdjustedPlan<'_>, Failure> {
+    let CheckedPlan {
         mut planner,
 
         displaced,
@@ -110,7 +110,7 @@ pub(super) fn adjust(
     provisioners::plan(draft, dispatcher, &mut actions);
     check_effects(draft, dispatcher, &actions)?;
 
-    Ok(Adjusted {
+    Ok(AdjustedPlan {
         planner,
         actions,
         invocations,
@@ -128,7 +128,7 @@ pub(super) fn adjust(
 
 /// Fails if the plan deletes a container whose contents are to stay, and drops the providers'
 /// warnings about contents that the plan deletes anyway.
-fn check_containers(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+fn check_containers(draft: &mut DraftPlan<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     if containers::deletes_any(draft) {
         draft.index_records(dispatcher.providers(), |subject| {
             subject.schema().contains.is_some()
@@ -143,7 +143,7 @@ fn check_containers(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Resul
 
 /// Checks what the final actions do to other objects, and notes that for the apply.
 fn check_effects(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     dispatcher: &Dispatcher<'_>,
     actions: &[PlannedAction],
 ) -> Result<(), Failure> {
@@ -166,7 +166,10 @@ fn check_effects(
 
 /// Completes the index with the records that a deletion or a create can hit. A plan that changes
 /// only types without declarations loads none.
-fn index_related(draft: &mut Draft<'_>, providers: KnownProviders<'_>) -> Result<(), StateError> {
+fn index_related(
+    draft: &mut DraftPlan<'_>,
+    providers: KnownProviders<'_>,
+) -> Result<(), StateError> {
     draft.index_deposed(providers)?;
     let deposed = draft.objects.all(Side::Deposed);
     let going: Vec<_> = draft.deleted().map(|(old, _)| old).chain(deposed).collect();

@@ -8,12 +8,12 @@ use pravo_model::{Address, Dependencies, Location};
 
 use super::basis::{basis, disposable};
 use super::never_read;
-use super::schedule::Scheduled;
-use super::uses::Uses;
+use super::schedule::ScheduledPlan;
+use super::uses::ChangeDependencies;
 use crate::plan::data::basis::Basis;
 use crate::plan::data::plan::{Content, Plan, StepTarget};
 use crate::plan::data::remaining::Remaining;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, RecordWrite};
 use crate::plan::order::deposed;
 use crate::plan::order::deposed::FormerDependencies;
@@ -26,8 +26,8 @@ use crate::run::failure::Failure;
 
 /// Builds the finished plan from the scheduled actions: its document, its basis, and everything
 /// that the apply writes.
-pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
-    let Scheduled {
+pub(super) fn assemble(scheduled: ScheduledPlan<'_>) -> Result<Plan, Failure> {
+    let ScheduledPlan {
         planner,
         mut actions,
         invocations,
@@ -60,7 +60,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let former = deposed::former_dependencies(&draft.graph);
     deposed::add_to_targets(&draft.graph, &former, &mut actions);
 
-    let uses = Uses {
+    let uses = ChangeDependencies {
         graph: &draft.graph,
         dispatcher: &dispatcher,
     };
@@ -89,7 +89,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
         ..document::document(&mut draft, &dispatcher, &actions)?
     };
     add_writes(&mut draft, &stored, &former)?;
-    // The basis covers the records that `Prior::load` has returned, so it comes after the last
+    // The basis covers the records that `PriorState::load` has returned, so it comes after the last
     // call.
     let basis = basis(of_changes, &mut draft, &moves, &actions)?;
 
@@ -118,7 +118,7 @@ pub(super) fn assemble(scheduled: Scheduled<'_>) -> Result<Plan, Failure> {
     let mut waiting = left_out.waiting;
     let lost = draft.report.losses.iter().filter(|(address, _)| {
         let node = draft.graph.find(address).map(|id| draft.graph.node(id));
-        node.is_some_and(|node| node.walked && !node.has_action() && node.hold().is_none())
+        node.is_some_and(|node| node.is_declared && !node.has_action() && node.hold().is_none())
             && dispatcher.in_scope(address)
     });
     waiting.extend(lost.map(|(address, _)| address.clone()));
@@ -188,14 +188,14 @@ fn locations(
 /// Adds what is written before the first step. A record that changes gets its resolved edges, so
 /// that the order survives a failed apply that has already removed the data sources.
 fn add_writes(
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     stored: &HashMap<NodeId, Dependencies>,
     former: &FormerDependencies,
 ) -> Result<(), Failure> {
     let content = &mut draft.content;
     let written: HashSet<Address> = content.puts.iter().map(|one| one.address.clone()).collect();
     for (id, node) in draft.graph.iter() {
-        let is_current = node.walked && !node.has_action();
+        let is_current = node.is_declared && !node.has_action();
         let updated = |head: &Head| {
             if is_current {
                 head_of_current(node, head, former.get(&id))

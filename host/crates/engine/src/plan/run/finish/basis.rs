@@ -10,9 +10,9 @@ use pravo_model::state::TransactionId;
 
 use crate::plan::data::basis::{Basis, Need, abandoned, instance_digest};
 use crate::plan::graph::dependencies::Graph;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::{Node, NodeId, NodeOutcome, RecordWrite};
-use crate::plan::moves::declared::Moves;
+use crate::plan::moves::declared::DeclaredMoves;
 use crate::plan::order::actions::PlannedAction;
 use crate::plan::resource::block_rules::BlockRules;
 use crate::records::fingerprint::Match;
@@ -46,8 +46,8 @@ pub(super) fn disposable(
 /// seen of the state.
 pub(super) fn basis(
     of_changes: Basis,
-    draft: &mut Draft<'_>,
-    moves: &Moves,
+    draft: &mut DraftPlan<'_>,
+    moves: &DeclaredMoves,
     actions: &[PlannedAction],
 ) -> Result<Basis, Failure> {
     let state = draft.prior.view;
@@ -100,12 +100,12 @@ pub(super) fn basis(
 /// Adds the records that the plan has loaded, and those that its changes refer to.
 fn add_records(
     basis: &mut Basis,
-    draft: &mut Draft<'_>,
+    draft: &mut DraftPlan<'_>,
     actions: &[PlannedAction],
 ) -> Result<(), Failure> {
     let changed: HashSet<NodeId> = actions.iter().map(|action| action.node).collect();
     let referenced = draft.graph.upstream(
-        |node| node.walked && node.has_action(),
+        |node| node.is_declared && node.has_action(),
         |node| Some(&node.references),
     );
 

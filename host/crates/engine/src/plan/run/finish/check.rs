@@ -5,7 +5,7 @@ use std::collections::HashSet;
 use pravo_model::Address;
 
 use crate::plan::checks::identities;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::graph::node::NodeId;
 use crate::plan::order::{locations, prerequisites};
 use crate::plan::resource::dispatch::Dispatcher;
@@ -15,7 +15,7 @@ use crate::run::failure::Failure;
 
 /// Nodes of which none changes in the wrong location, and no two of an exclusive type share a known
 /// identity.
-pub(super) struct Checked<'a> {
+pub(super) struct CheckedPlan<'a> {
     pub(super) planner: Planner<'a>,
     /// The provider instances that point to a different location than their records.
     pub(super) displaced: Vec<Address>,
@@ -25,7 +25,7 @@ pub(super) struct Checked<'a> {
 
 /// Holds back the changes in the wrong location, orders objects after their prerequisites, and
 /// fails if identities collide.
-pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
+pub(super) fn check(mut planner: Planner<'_>) -> Result<CheckedPlan<'_>, Failure> {
     let Planner {
         draft,
         dispatcher,
@@ -56,7 +56,7 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
             .extend(identities::check_left_out(draft));
         draft.report.check()?;
     }
-    Ok(Checked {
+    Ok(CheckedPlan {
         planner,
 
         displaced,
@@ -65,7 +65,7 @@ pub(super) fn check(mut planner: Planner<'_>) -> Result<Checked<'_>, Failure> {
 }
 
 /// Fails if two resources ask for the same object, or if a new object already exists.
-fn check_identities(draft: &mut Draft<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
+fn check_identities(draft: &mut DraftPlan<'_>, dispatcher: &Dispatcher<'_>) -> Result<(), Failure> {
     let providers = dispatcher.providers();
     let types = identities::types_to_compare(draft);
     if !types.is_empty() {

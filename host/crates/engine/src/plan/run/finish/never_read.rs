@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use pravo_model::Address;
 
 use crate::plan::data::never_read::NeverRead;
-use crate::plan::graph::draft::Draft;
+use crate::plan::graph::draft::DraftPlan;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::providers::instances;
 
@@ -13,7 +13,7 @@ use crate::providers::instances;
 /// If so, also has it open the ephemerals that it needs for that. `displaced` are the provider
 /// instances that point to another location than their records.
 pub(super) fn list(
-    draft: &Draft<'_>,
+    draft: &DraftPlan<'_>,
     dispatcher: &mut Dispatcher<'_>,
     displaced: &[Address],
 ) -> NeverRead {

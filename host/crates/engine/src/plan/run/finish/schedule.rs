@@ -6,16 +6,16 @@ use pravo_model::front_end::Language;
 use pravo_model::plan::Action;
 use pravo_model::{Address, Dependencies, Segment};
 
-use super::adjust::{Adjusted, LeftOut};
+use super::adjust::{AdjustedPlan, LeftOut};
 use crate::plan::data::plan::{DeletionInstances, Step};
-use crate::plan::data::scope::{Edges, dependents};
+use crate::plan::data::scope::{EdgesByAddress, dependents};
 use crate::plan::graph::dependencies::Graph;
 use crate::plan::graph::node::NodeId;
 use crate::plan::graph::stored_edges::StoredEdges;
-use crate::plan::moves::declared::Moves;
+use crate::plan::moves::declared::DeclaredMoves;
 use crate::plan::order::actions::PlannedAction;
-use crate::plan::order::renames::Precedence;
-use crate::plan::order::steps::{Constraints, OrderInput, Outliving};
+use crate::plan::order::renames::DeletionPrecedence;
+use crate::plan::order::steps::{OrderConstraints, OrderInput, OutlivingBlock};
 use crate::plan::order::{deleters, renames, stages, steps, untargeted};
 use crate::plan::resource::dispatch::invocations::PlannedInvocation;
 use crate::plan::resource::late_reads::parent;
@@ -23,7 +23,7 @@ use crate::plan::run::planner::Planner;
 use crate::run::failure::Failure;
 
 /// Actions with their steps, which refer to them and to the invocations by position.
-pub(super) struct Scheduled<'a> {
+pub(super) struct ScheduledPlan<'a> {
     pub(super) planner: Planner<'a>,
     pub(super) actions: Vec<PlannedAction>,
     pub(super) invocations: Vec<PlannedInvocation>,
@@ -35,8 +35,8 @@ pub(super) struct Scheduled<'a> {
 }
 
 /// Turns the final actions into ordered steps. Fails if their dependencies form a cycle.
-pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure> {
-    let Adjusted {
+pub(super) fn schedule(adjusted: AdjustedPlan<'_>) -> Result<ScheduledPlan<'_>, Failure> {
+    let AdjustedPlan {
         mut planner,
         actions,
         invocations,
@@ -55,15 +55,15 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     let mut late_readers = HashSet::new();
     for block in planner.dispatcher.late_reads.shrinking(graph) {
         late_readers.extend(block.readers.iter().cloned());
-        precedences.push(Precedence {
+        precedences.push(DeletionPrecedence {
             deletions: block.deletions,
             creations: block.readers,
         });
     }
     let stages = stages::of(&planner.draft, &actions, &lacking, &destroyed_first);
     let relays = relays(graph, &actions);
-    let unchanged = unchanged(graph, &planner.moves, &actions, &stored);
-    let outliving = outliving(graph, &actions);
+    let unchanged = unchanged_dependencies(graph, &planner.moves, &actions, &stored);
+    let outliving = outliving_blocks(graph, &actions);
 
     let order = |renamed: &[(Address, Address)]| {
         let destroyed_first = destroyed_first
@@ -71,7 +71,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
             .chain(renamed.iter().map(|(old, _)| old))
             .cloned()
             .collect();
-        let constraints = Constraints {
+        let constraints = OrderConstraints {
             invocations: &invocations,
             successors: &[&successors, renamed].concat(),
             precedences: &precedences,
@@ -100,7 +100,7 @@ pub(super) fn schedule(adjusted: Adjusted<'_>) -> Result<Scheduled<'_>, Failure>
     let kept = untargeted::leave_deposed(&planner.dispatcher, &actions, &mut steps);
     planner.draft.report.warnings.extend(kept);
 
-    Ok(Scheduled {
+    Ok(ScheduledPlan {
         planner,
         actions,
         invocations,
@@ -120,7 +120,7 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
         .filter(|action| action.deposed.is_none())
         .map(|action| action.target.address.clone())
         .collect();
-    let mut unchanged: Edges = graph
+    let mut unchanged: EdgesByAddress = graph
         .upstream(
             |node| changed.contains(&node.address),
             |node| Some(&node.edges),
@@ -142,9 +142,9 @@ fn relays(graph: &Graph, actions: &[PlannedAction]) -> Vec<(Address, Dependencie
 
 /// The unchanged nodes that the `actions` depend on or used to depend on, directly or through each
 /// other. Only deletions need them, so the list is empty if there are none.
-fn unchanged(
+fn unchanged_dependencies(
     graph: &Graph,
-    moves: &Moves,
+    moves: &DeclaredMoves,
     actions: &[PlannedAction],
     stored: &HashMap<NodeId, Dependencies>,
 ) -> Vec<OrderInput> {
@@ -191,8 +191,8 @@ fn unchanged(
 
 /// The blocks that lose instances with `create_before_destroy`, each with the changes that depend
 /// on it.
-fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
-    let mut blocks = BTreeMap::<Address, Outliving>::new();
+fn outliving_blocks(graph: &Graph, actions: &[PlannedAction]) -> Vec<OutlivingBlock> {
+    let mut blocks = BTreeMap::<Address, OutlivingBlock>::new();
     for PlannedAction { node, target, .. } in actions {
         let visited = graph.node(*node).visited();
         if target.action == Action::Delete && visited.is_some_and(|old| old.outlives_successor) {
@@ -228,8 +228,8 @@ fn outliving(graph: &Graph, actions: &[PlannedAction]) -> Vec<Outliving> {
 /// `corrected` edges of a destroy take the place of the stored ones.
 fn stored_edges(
     graph: &Graph,
-    moves: &Moves,
-    corrected: &Edges,
+    moves: &DeclaredMoves,
+    corrected: &EdgesByAddress,
     actions: &[PlannedAction],
 ) -> HashMap<NodeId, Dependencies> {
     let mut edges = StoredEdges::new(graph, &moves.records).with_corrections(corrected);

@@ -13,12 +13,12 @@ use crate::plan::graph::node::Node;
 use crate::plan::resource::dispatch::Dispatcher;
 use crate::plan::resource::late_reads::parent;
 
-pub(super) struct Uses<'a> {
+pub(super) struct ChangeDependencies<'a> {
     pub(super) graph: &'a Graph,
     pub(super) dispatcher: &'a Dispatcher<'a>,
 }
 
-impl<'a> Uses<'a> {
+impl<'a> ChangeDependencies<'a> {
     /// The resources that the plan's changes and new dependencies rely on, and the protected
     /// resources. The apply stores these for the plans that were saved before it.
     pub(super) fn footprint(&self) -> Footprint {
