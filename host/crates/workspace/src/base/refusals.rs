@@ -61,7 +61,10 @@ impl Refusals {
             .flat_map(|journal| journal.new_refusals())
             .collect();
         issued.extend(warnings(refusals, shown.iter().chain(&issued)));
-        let mut seen = BTreeSet::from_iter(shown.into_iter().map(|one| (one.summary, one.detail)));
+        let mut seen: BTreeSet<_> = shown
+            .into_iter()
+            .map(|one| (one.summary, one.detail))
+            .collect();
         issued.retain(|one| seen.insert((one.summary.clone(), one.detail.clone())));
         issued
     }
@@ -79,61 +82,63 @@ pub(crate) fn warnings<'a>(
     if refusals.is_empty() {
         return Vec::new();
     }
-    let shown = Vec::from_iter(
-        shown
-            .into_iter()
-            .map(|one| format!("{} {}", one.summary, one.detail)),
-    );
-    let mut groups = BTreeMap::<_, BTreeSet<String>>::new();
-    // A look at a directory adds nothing to a refusal there, and its advice would differ.
-    let is_lookup = |(package, event): &&(String, Event)| {
-        event.operation == "stat"
-            && refusals.iter().any(|(other_package, other)| {
-                other_package == package
-                    && other.operation != "stat"
-                    && Path::new(&other.target).starts_with(&event.target)
-            })
-    };
-    for (package, event) in refusals
-        .iter()
-        .filter(|refusal| !is_lookup(refusal))
-        .cloned()
-    {
+    let shown: Vec<_> = shown
+        .into_iter()
+        .map(|one| format!("{} {}", one.summary, one.detail))
+        .collect();
+
+    let mut attempts_by_reason = BTreeMap::<_, BTreeSet<String>>::new();
+    for (package, event) in &refusals {
+        if is_redundant_lookup(package, event, &refusals) {
+            continue;
+        }
         let reason: String = event.outcome.chars().take(QUOTED).collect();
         if !shown
             .iter()
             .any(|text| text.contains(&event.target) && text.contains(&reason))
         {
-            let attempt = attempt(&event);
-            groups
-                .entry((package, event.outcome))
+            let attempt = describe_attempt(event);
+            attempts_by_reason
+                .entry((package.clone(), event.outcome.clone()))
                 .or_default()
                 .insert(attempt);
         }
     }
-    let warning = |((package, reason), mut attempts): ((String, String), BTreeSet<String>)| {
-        let (name, first) = (
-            package.trim_start_matches(PROVIDERS),
-            attempts.pop_first().unwrap_or_default(),
-        );
-        let others = Vec::from_iter(
-            attempts
-                .iter()
-                .map(|attempt| format!("It also tried {attempt}.")),
-        );
-        Diagnostic::warning(
-            "provider.refused",
-            format!("the provider {name} tried {first}, which pravo refused: {reason}"),
-        )
-        .with_detail(others.join("\n"))
-        .with_help(
-            "the provider did not report this; allow it only if you expect it of this provider",
-        )
-    };
-    groups.into_iter().map(warning).collect()
+
+    attempts_by_reason
+        .into_iter()
+        .map(|((package, reason), attempts)| refusal_warning(&package, &reason, attempts))
+        .collect()
 }
 
-fn attempt(event: &Event) -> String {
+/// Whether `event` only looks at a directory in which the same provider was refused something else.
+/// Such a lookup adds nothing to the other refusal, and its advice would differ.
+fn is_redundant_lookup(package: &str, event: &Event, refusals: &[(String, Event)]) -> bool {
+    event.operation == "stat"
+        && refusals.iter().any(|(other_package, other)| {
+            other_package == package
+                && other.operation != "stat"
+                && Path::new(&other.target).starts_with(&event.target)
+        })
+}
+
+/// The warning for all `attempts` of one provider that were refused for the same reason.
+fn refusal_warning(package: &str, reason: &str, mut attempts: BTreeSet<String>) -> Diagnostic {
+    let name = package.trim_start_matches(PROVIDERS);
+    let first = attempts.pop_first().unwrap_or_default();
+    let others: Vec<_> = attempts
+        .iter()
+        .map(|attempt| format!("It also tried {attempt}."))
+        .collect();
+    Diagnostic::warning(
+        "provider.refused",
+        format!("the provider {name} tried {first}, which pravo refused: {reason}"),
+    )
+    .with_detail(others.join("\n"))
+    .with_help("the provider did not report this; allow it only if you expect it of this provider")
+}
+
+fn describe_attempt(event: &Event) -> String {
     let context = match &event.resource {
         _ if event.abridged => format!(" ({} more)", event.count),
         Some(resource) => format!(" for {resource}"),

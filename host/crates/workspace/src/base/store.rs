@@ -7,7 +7,7 @@ use crate::Error;
 
 /// Whether two settings name the same place, regardless of their keys and timeouts.
 pub(crate) fn is_same_place(one: &StateSettings, other: &StateSettings) -> bool {
-    (&one.location, &one.schema) == (&other.location, &other.schema)
+    one.location == other.location && one.schema == other.schema
 }
 
 /// The history entry of a command that changes no object.

@@ -70,17 +70,16 @@ impl Loader {
         other_root: Option<&Path>,
     ) -> Result<BTreeMap<String, Address>, Error> {
         let root = self.parse().ok();
-        let (here, there) = (
-            has_terraform(self, root.as_ref()),
-            other_root.map(|other| is_project(&self.resolve(other))),
-        );
-        if !here && there != Some(true) {
-            let malformed = texts.iter().find_map(|text| text.parse::<Address>().err());
-            return malformed.map_or_else(
-                || Ok(BTreeMap::new()),
-                |error| Err(Error::message("arguments", error.to_string())),
-            );
+        let uses_terraform = has_terraform(self, root.as_ref());
+        let other_uses_terraform = other_root.map(|other| is_project(&self.resolve(other)));
+        if !uses_terraform && other_uses_terraform != Some(true) {
+            return match texts.iter().find_map(|text| text.parse::<Address>().err()) {
+                Some(error) => Err(Error::message("arguments", error.to_string())),
+                None => Ok(BTreeMap::new()),
+            };
         }
+        let roots_differ = other_uses_terraform.is_some_and(|other| other != uses_terraform);
+
         let view = self.open_state()?.store().view()?;
         let known = known_addresses(self, &*view, root.as_ref().is_some_and(may_declare_paths))?;
         let matches = |address: &Address| known.iter().any(|known| address.contains(known));
@@ -90,15 +89,13 @@ impl Loader {
             .filter_map(|text| Some((*text, in_terraform(text)?)))
         {
             let meaning = match text.parse::<Address>().ok() {
-                Some(path)
-                    if there.is_some_and(|there| there != here)
-                        || matches(&path) && matches(&terraform) =>
-                {
+                Some(path) if roots_differ || (matches(&path) && matches(&terraform)) => {
                     return Err(ambiguous(text, &terraform));
                 }
                 Some(path) if matches(&path) => path,
                 _ if matches!(text.parse(), Ok(Target::Module(_))) => {
-                    check_is_module(text, &terraform, &known, &*view).map(|()| terraform)?
+                    check_is_module(text, &terraform, &known, &*view)?;
+                    terraform
                 }
                 _ => terraform,
             };
@@ -223,7 +220,7 @@ fn known_addresses(
         .collect();
     known.extend(view.abandoned()?.into_iter().map(|intent| intent.address));
     // A command that needs the specification reports its errors itself.
-    if let Some(loaded) = with_specification.then(|| loader.load().ok()).flatten() {
+    if with_specification && let Ok(loaded) = loader.load() {
         _ = pravo_engine::for_each_body(&loaded.front_end(), |body| _ = known.insert(body.address));
     }
     Ok(known)

@@ -16,7 +16,8 @@ impl Workspace {
         let view = self.view()?;
         let recorded = view.heads()?.into_iter().map(|(address, _)| address);
         let entry = Arc::new(Entry::new(expression, recorded.collect()));
-        let (root, providers) = (self.loaded.root(), self.loaded.providers());
+        let root = self.loaded.root();
+        let providers = self.loaded.providers();
         let front_end = |purpose: &Purpose| {
             root.converse_for_console(&|package| providers.schema(package), purpose, &entry)
                 .map_err(failure)

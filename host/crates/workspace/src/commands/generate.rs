@@ -23,7 +23,8 @@ impl Loader {
     #[doc(hidden)]
     pub async fn generate_code(&self, options: &PlanOptions) -> Result<GeneratedCode, Error> {
         let workspace = self.open_to_generate()?;
-        let [targets, excludes] = [&options.targets, &options.excludes].map(Prefixes::from_iter);
+        let targets = Prefixes::from_iter(&options.targets);
+        let excludes = Prefixes::from_iter(&options.excludes);
         let selected = |address: &Address| {
             (options.targets.is_empty() || targets.cover(address)) && !excludes.cover(address)
         };
@@ -43,12 +44,11 @@ impl Loader {
         for one in generated.configs {
             let schema = workspace.loaded.providers.schema(&one.package).ok();
             let declaration = schema.and_then(|schema| {
-                let (address, config) = (&one.address, &one.config);
                 configuration(
-                    address,
+                    &one.address,
                     &schema,
                     &one.type_name,
-                    config,
+                    &one.config,
                     &one.missing,
                     &one.ignored,
                 )
@@ -80,7 +80,8 @@ impl Loader {
             .flat_map(|module| {
                 let names = module.undeclared_imports.keys();
                 names.filter_map(|name| {
-                    let address = Address::from_segments(&Vec::from_iter(name.segments()));
+                    let segments: Vec<_> = name.segments().collect();
+                    let address = Address::from_segments(&segments);
                     Some((module.resources.get(name)?, address.ok()?))
                 })
             })

@@ -92,7 +92,8 @@ impl ServedProvider {
     }
 
     async fn load(&self) -> Result<Loaded, Error> {
-        let (root, package) = (self.loader.directory(), &self.package);
+        let root = self.loader.directory();
+        let package = &self.package;
         let lock = LockFile::read(root)?.unwrap_or_default();
         let (Some(entry), Some(served)) = (lock.component(package), lock.served().get(package))
         else {
@@ -204,9 +205,12 @@ impl Hosted for ServedProvider {
             return Vec::new();
         };
         let refusals = providers.journal().map(|journal| journal.new_refusals());
-        let shown = Vec::from_iter(shown.iter().map(|one| {
-            Diagnostic::error("provider", one.summary.clone()).with_detail(one.detail.clone())
-        }));
+        let shown: Vec<_> = shown
+            .iter()
+            .map(|one| {
+                Diagnostic::error("provider", one.summary.clone()).with_detail(one.detail.clone())
+            })
+            .collect();
         let convert = |warning: Diagnostic| ProviderDiagnostic {
             error: false,
             detail: detail(&warning),

@@ -63,13 +63,13 @@ impl Loader {
                 }
                 Err(error) => (None, Err(error)),
             };
-            let known = unset.len();
+            let unset_before = unset.len();
             match &result {
                 _ if must_be_concrete => {}
                 Ok((warnings, sources)) => unset.extend(missing_tags(warnings, sources)),
                 Err(error) => unset.extend(missing_tags(&error.diagnostics, &error.sources)),
             }
-            if unset.len() > known {
+            if unset.len() > unset_before {
                 continue;
             }
             if let Some((loaded, unread)) = loaded {
@@ -105,10 +105,10 @@ impl Workspace {
 }
 
 fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
-    if !mistakes.iter().any(Diagnostic::is_error) {
-        Ok(())
-    } else {
+    if mistakes.iter().any(Diagnostic::is_error) {
         Err(Error::new(mistakes, root.sources().clone()))
+    } else {
+        Ok(())
     }
 }
 

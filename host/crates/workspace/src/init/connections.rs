@@ -72,7 +72,11 @@ impl Connections {
         lock: &LockFile,
         data: Data,
     ) -> Result<Option<Self>, Error> {
-        let (lock, changes, unread) = extended(loader, lock, data).await?;
+        let ExtendedLock {
+            lock,
+            changes,
+            unread,
+        } = extend_lock(loader, lock, data).await?;
         if changes.lines.is_empty() {
             if let Some(error) = unread {
                 report_unread(loader, error);
@@ -114,19 +118,24 @@ impl Connections {
 /// determined, because a job that only installs providers may lack the files and credentials for
 /// that.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
-    extended(loader, lock, Data::Recorded)
+    extend_lock(loader, lock, Data::Recorded)
         .await
-        .map(|(_, changes, _)| changes.lines)
+        .map(|extended| extended.changes.lines)
         .unwrap_or_default()
+}
+
+/// A copy of a lock file with this environment's clusters, proxies and hosts added.
+struct ExtendedLock {
+    lock: LockFile,
+    /// How it differs from the original.
+    changes: Changes,
+    /// The errors of the data sources that could not be read.
+    unread: Option<Error>,
 }
 
 /// Returns a copy of the lock file with this environment's clusters and proxies added, a line
 /// that describes each change, and the errors of the data sources that could not be read.
-async fn extended(
-    loader: &Loader,
-    lock: &LockFile,
-    data: Data,
-) -> Result<(LockFile, Changes, Option<Error>), Error> {
+async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<ExtendedLock, Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
     // The syntax may not show every instance that gets a declined need.
     let is_evaluated = entries
@@ -134,13 +143,13 @@ async fn extended(
         .any(|entry| depends_on_settings(entry) || !entry.unapproved(&entry.needs).is_empty())
         || lock.binaries().any(|entry| entry.gateway.is_some());
     let (root, instances) = if is_evaluated {
-        instances(loader, &entries, lock, data)
-            .await
-            .map(|(root, found)| (Some(root), found))?
+        let (root, found) = instances(loader, &entries, lock, data).await?;
+        (Some(root), found)
     } else {
-        Default::default()
+        (None, Instances::default())
     };
-    let (mut changes, proxies) = (Changes::default(), Proxies::new(loader.environment()));
+    let mut changes = Changes::default();
+    let proxies = Proxies::new(loader.environment());
     // An entry that this code does not use stays as it is, and may not even be installed.
     let is_used = |package: &Package| {
         let package = package.to_string();
@@ -156,7 +165,8 @@ async fn extended(
             is_partial: instances.is_partial,
             ..Usage::default()
         };
-        let (mut new, mut contexts) = (Vec::new(), Vec::new());
+        let mut new = Vec::new();
+        let mut contexts = Vec::new();
         for instance in instances.of(entry.package.to_string()) {
             let later = |unknown: &str| {
                 loader.reporter.note(&format!(
@@ -194,7 +204,11 @@ async fn extended(
             .map(Entry::Component)
             .chain(binaries.into_iter().map(Entry::Binary)),
     );
-    Ok((lock, changes, instances.unread))
+    Ok(ExtendedLock {
+        lock,
+        changes,
+        unread: instances.unread,
+    })
 }
 
 /// The requests for the host in a setting were approved with the setting's grant, and are not
@@ -216,6 +230,9 @@ struct Usage {
 
 impl Usage {
     fn note_unused(&self, loader: &Loader, approved: &Grants) {
+        if self.is_partial {
+            return;
+        }
         let hosts = approved
             .net
             .difference(&self.used.net)
@@ -225,10 +242,9 @@ impl Usage {
             .clusters
             .difference(&self.used.clusters)
             .map(ToString::to_string);
-        hosts
-            .chain(clusters)
-            .filter(|_| !self.is_partial)
-            .for_each(|unused| note_unused(loader, &unused));
+        for unused in hosts.chain(clusters) {
+            note_unused(loader, &unused);
+        }
     }
 }
 
@@ -246,10 +262,10 @@ pub(super) fn note_unused_lists(
     grants: &Grants,
     pins: &BTreeSet<Host>,
 ) {
-    for setting in grants
-        .unused_lists(pins)
-        .filter(|_| instance.origin == Origin::Specification)
-    {
+    if instance.origin != Origin::Specification {
+        return;
+    }
+    for setting in grants.unused_lists(pins) {
         loader.reporter.note(&format!(
             "Note: {}: {setting} is not set, so its list of requests applies to no host. Set it, \
              or name the provider's environment variable with env in the permission's host.",
@@ -286,18 +302,19 @@ fn check_settings(entry: &LockedComponent, asked: &Grants, schema: &Block) -> Re
         .filter_map(|host| host.terms().setting.as_ref())
         .flat_map(HostSetting::attributes);
     let mut names = paths.filter_map(|path| path.split('.').next());
-    names
+    let Some(name) = names
         .find(|name| !schema.attributes.contains_key(*name) && !schema.blocks.contains_key(*name))
-        .map_or(Ok(()), |name| {
-            Err(Error::message(
-                "init.host",
-                format!(
-                    "a permission of {} takes its host from {name}, but the provider has no such \
+    else {
+        return Ok(());
+    };
+    Err(Error::message(
+        "init.host",
+        format!(
+            "a permission of {} takes its host from {name}, but the provider has no such \
                      setting",
-                    entry.package.short()
-                ),
-            ))
-        })
+            entry.package.short()
+        ),
+    ))
 }
 
 /// The context that an instance needs. A missing kubeconfig is not an error, because an apply may
@@ -312,7 +329,11 @@ fn selected(
     if !entry.needs.kubeconfig {
         return Ok(None);
     }
-    let selector = ClusterSelector::of(&instance.config).filter(|_| !instance.config.is_unknown());
+    let selector = if instance.config.is_unknown() {
+        None
+    } else {
+        ClusterSelector::of(&instance.config)
+    };
     match selector.map(|selector| loader.select_cluster(&selector, &entry.approved)) {
         Some(Ok(found)) => {
             usage.used.clusters.insert(found.cluster().clone());
@@ -380,11 +401,11 @@ fn pin_hosts(
     match pins {
         Ok((pins, missing)) => {
             note_unused_lists(loader, instance, &grants, &pins);
-            for template in grants
+            let unpinned_templates = grants
                 .net
                 .iter()
-                .filter(|host| host.is_template() && !pins.iter().any(|pin| pin.is_pin_of(host)))
-            {
+                .filter(|host| host.is_template() && !pins.iter().any(|pin| pin.is_pin_of(host)));
+            for template in unpinned_templates {
                 if let Some(name) = template
                     .terms()
                     .setting

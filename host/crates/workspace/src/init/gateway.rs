@@ -118,7 +118,8 @@ fn approve_without(
     gateway: &mut LockedGateway,
     asked: &Capabilities,
 ) -> Vec<String> {
-    let is_new = !std::mem::replace(&mut gateway.optional, true);
+    let is_new = !gateway.optional;
+    gateway.optional = true;
     let defaults = is_new.then(|| {
         format!(
             "needs to run without the gateway, with {}; to avoid that, set gateway: true in \
@@ -158,7 +159,8 @@ fn check_isolation(
     allow: &Allow,
     needs: &Needs,
 ) -> Result<(), Error> {
-    let (name, is_reviewed) = (package.short(), loader.trust().is_reviewed());
+    let name = package.short();
+    let is_reviewed = loader.trust().is_reviewed();
     let isolation =
         pravo_legacy::instance_isolation(loader.environment(), &name, allow, needs, is_reviewed);
     isolation.map(drop).map_err(|reason| {
@@ -200,10 +202,10 @@ impl Usage {
         };
         // The configuration at the last apply is not used for as long as the specification has the
         // instance.
-        for instance in instances
+        let in_use = instances
             .of(entry.package.to_string())
-            .filter(|instance| instance.origin != Origin::Applied)
-        {
+            .filter(|instance| instance.origin != Origin::Applied);
+        for instance in in_use {
             let failed = |reason: String| {
                 Error::message("init.gateway", format!("{}: {reason}", instance.address))
             };

@@ -23,20 +23,22 @@ pub fn grant(
         for proposal in proposals.iter().filter(|one| one.package == package) {
             match (&mut provider.artifact, proposal.grant.clone()) {
                 (Artifact::Binary(binary), Capability::Fs(file)) if proposal.is_input_directory => {
-                    binary.locked.input_directory.replace(file.path).is_none()
+                    binary.locked.input_directory = Some(file.path);
                 }
-                (Artifact::Binary(binary), Capability::Fs(file)) => match file.access {
-                    Access::Read => binary.locked.inputs.insert(file.path),
-                    Access::Write => binary.locked.outputs.insert(file.path),
-                },
+                (Artifact::Binary(binary), Capability::Fs(file)) => {
+                    match file.access {
+                        Access::Read => binary.locked.inputs.insert(file.path),
+                        Access::Write => binary.locked.outputs.insert(file.path),
+                    };
+                }
                 (Artifact::Component(component), Capability::Fs(file)) => {
-                    component.locked.named.fs.insert(file)
+                    component.locked.named.fs.insert(file);
                 }
                 (Artifact::Component(component), Capability::Net(host)) => {
-                    component.locked.named.net.insert(host)
+                    component.locked.named.net.insert(host);
                 }
-                _ => continue,
-            };
+                _ => {}
+            }
         }
     }
     // A development override keeps its approvals in its receipt, so the receipt has to be updated

@@ -105,7 +105,8 @@ impl Instances {
                 Ok((workspace.loaded, found))
             }
             Err(error) => {
-                let (root, empty) = (loader.load()?, pravo_state::empty()?);
+                let root = loader.load()?;
+                let empty = pravo_state::empty()?;
                 let reason = error
                     .diagnostics
                     .first()
@@ -160,7 +161,7 @@ impl Instances {
                 Ok((current, errors)) => {
                     // After a failure, the recorded settings may be all that is known.
                     instances.retain(|old| {
-                        !errors.is_empty() && old.config.is_wholly_known()
+                        (!errors.is_empty() && old.config.is_wholly_known())
                             || current.iter().all(|new| new.address != old.address)
                     });
                     instances.extend(current);
@@ -299,19 +300,12 @@ fn without_gaps(config: Value, sensitive: &[Path]) -> Value {
         return config;
     };
     let has_gap = |attribute: Path| gaps.iter().any(|gap| attribute.contains(gap));
-    Value::Map(
-        entries
-            .into_iter()
-            .map(|(name, value)| {
-                (
-                    name.clone(),
-                    if has_gap(Path::attribute(name)) {
-                        Value::Unknown
-                    } else {
-                        value
-                    },
-                )
-            })
-            .collect(),
-    )
+    let entries = entries.into_iter().map(|(name, value)| {
+        if has_gap(Path::attribute(name.clone())) {
+            (name, Value::Unknown)
+        } else {
+            (name, value)
+        }
+    });
+    Value::Map(entries.collect())
 }

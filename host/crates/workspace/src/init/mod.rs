@@ -82,7 +82,8 @@ impl Installation {
         resolution::keep_terraform_in_step(loader, options, &mut found)?;
         let mut approved = found.clone();
         approved.approve();
-        let (commands, allow) = (root.commands().map_err(Error::of)?, root.command_allow());
+        let commands = root.commands().map_err(Error::of)?;
+        let allow = root.command_allow();
         approved.set_commands(LockedCommands {
             allow: allow.clone(),
             pins: commands.iter().map(|code| code.pin.clone()).collect(),
@@ -135,7 +136,8 @@ impl Installation {
     }
 
     async fn install(&self, loader: &Loader, is_approved: bool) -> Result<(), Error> {
-        let (host, mut schemas) = (wasm_host(loader)?, Vec::new());
+        let host = wasm_host(loader)?;
+        let mut schemas = Vec::new();
         let mut variants = Vec::new();
         for provider in &self.approved.providers {
             schemas.push(match &provider.artifact {
@@ -158,11 +160,9 @@ impl Installation {
                         SchemaRequest::of_binary(&binary.locked, instances, loader.environment());
                     if binary.schema_variant(request.key()).is_none() {
                         let schema = binary_schema(loader, &host, binary, &request.allow).await?;
-                        variants.extend(
-                            request
-                                .may_cache(&schema)
-                                .then(|| (binary, request.key(), schema)),
-                        );
+                        if request.may_cache(&schema) {
+                            variants.push((binary, request.key(), schema));
+                        }
                     }
                     None
                 }
@@ -172,12 +172,10 @@ impl Installation {
         for (binary, key, schema) in variants {
             binary.store_schema_variant(key, schema)?;
         }
-        Ok(self
-            .approved
-            .providers
-            .iter()
-            .zip(schemas)
-            .try_for_each(|(provider, schema)| provider.store(schema))?)
+        for (provider, schema) in self.approved.providers.iter().zip(schemas) {
+            provider.store(schema)?;
+        }
+        Ok(())
     }
 
     /// Writes the lock file with everything approved, unless it is up to date. Returns whether it
@@ -221,7 +219,9 @@ async fn binary_schema(
     allow: &InstanceAllow,
 ) -> Result<ProviderSchema, Error> {
     let mut program = program(loader, &binary.locked, blocking(|| binary.executable())?);
-    if let Some(gateway) = binary.locked.gateway.as_ref().filter(|_| allow.gateway) {
+    if allow.gateway
+        && let Some(gateway) = &binary.locked.gateway
+    {
         program = program.behind_gateway(gateway_options(
             loader,
             host,

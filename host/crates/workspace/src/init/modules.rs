@@ -40,7 +40,8 @@ impl Modules {
         } else {
             Selection::LikeTerraform
         };
-        let (reporter, environment) = (loader.reporter.clone(), loader.environment().clone());
+        let reporter = loader.reporter.clone();
+        let environment = loader.environment().clone();
         let options = InstallOptions {
             environment: if loader.guard().is_some() {
                 environment.with_working_directory(OUTSIDE)
@@ -64,8 +65,8 @@ impl Modules {
     /// A loader that reads the root with these modules.
     pub(super) fn loader(&self, loader: &Loader) -> Loader {
         let mut loader = loader.clone();
-        (loader.fetcher, loader.installer) =
-            (Some(self.of_cue.clone()), Some(self.of_terraform.clone()));
+        loader.fetcher = Some(self.of_cue.clone());
+        loader.installer = Some(self.of_terraform.clone());
         loader
     }
 
@@ -78,7 +79,8 @@ impl Modules {
         // checkout.
         blocking(|| self.of_cue.prefetch(&guard.pins_of_target())).map_err(Error::of)?;
         self.of_cue.store()?;
-        let (root, trusted) = (self.read(loader, previous)?, guard.lock_of_target());
+        let root = self.read(loader, previous)?;
+        let trusted = guard.lock_of_target();
         if guard.has_target_root() && !trusted.terraform_modules().is_empty() {
             let installer = Arc::new(self.of_terraform.for_target(trusted.terraform_modules()));
             installing(&installer, || {
@@ -129,6 +131,11 @@ fn installing(
     installer: &Installer,
     parse: impl FnOnce() -> Result<Root, Error>,
 ) -> Result<Root, Error> {
-    let (root, stored) = blocking(|| (parse(), installer.store()));
-    root.and_then(|root| stored.map(|()| root).map_err(Error::of))
+    let (root, stored) = blocking(|| {
+        let root = parse();
+        (root, installer.store())
+    });
+    let root = root?;
+    stored.map_err(Error::of)?;
+    Ok(root)
 }

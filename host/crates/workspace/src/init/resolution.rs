@@ -165,7 +165,8 @@ pub(super) fn resolve_options(
     options.upgrade = given.upgrade;
     options.prune = given.prune;
     options.upgraded = given.upgraded.iter().cloned().collect();
-    (options.oci, options.signatures) = (user.oci, user.signatures);
+    options.oci = user.oci;
+    options.signatures = user.signatures;
     options.helper_refusal = loader.guard().and_then(Guard::helper_refusal);
     options.platforms.clone_from(&given.platforms);
     options.default_registry = user.default_registry;

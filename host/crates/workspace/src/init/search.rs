@@ -177,14 +177,18 @@ impl Search<'_> {
         let QuestionKind::Attribute { owner, path } = question else {
             return None;
         };
-        let body = self.bodies.get(owner).filter(|_| *path == Path::root())?;
+        if *path != Path::root() {
+            return None;
+        }
+        let body = self.bodies.get(owner)?;
         let block = &self
             .schemas
             .get(&body.instance)?
             .get(body.kind, &body.type_name)?
             .block;
         let attributes = block.attributes.iter().map(|(name, attribute)| {
-            let (value, path) = (body.config.attribute(name), Path::attribute(name.clone()));
+            let value = body.config.attribute(name);
+            let path = Path::attribute(name.clone());
             let mut marks = body.sensitive.iter().chain(&body.ephemeral);
             let is_secret = attribute.sensitive || marks.any(|mark| mark.contains(&path));
             let is_known = matches!(
@@ -192,14 +196,12 @@ impl Search<'_> {
                 Type::String | Type::Number | Type::Bool
             ) && !value.is_null()
                 && !is_secret;
-            (
-                name.clone(),
-                if is_known {
-                    value.clone()
-                } else {
-                    Value::Unknown
-                },
-            )
+            let answer = if is_known {
+                value.clone()
+            } else {
+                Value::Unknown
+            };
+            (name.clone(), answer)
         });
         let blocks = block
             .blocks

@@ -39,7 +39,8 @@ impl Loader {
 
     /// True unless there is a sign of Terraform, and none of OpenTofu.
     fn may_follow_opentofu(&self, state: Option<&dyn StateStore>) -> bool {
-        let (directory, scope) = (self.directory(), self.scope());
+        let directory = self.directory();
+        let scope = self.scope();
         let is_requested = |program: Program| program.requested(directory, &scope).is_some();
         let lock = scope.read_text(&directory.join(LOCK_FILE), SOURCE_BYTES as u64);
         let is_link = self.terraform_addresses.is_some();

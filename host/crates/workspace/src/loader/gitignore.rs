@@ -206,10 +206,12 @@ impl GitIgnore {
             &["rev-parse", "--git-path", "info/exclude", "--show-prefix"],
         )?;
         let text = String::from_utf8(found.stdout).map_err(io::Error::other)?;
-        let [file, prefix] = Vec::from_iter(text.lines())[..] else {
+        let lines: Vec<_> = text.lines().collect();
+        let [file, prefix] = lines[..] else {
             return Err(io::Error::other("Git cannot open the repository"));
         };
-        let (file, name) = (directory.join(file), Path::new(prefix).join(name));
+        let file = directory.join(file);
+        let name = Path::new(prefix).join(name);
         file.parent().map_or(Ok(()), fs::create_dir_all)?;
         list(&file, name.as_os_str(), companion)
     }

@@ -69,12 +69,12 @@ impl Loader {
                 })
             })
         };
-        match (
-            workspace_tags(self)?.as_slice(),
-            ["PRAVO_TAG_workspace", "PRAVO_TAG_WORKSPACE", "TF_WORKSPACE"]
-                .into_iter()
-                .find_map(variable),
-        ) {
+
+        let from_tags = workspace_tags(self)?;
+        let from_environment = ["PRAVO_TAG_workspace", "PRAVO_TAG_WORKSPACE", "TF_WORKSPACE"]
+            .into_iter()
+            .find_map(variable);
+        match (from_tags.as_slice(), from_environment) {
             ([Some(name)], _) => select(name, "the variable workspace", true),
             ([], Some((name, variable))) => select(
                 &name.to_string_lossy(),
@@ -169,10 +169,9 @@ fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, E
             .as_str()
     };
     let is_cloud = backend.is_some_and(|backend| &*backend.kind == "cloud");
-    match (
-        loader.selected_workspace()?,
-        setting("name").filter(|_| is_cloud),
-    ) {
+    let only_workspace = if is_cloud { setting("name") } else { None };
+
+    match (loader.selected_workspace()?, only_workspace) {
         (Some(Selection { name, by, .. }), Some(only)) if name != only => {
             let error = Diagnostic::error(
                 CODE,

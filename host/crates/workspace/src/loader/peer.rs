@@ -51,8 +51,10 @@ impl Loader {
         tree: Option<&Tree>,
         earlier: Option<Peer>,
     ) -> Option<Peer> {
-        let version =
-            Version::parse(version).filter(|_| !version.starts_with(TERRAFORM_VERSION))?;
+        if version.starts_with(TERRAFORM_VERSION) {
+            return None;
+        }
+        let version = Version::parse(version)?;
         let program = by_registry(providers, tree)
             .or_else(|| self.by_version_file(version))
             .unwrap_or_else(|| self.by_circumstances(version, earlier));

@@ -13,10 +13,8 @@ const COPY: &str = "pravo-unapproved.lock";
 impl Loader {
     /// The list, or else its copy. Neither need exist.
     pub(super) fn unapproved_path(&self) -> PathBuf {
-        let (own, copy) = (
-            LockFile::unapproved_path(self.directory()),
-            self.copy_path(),
-        );
+        let own = LockFile::unapproved_path(self.directory());
+        let copy = self.copy_path();
         if !own.is_file() && copy.is_file() {
             copy
         } else {

@@ -29,7 +29,8 @@ impl Workspace {
         fetched: Option<&Fetched>,
         view: &dyn StateView,
     ) -> Result<Admission, Error> {
-        let (root, has_records) = (self.root(), !view.heads()?.is_empty());
+        let root = self.root();
+        let has_records = !view.heads()?.is_empty();
         if root.project().is_none() {
             return Ok(Admission::default());
         }
@@ -44,14 +45,16 @@ impl Workspace {
             return Err(Error::new(inherited, root.sources().clone()));
         }
         let (backend, status, terraform) = self.find_in_backend(tfstate, fetched, view)?;
+        let other_backend = match (Binding::read(view)?, fetched) {
+            _ if !has_records => None,
+            (Some(binding), Some(fetched)) => {
+                binding.difference(&fetched.backend, "this import", root)
+            }
+            (Some(binding), None) => binding.mismatch(&self.loader, root)?,
+            (None, _) => None,
+        };
         let facts = Facts {
-            other_backend: match (Binding::read(view)?.filter(|_| has_records), fetched) {
-                (Some(binding), Some(fetched)) => {
-                    binding.difference(&fetched.backend, "this import", root)
-                }
-                (Some(binding), None) => binding.mismatch(&self.loader, root)?,
-                (None, _) => None,
-            },
+            other_backend,
             terraform,
             ..Facts::of(view)?
         };

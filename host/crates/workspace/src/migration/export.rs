@@ -53,15 +53,16 @@ impl Export {
 
     /// Why the export must not replace a state: that may have objects which the export lacks.
     pub fn conflict_with(&self, existing: &Tfstate) -> Option<&'static str> {
-        match existing
-            .origin
-            .as_ref()
-            .filter(|_| !existing.records.is_empty())?
-        {
-            Origin { lineage, .. } if *lineage != self.lineage => Some("it has another lineage"),
-            Origin { serial, .. } => {
-                (*serial > self.serial).then_some("Terraform has changed it since")
-            }
+        if existing.records.is_empty() {
+            return None;
+        }
+        let origin = existing.origin.as_ref()?;
+        if origin.lineage != self.lineage {
+            Some("it has another lineage")
+        } else if origin.serial > self.serial {
+            Some("Terraform has changed it since")
+        } else {
+            None
         }
     }
 }
@@ -80,7 +81,8 @@ impl Loader {
         self.trust().require_review("export the state")?;
         let project = RootWithState::of(self, self.parse_for_reading()?)?;
         project.root.project().ok_or_else(not_a_project)?;
-        let (state, view) = (&project.state, current_view(&project.state)?);
+        let state = &project.state;
+        let view = current_view(&project.state)?;
         project.check().report(&*view)?;
         let syncer = Syncer::active(state);
         if let Some(syncer) = &syncer
@@ -144,10 +146,8 @@ async fn render(
     view: &dyn StateView,
     excluded: &[Address],
 ) -> Result<(Export, bool), Error> {
-    let (loader, tree) = (
-        project.check().loader,
-        project.root.project().ok_or_else(not_a_project)?,
-    );
+    let loader = project.check().loader;
+    let tree = project.root.project().ok_or_else(not_a_project)?;
     let (providers, records, inventory) = match loader.evaluate_for_export(view).await {
         Some(Evaluated {
             workspace,
@@ -177,7 +177,8 @@ async fn render(
         .entries(included)
         .map_err(|errors| Error::new(errors, SourceMap::new()))?;
 
-    let (Origin { lineage, serial }, mut warnings) = (Origin::of_export(view)?, Vec::new());
+    let Origin { lineage, serial } = Origin::of_export(view)?;
+    let mut warnings = Vec::new();
     let outputs =
         exported(view)?.unwrap_or_else(|| outputs(inventory.as_ref(), tree, &mut warnings));
     let paths = entries
@@ -231,7 +232,7 @@ fn require_certain(view: &dyn StateView) -> Result<(), Error> {
             "wait for the apply that is running, or run pravo plan to see how to settle it",
         )
     };
-    let errors = Vec::from_iter(unsettled(view)?.into_iter().map(error));
+    let errors: Vec<_> = unsettled(view)?.into_iter().map(error).collect();
     if errors.is_empty() {
         Ok(())
     } else {
@@ -259,10 +260,9 @@ fn outputs(
         {
             Some(Json::Object(mut output)) => {
                 let is_marked = value.is_some_and(|value| value.all_marks().hides());
-                output.extend(
-                    (declared.sensitive || is_marked)
-                        .then(|| ("sensitive".to_owned(), true.into())),
-                );
+                if declared.sensitive || is_marked {
+                    output.insert("sensitive".to_owned(), true.into());
+                }
                 outputs.insert(name.to_string(), output.into());
             }
             _ if value.is_some_and(|value| value.is_null()) => {}

@@ -75,10 +75,8 @@ impl Workspace {
             commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(COMMAND)).await?;
             return Ok(Imported::default());
         }
-        let (records, providers) = (
-            &tfstate.records,
-            self.root().project().map(|tree| tfstate.providers(tree)),
-        );
+        let records = &tfstate.records;
+        let providers = self.root().project().map(|tree| tfstate.providers(tree));
         let (front_end, inventory) = self.loaded.code().with_inventory();
         let engine = self.quiet_engine(&front_end);
         let migration = match (&providers, kind) {
@@ -123,7 +121,9 @@ impl Workspace {
             .zip(fates)
             .filter(|(record, _)| record.kind == Kind::Resource)
         {
-            result.remaining += usize::from(matches!(fate, Fate::Unplaced | Fate::Refused(_)));
+            if matches!(fate, Fate::Unplaced | Fate::Refused(_)) {
+                result.remaining += 1;
+            }
             match fate {
                 Fate::Imported(address) => result.imported.push((record.name.clone(), address)),
                 Fate::Present(_) => result.present += 1,
@@ -288,16 +288,15 @@ fn without_resource(names: &[String], inventory: &Inventory) -> Option<Diagnosti
 /// A single warning for all instances of a resource block that have no matching resource in the
 /// specification.
 fn left_out(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
-    let (
-        ForeignRecord {
-            name,
-            places,
-            type_name,
-            ..
-        },
-        others,
-    ) = instances.split_first()?;
-    let (typed, plain) = (places.first()?, places.last()?);
+    let (first, others) = instances.split_first()?;
+    let ForeignRecord {
+        name,
+        places,
+        type_name,
+        ..
+    } = first;
+    let typed = places.first()?;
+    let plain = places.last()?;
     let summary = format!(
         "{name} was left out: the specification has no {} at {plain} or {typed}",
         type_name.escape_debug()

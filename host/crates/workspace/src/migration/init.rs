@@ -54,7 +54,8 @@ impl Loader {
         if change == BackendChange::Migrate {
             self.in_workspace(None)?.reader()?.backend()?;
         }
-        let (block, last) = (backend_block(self)?, InitFile::read(self)?);
+        let block = backend_block(self)?;
+        let last = InitFile::read(self)?;
         let backend = match change {
             _ if !options.is_empty() => completed(block.clone(), options, self)?,
             BackendChange::Reconfigure => block.clone().unwrap_or_default(),
@@ -62,10 +63,8 @@ impl Loader {
                 .or_else(|| block.clone())
                 .unwrap_or_default(),
         };
-        let (old, new) = (
-            place_of(self, &last.backend().unwrap_or_default()),
-            place_of(self, &backend)?,
-        );
+        let old = place_of(self, &last.backend().unwrap_or_default());
+        let new = place_of(self, &backend)?;
         let is_same = old.as_ref().is_ok_and(|old| *old == new);
         if change == BackendChange::Refuse
             && !is_same
@@ -130,7 +129,7 @@ impl Loader {
         let backend = initialised_backend(self)?;
         let (settings, workspace) = self.state_settings()?;
         let state = Syncer::attach(self, self.store(&settings)?, &settings, &workspace);
-        if let Some(syncer) = Syncer::of(&state).filter(|_| !imports) {
+        if !imports && let Some(syncer) = Syncer::of(&state) {
             syncer.skip_import();
         }
         let view = match state.view() {
@@ -161,7 +160,8 @@ impl Loader {
 /// The backend of the last `init` with its `-backend-config`, unless the block has changed since.
 fn still_valid(last: &InitFile, block: Option<&Backend>) -> Option<Backend> {
     match &last.pravo {
-        Some(extension) => last.backend().filter(|_| extension.block.as_ref() == block),
+        Some(extension) if extension.block.as_ref() == block => last.backend(),
+        Some(_) => None,
         None => agreed(block?, last.backend()?).ok(),
     }
 }
@@ -222,10 +222,10 @@ fn has_local_state(loader: &Loader) -> Result<bool, Error> {
 }
 
 fn create_local_directory(loader: &Loader, backend: &Backend) -> Result<(), Error> {
-    let path = backend
-        .local_path(workspaces::DEFAULT)
-        .ok()
-        .filter(|_| backend.kind == BackendKind::Local);
+    if backend.kind != BackendKind::Local {
+        return Ok(());
+    }
+    let path = backend.local_path(workspaces::DEFAULT).ok();
     let Some(parent) = path.as_ref().and_then(|path| path.parent()) else {
         return Ok(());
     };

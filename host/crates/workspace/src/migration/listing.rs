@@ -67,7 +67,8 @@ impl Loader {
     #[doc(hidden)]
     pub fn project_state(&self) -> Result<ProjectState, Error> {
         let root = self.parse_for_reading()?;
-        let (tree, state) = (project(&root)?, self.open_state()?);
+        let tree = project(&root)?;
+        let state = self.open_state()?;
         let view = crate::sync::current_view(state.store())?;
         check_backend(self, &root, state.store(), &*view)?;
         if view.last_transaction()?.is_none() {
@@ -117,7 +118,8 @@ impl Workspace {
     /// Fails if the code has changed since the plan, which it would then not match. The state may have.
     #[doc(hidden)]
     pub async fn list_plan(&self, plan: &Plan) -> Result<PlanListing, Error> {
-        let (tree, view) = (project(self.root())?, self.view()?);
+        let tree = project(self.root())?;
+        let view = self.view()?;
         self.loaded.verify_providers()?;
         if let Some(provenance) = plan.provenance() {
             provenance.check_state(&*view, &provenance::place(self))?;
@@ -164,7 +166,8 @@ impl Workspace {
 
 impl Listing {
     fn new(tree: Arc<Tree>, state: &dyn StateView, records: Vec<Record>) -> Result<Self, Error> {
-        let (spelling, mut paths) = (Spelling::new(tree.clone(), state)?, HashMap::new());
+        let spelling = Spelling::new(tree.clone(), state)?;
+        let mut paths = HashMap::new();
         for record in &records {
             match spelling.of(&record.address, record.head.kind, &record.type_name) {
                 Ok(path) => _ = paths.insert(record.address.clone(), path),
@@ -173,7 +176,8 @@ impl Listing {
                 Err(_) => {}
             }
         }
-        let (graph, mut of_blocks) = (Dependencies::new(&records, &paths), HashMap::new());
+        let graph = Dependencies::new(&records, &paths);
+        let mut of_blocks = HashMap::new();
         let listed = |record: Record| {
             let path = paths.remove(&record.address)?;
             let dependencies: &Arc<[String]> = of_blocks
@@ -200,11 +204,13 @@ impl Listing {
 }
 
 fn stored_types(plan: &Plan, state: &dyn StateView) -> Result<HashMap<Address, StoredType>, Error> {
-    let (document, mut types) = (&plan.document, HashMap::new());
+    let document = &plan.document;
+    let mut types = HashMap::new();
     let moved = document.changes.iter().flat_map(|change| &change.previous);
     for address in moved.chain(document.drift.iter().map(|drift| &drift.address)) {
         if let Some(record) = state.record(address)? {
-            let (package, name) = (record.binding.package, record.type_name);
+            let package = record.binding.package;
+            let name = record.type_name;
             types.insert(record.address, StoredType { package, name });
         }
     }

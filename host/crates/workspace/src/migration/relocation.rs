@@ -33,10 +33,13 @@ pub(super) async fn migrate(
     new: &Backend,
     syncs: bool,
 ) -> Result<bool, Error> {
-    let (empties_old, old) = (old.is_none(), &old.unwrap_or_default());
+    let empties_old = old.is_none();
+    let old = &old.unwrap_or_default();
     let state =
         |backend, name: &str| loader.adjacent_state(backend, name, StateSettings::default());
-    let (mut moves, mut copies, mut is_any_synced) = (Vec::new(), Vec::new(), false);
+    let mut moves = Vec::new();
+    let mut copies = Vec::new();
+    let mut is_any_synced = false;
     for name in workspace_names(loader, old, &state(old, workspaces::DEFAULT)?)? {
         let source = state(old, &name)?;
         // `move_to` resumes a move that was interrupted.
@@ -47,39 +50,45 @@ pub(super) async fn migrate(
         let view = source.view()?;
         let mut must_move = view.last_transaction()?.is_some();
         let can_sync = old.kind.can_be_synced() && new.kind.can_be_synced();
-        let is_occupied = if SyncSetting::read(&*view)?.is_some() || !must_move && syncs && can_sync
-        {
-            // With the state's own ID, these locks would replace that of a running apply.
-            let id = format!("{} (moving)", view.project_id());
-            let open = |backend: &Backend| loader.open_target(backend.clone(), &name, &id);
-            let (ends, target) = ([open(old)?, open(new)?], state(new, &name)?);
-            let destination = Destination::of(&ends)?;
-            let must_copy = match destination {
-                Destination::Empty { .. } => true,
-                Destination::Current { .. } => {
-                    empties_old && ends[0].source.file() != ends[1].source.file()
+        let is_occupied =
+            if SyncSetting::read(&*view)?.is_some() || (!must_move && syncs && can_sync) {
+                // With the state's own ID, these locks would replace that of a running apply.
+                let id = format!("{} (moving)", view.project_id());
+                let open = |backend: &Backend| loader.open_target(backend.clone(), &name, &id);
+                let ends = MoveEnds {
+                    old: open(old)?,
+                    new: open(new)?,
+                };
+                let target = state(new, &name)?;
+                let destination = Destination::of(&ends)?;
+                let must_copy = match destination {
+                    Destination::Empty { .. } => true,
+                    Destination::Current { .. } => {
+                        empties_old && ends.old.source.file() != ends.new.source.file()
+                    }
+                    Destination::NothingToMove | Destination::Occupied => false,
+                };
+                if must_copy {
+                    copies.push(ends);
                 }
-                Destination::NothingToMove | Destination::Occupied => false,
+                is_any_synced = true;
+                // A colleague may have gone on in the new backend already.
+                let is_free = target
+                    .view()
+                    .is_ok_and(|view| matches!(view.last_transaction(), Ok(None)));
+                if is_cache(&*view)? {
+                    must_move = is_free && !matches!(destination, Destination::NothingToMove);
+                }
+                (must_move && !is_free) || matches!(destination, Destination::Occupied)
+            } else if let Some(error) = unimported(loader, old, &name, &source)? {
+                return Err(Error::of(error.with_help(
+                    "nothing was moved; import a state before you change its backend",
+                )));
+            } else {
+                must_move
+                    && (state(new, &name)?.has_moved()
+                        || unimported(loader, new, &name, &source)?.is_some())
             };
-            copies.extend(must_copy.then_some(ends));
-            is_any_synced = true;
-            // A colleague may have gone on in the new backend already.
-            let is_free = target
-                .view()
-                .is_ok_and(|view| matches!(view.last_transaction(), Ok(None)));
-            if is_cache(&*view)? {
-                must_move = is_free && !matches!(destination, Destination::NothingToMove);
-            }
-            must_move && !is_free || matches!(destination, Destination::Occupied)
-        } else if let Some(error) = unimported(loader, old, &name, &source)? {
-            return Err(Error::of(error.with_help(
-                "nothing was moved; import a state before you change its backend",
-            )));
-        } else {
-            must_move
-                && (state(new, &name)?.has_moved()
-                    || unimported(loader, new, &name, &source)?.is_some())
-        };
         if is_occupied {
             let summary = format!(
                 "nothing was moved: the workspace {name} has, or has had, a state at {}",
@@ -97,7 +106,11 @@ pub(super) async fn migrate(
     for ends in &copies {
         loader.allow_plain_text(None)?;
         let copied = copy(ends, empties_old);
-        loader.warn(&Vec::from_iter(ends.iter().filter_map(Target::unlock)));
+        let still_locked: Vec<_> = [&ends.old, &ends.new]
+            .into_iter()
+            .filter_map(Target::unlock)
+            .collect();
+        loader.warn(&still_locked);
         loader.reporter.note(&copied?);
     }
     for (source, target, name) in moves {
@@ -127,6 +140,12 @@ pub(super) async fn reopen(loader: &Loader, backend: &Backend) -> Result<(), Err
     Ok(())
 }
 
+/// Terraform's state of one workspace in the old backend and in the new backend.
+struct MoveEnds {
+    old: Target,
+    new: Target,
+}
+
 /// What the new backend has in the place of a synced Terraform state.
 enum Destination {
     Empty {
@@ -142,11 +161,11 @@ enum Destination {
 }
 
 impl Destination {
-    fn of([old, new]: &[Target; 2]) -> Result<Self, Error> {
-        let (Some(wanted), found) = (
-            blocking(|| old.source.find())?,
-            blocking(|| new.source.find())?,
-        ) else {
+    fn of(ends: &MoveEnds) -> Result<Self, Error> {
+        let MoveEnds { old, new } = ends;
+        let wanted = blocking(|| old.source.find())?;
+        let found = blocking(|| new.source.find())?;
+        let Some(wanted) = wanted else {
             return Ok(Self::NothingToMove);
         };
         if let Some(origin) = Origin::of_text(&wanted)
@@ -182,9 +201,10 @@ impl Destination {
 /// Copies Terraform's state under both locks. Returns the note for the user.
 ///
 /// The file of a project without a backend block is emptied, or a later `init` would copy it again.
-fn copy(ends: &[Target; 2], empties_old: bool) -> Result<String, Error> {
-    let [old, new] = ends;
-    old.lock().and_then(|()| new.lock())?;
+fn copy(ends: &MoveEnds, empties_old: bool) -> Result<String, Error> {
+    let MoveEnds { old, new } = ends;
+    old.lock()?;
+    new.lock()?;
     let text = match Destination::of(ends)? {
         Destination::Empty { found, wanted } => {
             new.replace(found, wanted.clone())?;

@@ -32,7 +32,8 @@ impl Workspace {
                 error.with_help("run pravo state sync-tfstate --off first"),
             ));
         }
-        let (lock, check) = (self.store.lock(RETIRE)?, self.state_check());
+        let lock = self.store.lock(RETIRE)?;
+        let check = self.state_check();
         let annotation = {
             let view = &*self.view()?;
             match check_backend(&self.loader, self.root(), &self.store, view)
@@ -60,7 +61,7 @@ impl Workspace {
         commit_annotated(
             &*lock.write()?,
             Vec::new(),
-            Vec::from_iter(annotation),
+            annotation.into_iter().collect(),
             entry(RETIRE),
         )
         .await

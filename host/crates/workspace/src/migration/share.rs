@@ -54,12 +54,11 @@ impl Workspace {
     /// If it is interrupted, running it again finishes the move.
     #[doc(hidden)]
     pub async fn share_state(&self, accepts_other_login: bool) -> Result<Vec<String>, Error> {
-        let (loader, root) = (&self.loader, self.root());
+        let loader = &self.loader;
+        let root = self.root();
         loader.trust().allow_state_changes()?;
-        let (own, file) = (
-            loader.settings()?.state,
-            loader.directory().join(SETTINGS_FILE),
-        );
+        let own = loader.settings()?.state;
+        let file = loader.directory().join(SETTINGS_FILE);
         if own.location != StateSettings::default().location {
             // In Terraform mode, `init` has chosen this location, and the user has set nothing.
             let is_already_shared = loader
@@ -149,7 +148,11 @@ impl Workspace {
                     .or_else(|| optional("endpoint"));
                 let is_encrypted =
                     optional("encrypt").is_some_and(|flag| flag == true || flag == "true");
-                let kms_key = optional("kms_key_id").filter(|_| is_encrypted);
+                let kms_key = if is_encrypted {
+                    optional("kms_key_id")
+                } else {
+                    None
+                };
                 let fields = json!({
                     "bucket": required("bucket")?,
                     "key": name,
@@ -182,7 +185,9 @@ impl Workspace {
                     .map(without_password)
                     .transpose()?;
                 // A variable names one person's login, whereas the result is for the whole team.
-                if let Some(url) = url.as_mut().filter(|_| optional("conn_str").is_none()) {
+                if let Some(url) = &mut url
+                    && optional("conn_str").is_none()
+                {
                     url.set_username("")
                         .map_err(|()| "conn_str names no host")?;
                 }

@@ -47,7 +47,8 @@ impl Loader {
     pub fn sync_tfstate(&self) -> Result<(String, u64), Error> {
         self.trust().allow_state_changes()?;
         let project = RootWithState::open(self)?;
-        let (state, check) = (&project.state, project.check());
+        let state = &project.state;
+        let check = project.check();
         let syncer = project
             .root
             .project()
@@ -66,8 +67,10 @@ impl Loader {
         if was_synced || Syncer::active(state).is_some() {
             session.settle(lock, COMMAND, Intent::Write)?;
         } else {
-            let (mut facts, source) = (Facts::of(&*view)?, &session.target.source);
-            let (place, owner_name) = (source.place(), source.owner_name());
+            let mut facts = Facts::of(&*view)?;
+            let source = &session.target.source;
+            let place = source.place();
+            let owner_name = source.owner_name();
             // Whatever was known before, this state is about to be replaced.
             facts.own.status = Status::Confirmed;
             if let (Some(text), owner) = session.read()? {
@@ -88,7 +91,8 @@ impl Loader {
     /// Stores Terraform's changes, even if its state was restored or replaced. `None` unless the selected
     /// state is synced.
     pub fn catch_up(&self) -> Result<Option<Imported>, Error> {
-        let (state, command) = (self.open_state()?, StateCommand::ImportTfstate.name());
+        let state = self.open_state()?;
+        let command = StateCommand::ImportTfstate.name();
         let Some(syncer) = active(state.writable()?)? else {
             return Ok(None);
         };
@@ -123,7 +127,7 @@ impl Loader {
         let own = self.open_state()?;
         let state = own.writable()?;
         let is_synced = SyncSetting::read(&*state.view()?)?.is_some();
-        if let Some(syncer) = Syncer::of(state).filter(|_| is_synced) {
+        if is_synced && let Some(syncer) = Syncer::of(state) {
             let (lock, mut annotations) = match hand_back(&syncer, state) {
                 Ok(handed) => handed,
                 Err(error) if is_locked(&error) => return Err(error),

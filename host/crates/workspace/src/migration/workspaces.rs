@@ -35,12 +35,15 @@ impl Loader {
 
     /// The default workspace, and then the others by name.
     pub fn workspaces(&self) -> Result<Vec<String>, Error> {
-        let (backend, mut found) = (initialised_backend(self)?, Vec::new());
+        let backend = initialised_backend(self)?;
+        let mut found = Vec::new();
         if let Some(names) = synced_workspaces(self, &backend)? {
             return Ok(names);
         }
         for name in workspace_names(self, &backend, &workspace_state(self, DEFAULT)?)? {
-            found.extend(self.has_workspace(&name)?.then_some(name));
+            if self.has_workspace(&name)? {
+                found.push(name);
+            }
         }
         Ok(found)
     }
@@ -53,12 +56,12 @@ impl Loader {
         let state = self.store(&settings_of(self, name)?)?;
         let view = state.view()?;
         let is_synced = SyncSetting::read(&*view)?.is_some();
-        match last_command(&*view)?.filter(|_| !is_synced) {
-            Some(last) => {
+        match last_command(&*view)? {
+            Some(last) if !is_synced => {
                 Ok(last.command != DELETE || unimported(self, &backend, name, &state)?.is_some())
             }
-            None if !backend.is_supported() => Ok(false),
-            None => {
+            _ if !backend.is_supported() => Ok(false),
+            _ => {
                 let source = self.open_backend(&backend, name).map_err(Error::of)?;
                 Ok(source.has_directory() || blocking(|| source.find())?.is_some())
             }
@@ -114,10 +117,8 @@ impl Loader {
         let state = workspace_state(self, name)?;
         let (lock, session) = if let Some(syncer) = active(&state)? {
             let (lock, mut session) = begin(&syncer, &state, DELETE, Intent::Ordinary)?;
-            (
-                session.settle(lock, DELETE, Intent::Ordinary)?.0,
-                Some(session),
-            )
+            let (lock, _) = session.settle(lock, DELETE, Intent::Ordinary)?;
+            (lock, Some(session))
         } else if let Some(error) = unimported(self, &initialised_backend(self)?, name, &state)? {
             return Err(Error::of(error));
         } else {
@@ -153,7 +154,7 @@ pub(super) fn workspace_names(
     backend: &Backend,
     default: &State,
 ) -> Result<Vec<String>, Error> {
-    let mut names = BTreeSet::from_iter(blocking(|| default.workspaces())?);
+    let mut names: BTreeSet<_> = blocking(|| default.workspaces())?.into_iter().collect();
     if backend.is_supported() {
         // Any name but the default leads to the local directory of workspaces.
         let source = loader.open_backend(backend, "any").map_err(Error::of)?;
@@ -174,7 +175,7 @@ fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<St
         return Ok(None);
     }
     let other = open("any")?;
-    let mut names = BTreeSet::from_iter(blocking(|| other.other_workspaces())?);
+    let mut names: BTreeSet<_> = blocking(|| other.other_workspaces())?.into_iter().collect();
     if backend.kind == BackendKind::Local {
         names.retain(|name| open(name).is_ok_and(|source| source.has_directory()));
     }

@@ -111,7 +111,8 @@ impl SavedVariables {
         root: &Path,
         environment: &Environment,
     ) -> Result<Vec<Source>, Error> {
-        let (mut sources, mut gone) = (Vec::new(), Vec::new());
+        let mut sources = Vec::new();
+        let mut gone = Vec::new();
         for saved in &self.sources {
             match &saved.kind {
                 SourceKind::Environment => {}
@@ -130,7 +131,7 @@ impl SavedVariables {
 
     /// The variables whose saved values have been overridden.
     pub(crate) fn changed_in(&self, now: &Self) -> Vec<String> {
-        let now = BTreeMap::from_iter(values(&now.sources));
+        let now = values(&now.sources).collect::<BTreeMap<_, _>>();
         values(&self.sources)
             .filter(|(name, saved)| now.get(name).is_some_and(|value| value != saved))
             .map(|(name, _)| name.clone())

@@ -134,12 +134,12 @@ fn is_written_so(yaml: &str, name: &str, value: &str) -> bool {
 fn from_lines(text: &str) -> Result<Tags, String> {
     let mut tags = BTreeMap::new();
     let text = text.replace("\r\n", "\n");
-    for (line, number) in text
+    let numbered_lines = text
         .split(['\n', '\r'])
         .map(str::trim)
         .zip(1..)
-        .filter(|(line, _)| !line.is_empty() && !line.starts_with('#'))
-    {
+        .filter(|(line, _)| !line.is_empty() && !line.starts_with('#'));
+    for (line, number) in numbered_lines {
         let line = line.strip_prefix("export ").unwrap_or(line);
         let (name, value) = line
             .split_once('=')
@@ -190,12 +190,16 @@ fn unquote(value: &str) -> Option<String> {
         escaped = quote == '"' && c == '\\' && !escaped;
         closes
     })?;
-    let text = if quote == '"' {
+
+    let is_only_comment_left = rest.is_empty() || rest.trim_start().starts_with('#');
+    if !is_only_comment_left {
+        return None;
+    }
+    if quote == '"' {
         plain_string(&format!("\"{inner}\""))
     } else {
         Some(inner.to_owned())
-    };
-    text.filter(|_| rest.is_empty() || rest.trim_start().starts_with('#'))
+    }
 }
 
 /// Merges two sets of tags. If both have a name, `over` wins.
@@ -243,33 +247,28 @@ pub(crate) fn system_variables(
         "x86" => "386",
         name => name,
     };
-    let mut random = [0; 16];
+    let now = std::time::UNIX_EPOCH
+        .elapsed()
+        .ok()
+        .map(|since| humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + since).to_string());
+    let hostname = rustix::system::uname()
+        .nodename()
+        .to_string_lossy()
+        .into_owned();
+    let username = user_name(environment);
+    let mut bytes = [0; 16];
+    let random = getrandom::fill(&mut bytes)
+        .ok()
+        .map(|()| u128::from_le_bytes(bytes).to_string());
+
     let variables = [
         ("os", Some(as_in_go(std::env::consts::OS).to_owned())),
         ("arch", Some(as_in_go(std::env::consts::ARCH).to_owned())),
         ("cwd", Some(directory.display().to_string())),
-        (
-            "now",
-            std::time::UNIX_EPOCH.elapsed().ok().map(|since| {
-                humantime::format_rfc3339_seconds(std::time::UNIX_EPOCH + since).to_string()
-            }),
-        ),
-        (
-            "hostname",
-            Some(
-                rustix::system::uname()
-                    .nodename()
-                    .to_string_lossy()
-                    .into_owned(),
-            ),
-        ),
-        ("username", user_name(environment)),
-        (
-            "rand",
-            getrandom::fill(&mut random)
-                .ok()
-                .map(|()| u128::from_le_bytes(random).to_string()),
-        ),
+        ("now", now),
+        ("hostname", Some(hostname)),
+        ("username", username),
+        ("rand", random),
     ];
     variables
         .into_iter()

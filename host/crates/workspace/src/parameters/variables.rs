@@ -124,14 +124,12 @@ pub(crate) fn set(
         origins.iter().copied().zip(&given),
         &variables,
     );
-    let (
-        Variables {
-            values,
-            inputs,
-            warnings,
-        },
-        in_cue,
-    ) = (variables, root.project_inputs());
+    let Variables {
+        values,
+        inputs,
+        warnings,
+    } = variables;
+    let in_cue = root.project_inputs();
     let required = module
         .variables
         .values()
@@ -211,7 +209,8 @@ impl VariableInputs {
         root: &Path,
         scope: &Scope,
     ) -> Result<Vec<(Origin, Source)>, Error> {
-        let (saved, environment) = (&self.saved, &self.environment);
+        let saved = &self.saved;
+        let environment = &self.environment;
         let options = self.options.iter().map(|option| match option {
             VariableOption::Value { name, text } => Ok(text_source("-var ", name, text)),
             VariableOption::File(file) => file.source(environment),

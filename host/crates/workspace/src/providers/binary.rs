@@ -104,10 +104,10 @@ impl BinaryPackage {
     }
 
     pub(super) fn location(&self, allow: &InstanceAllow, config: &Value) -> Option<Location> {
-        let schema = self
-            .schema()
-            .ok()
-            .filter(|_| self.may_inspect(allow, config))?;
+        let schema = self.schema().ok()?;
+        if !self.may_inspect(allow, config) {
+            return None;
+        }
         pravo_legacy::location(
             &self.name,
             &allow.capabilities,
@@ -155,8 +155,8 @@ impl BinaryPackage {
 
     /// The binary behind the gateway, for questions that do not start it.
     fn unverified(&self) -> Option<Binary> {
-        let (locked, Sandbox { loader, host, .. }) =
-            (&self.installed.as_ref()?.locked, &*self.sandbox);
+        let locked = &self.installed.as_ref()?.locked;
+        let Sandbox { loader, host, .. } = &*self.sandbox;
         Some(
             program(loader, locked, PathBuf::new()).behind_gateway(gateway_options(
                 loader,
@@ -295,20 +295,32 @@ impl BinaryPackage {
     }
 
     fn runnable(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
-        let (
-            name,
-            Sandbox {
-                loader,
-                host,
-                approvals,
-                ..
-            },
-        ) = (&self.name, &*self.sandbox);
+        let cached = if behind_gateway {
+            &self.behind_gateway
+        } else {
+            &self.without_gateway
+        };
+        cached
+            .get_or_init(|| self.prepare_binary(behind_gateway))
+            .clone()
+    }
+
+    /// Verifies the binary and sets up how it runs: reattached, isolated without grants, behind the
+    /// gateway, or directly. Fails if the lock file does not approve that way of running it.
+    fn prepare_binary(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
+        let name = &self.name;
+        let Sandbox {
+            loader,
+            host,
+            approvals,
+            ..
+        } = &*self.sandbox;
         let can_isolate = || {
             loader.purpose.providers == ProviderUse::Isolated
                 && pravo_legacy::check_full_isolation(loader.environment()).is_ok()
         };
-        let verify = || match &self.installed {
+
+        match &self.installed {
             None if behind_gateway => Err(unavailable(format!(
                 "provider {name} is in TF_REATTACH_PROVIDERS, so it cannot run behind the gateway"
             ))),
@@ -340,14 +352,7 @@ impl BinaryPackage {
                 ))),
                 (_, false) => runnable(&self.sandbox, installed),
             },
-        };
-        if behind_gateway {
-            &self.behind_gateway
-        } else {
-            &self.without_gateway
         }
-        .get_or_init(verify)
-        .clone()
     }
 
     /// Takes the schema from the cache. It is requested from the provider itself if that is reattached,
@@ -458,7 +463,8 @@ pub(crate) fn gateway_options(
     package: &Package,
     locked: &LockedGateway,
 ) -> GatewayOptions {
-    let (network, limits) = (host.network().clone(), host.limits().clone());
+    let network = host.network().clone();
+    let limits = host.limits().clone();
     GatewayOptions {
         network,
         limits,

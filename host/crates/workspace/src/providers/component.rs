@@ -117,13 +117,15 @@ impl ComponentPackage {
         if let Some(schema) = self.schema.get() {
             return Ok(schema.clone());
         }
-        let (Sandbox { loader, host, .. }, locked) = (&*self.sandbox, &self.pinned.locked);
+        let Sandbox { loader, host, .. } = &*self.sandbox;
+        let locked = &self.pinned.locked;
         let request = SchemaRequest::of_component(
             locked,
             self.sandbox.instances_of(&locked.package),
             loader.environment(),
         );
-        let (cache, key) = (Cache::new(loader.directory()), request.key_of(locked.hash));
+        let cache = Cache::new(loader.directory());
+        let key = request.key_of(locked.hash);
         // The cache is not used for a pull request, which could have committed a schema that marks
         // nothing as sensitive.
         let schema = if !loader.trust().is_reviewed() {
@@ -181,7 +183,8 @@ impl ComponentPackage {
     /// that after a change to the kubeconfig, a plan does not report "no changes" based on the
     /// records of another cluster.
     pub(super) fn selectors(&self) -> Vec<(String, String)> {
-        let (approved, loader) = (&self.pinned.locked.approved, &self.sandbox.loader);
+        let approved = &self.pinned.locked.approved;
+        let loader = &self.sandbox.loader;
         let selectors: BTreeSet<_> = approved
             .clusters
             .iter()
@@ -217,11 +220,9 @@ impl ComponentPackage {
     }
 
     pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
-        let (schema, locked, loader) = (
-            self.schema().ok()?,
-            &self.pinned.locked,
-            &self.sandbox.loader,
-        );
+        let schema = self.schema().ok()?;
+        let locked = &self.pinned.locked;
+        let loader = &self.sandbox.loader;
         let grants = allow
             .effective(&locked.needs, &locked.approved)
             .unwrap_or_else(|_| locked.approved.clone());
@@ -295,9 +296,12 @@ impl ComponentPackage {
             let lock = guard.lock_of_target();
             let reviewed = lock.component(&self.pinned.locked.package)?;
             let hosts = reviewed.needs.net.iter().chain(&reviewed.approved.net);
-            hosts
+            let is_approved = hosts
                 .filter_map(|host| host.terms().setting.as_ref()?.variable())
-                .find(|known| *known == name)?;
+                .any(|known| known == name);
+            if !is_approved {
+                return None;
+            }
         }
         loader.environment().text(name).map(str::to_owned)
     }
@@ -305,7 +309,9 @@ impl ComponentPackage {
     /// Creates a provider with the grants in `allow`. This blocks if the component has to be
     /// compiled.
     pub(super) fn provider(&self, allow: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
-        let (name, locked, sandbox) = (&self.name, &self.pinned.locked, &self.sandbox);
+        let name = &self.name;
+        let locked = &self.pinned.locked;
+        let sandbox = &self.sandbox;
         let allow = parse_allow(name, allow)?.capabilities;
         if sandbox.loader.purpose.is_unapproved() {
             return self.without_approval(&allow);
@@ -334,19 +340,25 @@ impl ComponentPackage {
         if may_manage_credentials && !grants.fs.is_empty() {
             sandbox.host.protect(sandbox.credential_scripts());
         }
-        let others = sandbox.approvals.iter().filter(|_| !may_manage_credentials);
-        let (compiled, logins) = (self.compiled()?, sandbox.logins());
+        let others = if may_manage_credentials {
+            &[]
+        } else {
+            sandbox.approvals.as_slice()
+        };
+        let compiled = self.compiled()?;
+        let logins = sandbox.logins();
         let logins = if may_manage_credentials {
             &[]
         } else {
             logins.as_slice()
         };
+        let named_files: Vec<_> = named.fs.into_iter().collect();
         Ok(compiled.provider_beside_logins(
             name,
             &sandbox.loader.trust().restrict(grants),
             others,
             logins,
-            &Vec::from_iter(named.fs),
+            &named_files,
             Some(self.source().recorder(&allow)),
         ))
     }
@@ -370,12 +382,15 @@ impl ComponentPackage {
     /// The approved files and hosts that the specification names, unless `$allow` replaces them. A
     /// path that `init` would no longer propose grants nothing.
     fn named_grants(&self, allow: &Allow) -> Grants {
-        let (locked, loader) = (&self.pinned.locked, &self.sandbox.loader);
+        let locked = &self.pinned.locked;
+        let loader = &self.sandbox.loader;
         if locked.source != Origin::Bundled {
             return Grants::default();
         }
         let mut named = locked.named.grants();
-        named.net.retain(|_| allow.net.is_none());
+        if allow.net.is_some() {
+            named.net.clear();
+        }
         named.fs.retain(|grant| {
             allow.fs.is_none()
                 && pravo_legacy::is_ordinary_grant(
@@ -391,7 +406,8 @@ impl ComponentPackage {
         if let Some(compiled) = self.compiled.get() {
             return Ok(compiled);
         }
-        let (host, locked) = (&self.sandbox.host, &self.pinned.locked);
+        let host = &self.sandbox.host;
+        let locked = &self.pinned.locked;
         let compiled = match locked.bundled_hash() {
             Some(hash) => host.load_bundled(&hash.hex()),
             None => host.load(

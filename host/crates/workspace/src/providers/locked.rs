@@ -93,7 +93,8 @@ impl LockedProviders {
             .chain(behind_gateway)
             .chain(target_approvals(loader)?)
             .collect();
-        let (journal, private_files) = (loader.journal(), PrivateFiles::default());
+        let journal = loader.journal();
+        let private_files = PrivateFiles::default();
         for approved in &approvals {
             let files = CredentialFiles::of(approved, loader.directory(), loader.environment());
             private_files.add(files.secrets.into_iter().chain(files.scripts));
@@ -344,8 +345,8 @@ impl Providers for LockedProviders {
         let written = allow.capabilities.net.as_ref();
         let hosts = match self.package(&binding.package) {
             Ok(ProviderPackage::Component(component)) => written.or(Some(&component.needs().net)),
-            Ok(ProviderPackage::Binary(_)) => written.filter(|_| allow.gateway),
-            Ok(ProviderPackage::Builtin) | Err(_) => None,
+            Ok(ProviderPackage::Binary(_)) if allow.gateway => written,
+            Ok(ProviderPackage::Binary(_) | ProviderPackage::Builtin) | Err(_) => None,
         };
         hosts
             .into_iter()

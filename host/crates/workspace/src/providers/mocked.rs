@@ -33,9 +33,12 @@ pub(crate) fn check_unmocked(
         let Ok(package) = requirement.package.parse::<Package>() else {
             continue;
         };
-        let component = lock
-            .component(&package)
-            .filter(|_| reattached(loader, [package.clone()].into_iter()).is_empty());
+        let component = match lock.component(&package) {
+            Some(locked) if reattached(loader, [package.clone()].into_iter()).is_empty() => {
+                Some(locked)
+            }
+            _ => None,
+        };
         let refusal = |why: &str, help: &str| {
             Err(Error::of(
                 Diagnostic::error("test.provider", format!("{} {why}", package.short()))
@@ -56,10 +59,10 @@ pub(crate) fn check_unmocked(
                     .allows
                     .iter()
                     .all(|allow| InstanceAllow::parse(allow).is_ok_and(|allow| allow.gateway));
-                let gateway = lock
-                    .binary(&package)
-                    .and_then(|locked| locked.gateway.as_ref())
-                    .filter(|_| uses_gateway);
+                let gateway = match lock.binary(&package) {
+                    Some(locked) if uses_gateway => locked.gateway.as_ref(),
+                    _ => None,
+                };
                 let Some(grants) = component
                     .map(|locked| locked.approved.clone())
                     .or_else(|| gateway.map(|gateway| gateway.grants()))
@@ -111,10 +114,10 @@ pub(crate) struct Mixed {
 
 impl Mixed {
     fn of(&self, package: &str) -> &dyn Providers {
-        self.locked
-            .as_deref()
-            .filter(|_| self.scratch.unmocked.contains(package))
-            .unwrap_or(&*self.scratch.mocks)
+        match &self.locked {
+            Some(locked) if self.scratch.unmocked.contains(package) => &**locked,
+            _ => &*self.scratch.mocks,
+        }
     }
 
     /// A `.tftest.hcl` file can mock single configurations of a provider.

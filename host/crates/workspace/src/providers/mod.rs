@@ -155,9 +155,9 @@ pub fn required_by_state(
         if not_imported.contains(&package) {
             let requirement = required.entry(package.clone()).or_default();
             requirement.package = package;
-            requirement
-                .allows
-                .extend(Some(allow).filter(|allow| !allow.is_empty()));
+            if !allow.is_empty() {
+                requirement.allows.push(allow);
+            }
         }
     }
     Ok(required.into_values().collect())
@@ -165,7 +165,11 @@ pub fn required_by_state(
 
 /// The providers that a state uses. Records from a synced Terraform state come without their instances.
 pub(crate) fn bindings_in(state: &dyn StateView) -> Result<Vec<ProviderBinding>, StateError> {
-    let mut bindings = Vec::from_iter(state.instances()?.into_iter().map(|(_, one)| one.binding));
+    let mut bindings: Vec<_> = state
+        .instances()?
+        .into_iter()
+        .map(|(_, one)| one.binding)
+        .collect();
     if pravo_model::state::AnnotationKey::TerraformSync
         .read(state)?
         .is_some()

@@ -27,10 +27,8 @@ pub(crate) fn of_component(
             locked.package
         ))
     };
-    let (bundled, name) = (
-        locked.bundled_hash().ok_or_else(missing)?,
-        locked.package.short(),
-    );
+    let bundled = locked.bundled_hash().ok_or_else(missing)?;
+    let name = locked.package.short();
     let loaded = host
         .load_bundled(&bundled.hex())
         .map_err(|error| unavailable(format!("provider {name}: {error}")))?;

@@ -112,12 +112,15 @@ impl SchemaRequest {
     /// `None` if no variable is set. Of a possible secret, the key says only that it is set, so a
     /// rotated token finds the same schema.
     pub(crate) fn key(&self) -> Option<ContentHash> {
-        let public = self
+        if self.variables.is_empty() {
+            return None;
+        }
+        let public: Vec<_> = self
             .variables
             .iter()
-            .map(|(name, value)| (name, is_setting(name, value).then_some(value)));
-        (!self.variables.is_empty())
-            .then(|| ContentHash::of(format!("{:?}", Vec::from_iter(public)).as_bytes()))
+            .map(|(name, value)| (name, is_setting(name, value).then_some(value)))
+            .collect();
+        Some(ContentHash::of(format!("{:?}", public).as_bytes()))
     }
 
     /// What a component's schema is cached under.

@@ -33,7 +33,8 @@ impl LoadedRoot {
 impl LoadedCode {
     /// A front end, and the inventory of the project in its latest conversation.
     pub(crate) fn with_inventory(self) -> (impl FrontEnd + use<>, SharedInventory) {
-        let (Self { root, providers }, inventory) = (self, SharedInventory::default());
+        let Self { root, providers } = self;
+        let inventory = SharedInventory::default();
         let shared = inventory.clone();
         let front_end = move |purpose: &Purpose| {
             root.converse_with_inventory(&|package| providers.schema(package), purpose, &shared)
@@ -56,7 +57,8 @@ impl Code for LoadedCode {
                 .export(view)
                 .await
         };
-        let (records, inventory) = (block_on(export).ok()?.ok()?, inventory.take());
+        let records = block_on(export).ok()?.ok()?;
+        let inventory = inventory.take();
         inventory
             .unset_variables
             .is_empty()

@@ -120,15 +120,13 @@ impl UnlinkedRoot {
 
     /// Fills in `$roots`, and protects the sources, states and keys from components and modules.
     pub(crate) fn link(self, loader: &Loader, roots: &Roots) -> Result<LoadedRoot, Error> {
-        let (
-            Self {
-                mut root,
-                providers,
-                root_settings,
-                variables,
-            },
-            directory,
-        ) = (self, loader.source());
+        let Self {
+            mut root,
+            providers,
+            root_settings,
+            variables,
+        } = self;
+        let directory = loader.source();
         roots.fill_in(&mut root)?;
         root.set_parallelism(loader.parallelism);
         if let Some(directory) = &loader.started_in {
@@ -274,7 +272,8 @@ impl LoadedRoot {
     /// Starts [`LoadedRoot::warnings`] on another thread, since it searches all of the syntax.
     /// The function that is returned waits for them.
     pub(crate) fn warnings_in_background(&self) -> impl FnOnce() -> Vec<Diagnostic> {
-        let (root, of_variables) = (Arc::clone(&self.root), self.variables.warnings.clone());
+        let root = Arc::clone(&self.root);
+        let of_variables = self.variables.warnings.clone();
         let search = std::thread::Builder::new()
             .stack_size(STACK)
             .spawn(move || [root.warnings(), of_variables].concat());
@@ -291,11 +290,9 @@ impl LoadedRoot {
         &self,
         must_be_concrete: bool,
     ) -> Result<(Vec<Diagnostic>, SourceMap), Error> {
-        let (view, root, providers) = (
-            pravo_state::empty()?,
-            self.root.clone(),
-            self.providers.clone(),
-        );
+        let view = pravo_state::empty()?;
+        let root = self.root.clone();
+        let providers = self.providers.clone();
         let front_end = move |purpose: &Purpose| {
             root.converse_to_validate(&|package| providers.schema(package), purpose)
                 .map_err(failure)
@@ -313,11 +310,10 @@ impl LoadedRoot {
             .validate()
             .await
             .map_err(|failure| self.with_sources(failure))?;
-        let incomplete = conversation
-            .outputs()
-            .filter(|_| must_be_concrete)
-            .map(|outputs| outputs.not_concrete())
-            .unwrap_or_default();
+        let incomplete = match conversation.outputs() {
+            Some(outputs) if must_be_concrete => outputs.not_concrete(),
+            _ => Vec::new(),
+        };
         let sources = conversation.sources().clone();
         if incomplete.is_empty() {
             Ok((warnings, sources))
@@ -338,11 +334,9 @@ impl LoadedRoot {
 
     /// Like [`LoadedRoot::front_end`]. If there is an `expression`, the output is its value.
     pub(crate) fn front_end_for(&self, expression: Option<&str>) -> impl FrontEnd + use<> {
-        let (root, providers, expression) = (
-            self.root.clone(),
-            self.providers.clone(),
-            expression.map(str::to_owned),
-        );
+        let root = self.root.clone();
+        let providers = self.providers.clone();
+        let expression = expression.map(str::to_owned);
         let is_clean_up = self.is_clean_up;
         move |purpose: &Purpose| {
             let conversation = root

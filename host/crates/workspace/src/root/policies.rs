@@ -53,7 +53,9 @@ impl Policy for NamedPolicy {
 /// Whether each tag that a root does not use belongs to a policy.
 pub(crate) fn take_other_tags(loader: &Loader, read: &UnlinkedRoot) -> Result<bool, Error> {
     let own = read.root_settings.policies.iter().map(PathBuf::from);
-    let paths = Vec::from_iter(own.chain(loader.parameters.policies.iter().cloned()));
+    let paths: Vec<_> = own
+        .chain(loader.parameters.policies.iter().cloned())
+        .collect();
     let mut usage = read.root.tag_usage().clone();
     for named in Policies::read(loader, &read.root, read.sensitive_tags(), &paths)?.0 {
         usage.merge(named.policy.tag_usage());

@@ -20,10 +20,11 @@ pub(crate) fn sources(directory: &Path, sources: &SourceMap) -> BTreeSet<Protect
         .iter()
         .map(|(_, source)| directory.join(source.path()));
     let protect = |path: PathBuf| match Encoding::of(&path) {
-        Some(Encoding::Cue) => path
-            .parent()
-            .filter(|_| path.is_file())
-            .map(|package| Protected::Package(package.to_owned())),
+        Some(Encoding::Cue) => {
+            let package = path.parent()?;
+            path.is_file()
+                .then(|| Protected::Package(package.to_owned()))
+        }
         _ => is_terraform(&path).then_some(Protected::Path(path)),
     };
     files.filter_map(protect).collect()
@@ -110,10 +111,10 @@ fn of_settings(directory: &Path, settings: &StateSettings) -> Vec<Protected> {
         .map(|path| directory.join(path))
         .filter(|path| path.is_file())
         .map(Protected::Path);
-    keys.chain(if let Location::File(path) = &settings.location {
+    let state_files = if let Location::File(path) = &settings.location {
         state(&directory.join(path))
     } else {
         Vec::new()
-    })
-    .collect()
+    };
+    keys.chain(state_files).collect()
 }

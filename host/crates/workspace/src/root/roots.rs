@@ -188,8 +188,9 @@ impl Roots {
         state: &State,
         view: &dyn StateView,
     ) -> Result<Output, Error> {
-        self.encrypted
-            .extend(view.is_encrypted().then(|| name.to_owned()));
+        if view.is_encrypted() {
+            self.encrypted.insert(name.to_owned());
+        }
         let values = match published::read(view)? {
             None => StoredOutputs::read(view)?
                 .filter(|outputs| !outputs.0.is_empty())
@@ -222,11 +223,10 @@ impl Roots {
         own: &dyn StateView,
     ) -> Result<BTreeMap<String, BTreeSet<String>>, Error> {
         let mut withdrawn = BTreeMap::new();
-        for (root, earlier) in if self.values.is_empty() {
-            BTreeMap::new()
-        } else {
-            remembered(own)?
-        } {
+        if self.values.is_empty() {
+            return Ok(withdrawn);
+        }
+        for (root, earlier) in remembered(own)? {
             let Some(now) = self
                 .values
                 .get(&root)
@@ -239,7 +239,9 @@ impl Roots {
                 .into_keys()
                 .filter(|name| !now.contains_key(name.as_str()))
                 .collect();
-            withdrawn.extend((!names.is_empty()).then_some((root, names)));
+            if !names.is_empty() {
+                withdrawn.insert(root, names);
+            }
         }
         Ok(withdrawn)
     }
@@ -261,9 +263,11 @@ impl Roots {
         let roots: BTreeMap<&String, Remembered> = copied
             .map(|(name, values)| (name, Remembered::of(values)))
             .collect();
-        let bytes = serde_json::to_vec(&roots)
-            .ok()
-            .filter(|_| !roots.is_empty());
+        let bytes = if roots.is_empty() {
+            None
+        } else {
+            serde_json::to_vec(&roots).ok()
+        };
         Ok(AnnotationKey::OtherRoots.update(own, bytes)?)
     }
 }

@@ -71,10 +71,11 @@ pub(super) fn admit_settings(
     }
     loader.guarded(|guard| {
         let mut parameters = loader.parameters.clone();
-        parameters.tags.extend(
-            root.project()
-                .map(|_| format!("{}={}", workspaces::TAG, root.workspace())),
-        );
+        if root.project().is_some() {
+            parameters
+                .tags
+                .push(format!("{}={}", workspaces::TAG, root.workspace()));
+        }
         guard.check_settings(&settings, &parameters)
     })?;
     if loader.purpose.is_stateless() {

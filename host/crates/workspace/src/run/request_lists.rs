@@ -82,13 +82,17 @@ pub(super) fn check_replacements(
             .push(address.clone());
     }
     let advice = |rules: &BTreeSet<String>| {
-        let rules = Vec::from_iter(rules.iter().map(|rule| to_cue(&journal.shown_rule(rule))));
+        let rules: Vec<_> = rules
+            .iter()
+            .map(|rule| to_cue(&journal.shown_rule(rule)))
+            .collect();
         format!(
             "add {} to the host's requests in $allow, and run pravo init",
             rules.join(", ")
         )
     };
-    let (mut errors, mut warnings) = (Vec::new(), Vec::new());
+    let mut errors = Vec::new();
+    let mut warnings = Vec::new();
     for ((step, forecast), addresses) in forecasts {
         let summary = |verb| step.summary(&some_of(&addresses, 10), verb);
         match forecast {

@@ -130,17 +130,20 @@ pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
                 },
             };
         }
-        _ if other_backend.is_some() => Vec::from_iter(other_backend),
+        _ if other_backend.is_some() => other_backend.into_iter().collect(),
         Purpose::Repair => Vec::new(),
         Purpose::Open { is_importing } => match facts.own.last_transaction {
             // Whatever has happened to the store, Terraform's state has all objects.
             Some(_) if facts.own.is_synced => Vec::new(),
-            Some(last) => Vec::from_iter(used(facts, last)),
+            Some(last) => used(facts, last).into_iter().collect(),
             None => empty(facts, is_importing),
         },
-        Purpose::Answer => Vec::from_iter(unimported(facts)),
-        Purpose::Change { destroys } => Vec::from_iter(overtaken(facts, destroys)),
-        Purpose::Overwrite => Vec::from_iter(overtaken(facts, true).or_else(|| unimported(facts))),
+        Purpose::Answer => unimported(facts).into_iter().collect(),
+        Purpose::Change { destroys } => overtaken(facts, destroys).into_iter().collect(),
+        Purpose::Overwrite => overtaken(facts, true)
+            .or_else(|| unimported(facts))
+            .into_iter()
+            .collect(),
     };
     Decision {
         findings,
@@ -175,10 +178,10 @@ fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
 /// Whether Terraform, or another checkout, has gone on from the state that was imported.
 fn overtaken(facts: &Facts, destroys: bool) -> Option<Finding> {
     let own = &facts.own;
-    let imported = own
-        .imported
-        .as_ref()
-        .filter(|_| own.status != Status::Retired)?;
+    if own.status == Status::Retired {
+        return None;
+    }
+    let imported = own.imported.as_ref()?;
     let unchecked = |reason| Finding::Unchecked {
         reason,
         is_refused: destroys && own.status == Status::Confirmed,
@@ -220,7 +223,8 @@ fn other_owner(facts: &Facts, origin: &Origin) -> Option<Finding> {
 }
 
 fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Finding> {
-    let (own, new) = (&facts.own, candidate.origin.as_ref());
+    let own = &facts.own;
+    let new = candidate.origin.as_ref();
     if let Some(finding) = new.and_then(|new| other_owner(facts, new)) {
         return Err(finding);
     }
@@ -236,13 +240,17 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
     // A state that began in pravo is exported with its ID as the lineage.
     let lineage = own.imported.as_ref().map_or(&own.id, |old| &old.lineage);
     let is_continued = new.is_some_and(|new| new.lineage == *lineage);
-    let old = own.imported.as_ref();
+    let old = if candidate.meets_records || is_continued {
+        own.imported.as_ref()
+    } else {
+        None
+    };
     let unless_other_backend = |kind| match &facts.other_backend {
         Some(other) => Err(Finding::OtherBackend(other.clone())),
         None => Ok(kind),
     };
     let catch_up = |was_exported| Ok(Some(ImportKind::CatchUp { was_exported }));
-    match (new, old.filter(|_| candidate.meets_records || is_continued)) {
+    match (new, old) {
         // An empty state adds nothing, and does not take the place of the imported one.
         (_, Some(_)) if !is_continued && !candidate.has_objects => unless_other_backend(None),
         (Some(new), Some(old)) if !is_continued => Err(other_lineage(&candidate.place, new, old)),
@@ -312,14 +320,15 @@ fn used(facts: &Facts, last: u64) -> Option<Finding> {
 
 /// Whether a state without transactions is a new one.
 fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
-    if let Some(finding) = unimported(facts).filter(|_| !is_importing) {
+    if !is_importing && let Some(finding) = unimported(facts) {
         return vec![finding];
     }
     if let Some(seen) = seen_here(facts) {
-        return Vec::from_iter(
-            seen.had_records
-                .then(|| Finding::Vanished(seen.place.clone())),
-        );
+        return if seen.had_records {
+            vec![Finding::Vanished(seen.place.clone())]
+        } else {
+            Vec::new()
+        };
     }
     let around = &facts.surroundings;
     let suspects_terraform = !is_importing && !around.has_asked_backend;
@@ -327,7 +336,7 @@ fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
         name: name.clone(),
         is_certain,
     };
-    let mut findings = Vec::from_iter(with_records(facts).filter_map(left_behind));
+    let mut findings: Vec<_> = with_records(facts).filter_map(left_behind).collect();
     findings.extend(
         around
             .default_file
@@ -361,7 +370,9 @@ fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
     }
     // The selection is easily lost, for example by deleting `.terraform`, and a name is easily mistyped.
     let used = facts.seen.iter().filter(|seen| seen.had_records);
-    let others = BTreeSet::from_iter(used.filter_map(|seen| seen.other_workspace.clone()));
+    let others: BTreeSet<_> = used
+        .filter_map(|seen| seen.other_workspace.clone())
+        .collect();
     if !is_importing && !others.is_empty() {
         findings.push(Finding::OtherWorkspaces(others));
     }

@@ -123,7 +123,8 @@ impl StateCheck<'_> {
     }
 
     fn seen(self, known: &Known, view: &dyn StateView) -> Result<Seen, StateError> {
-        let (place, last) = (self.place(), view.last_transaction()?);
+        let place = self.place();
+        let last = view.last_transaction()?;
         let distance = match &known.place {
             earlier if *earlier == place => Distance::Here,
             earlier if earlier.name == place.name => Distance::OtherServer,

@@ -190,14 +190,19 @@ impl KnownStates {
         root: &Root,
         view: &dyn StateView,
     ) -> Result<(), StateError> {
-        let Some(last) = view.last_transaction()?.filter(|_| self.file.is_some()) else {
+        let Some(last) = view.last_transaction()? else {
             return Ok(());
         };
-        let (id, begun) = (view.project_id(), Some(last.begun));
+        if self.file.is_none() {
+            return Ok(());
+        }
+        let id = view.project_id();
+        let begun = Some(last.begun);
         // A transaction that is still running may add the first record, or remove the last.
         if self.at(&place).is_some_and(|known| {
             known.id == id
-                && (known.transaction, known.begun) == (last.id, begun)
+                && known.transaction == last.id
+                && known.begun == begun
                 && known.ended.is_some() == last.ended.is_some()
                 && known.has_records
         }) {

@@ -121,7 +121,8 @@ impl StateCheck<'_> {
 
     /// The backend that the state is bound to, or else the one that it would be bound to now.
     pub(crate) fn bound_backend(self, view: &dyn StateView) -> Result<(Backend, Status), Error> {
-        let (loader, root) = (self.loader, self.root);
+        let loader = self.loader;
+        let root = self.root;
         Ok(
             match Binding::read(view)?.filter(|binding| binding.is_named(loader, root)) {
                 Some(binding) => (binding.current_backend(loader, root)?, binding.status),

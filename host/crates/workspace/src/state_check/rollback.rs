@@ -25,12 +25,12 @@ impl StateCheck<'_> {
         self,
         view: &dyn StateView,
     ) -> Result<Option<OutdatedReads>, Error> {
-        let Some(last) = view
-            .last_transaction()?
-            .filter(|_| !self.loader.purpose.is_test())
-        else {
+        let Some(last) = view.last_transaction()? else {
             return Ok(None);
         };
+        if self.loader.purpose.is_test() {
+            return Ok(None);
+        }
         let facts = self.facts_to_open(view, &KnownStates::read(self.loader))?;
         // Whatever has happened to the store of a synced state, Terraform's has all changes.
         let Some(lost) =
@@ -42,7 +42,7 @@ impl StateCheck<'_> {
         let mut heads = view.heads()?;
         heads.retain(|(_, head)| restored_head(head.clone()).read_at != head.read_at);
         let is_repaired = heads.iter().all(|(_, head)| {
-            head.kind != Kind::Resource || is_later(last.begun) && is_later(head.read_at.0)
+            head.kind != Kind::Resource || (is_later(last.begun) && is_later(head.read_at.0))
         });
         Ok((!is_repaired)
             .then(|| OutdatedReads(heads.iter().map(|(_, head)| head.read_at).collect())))

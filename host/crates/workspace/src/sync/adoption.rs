@@ -31,7 +31,7 @@ pub(crate) fn with_choice(loader: &Loader, root: &Root, lock: LockFile) -> Resul
     let can_sync = root.project().is_some()
         && loader.trust().is_reviewed()
         && declared(root).unwrap_or_default().kind.can_be_synced();
-    let syncs = lock.syncs_tfstate() || can_sync && variable(loader)? == Some(true);
+    let syncs = lock.syncs_tfstate() || (can_sync && variable(loader)? == Some(true));
     Ok(lock.with_sync_tfstate(syncs))
 }
 
@@ -65,12 +65,13 @@ pub(crate) fn variable(loader: &Loader) -> Result<Option<bool>, Error> {
 
 /// The backend to follow, and the state in it.
 pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>, Error> {
-    let (loader, file) = (&syncer.loader, InitFile::read(&syncer.loader)?);
+    let loader = &syncer.loader;
+    let file = InitFile::read(&syncer.loader)?;
     let followed = file.followed();
     let backend = file.backend().unwrap_or_default();
     if !syncer.settings.keys.is_empty()
         || !backend.kind.can_be_synced()
-        || followed.is_none() && file.backend().is_some()
+        || (followed.is_none() && file.backend().is_some())
     {
         return Ok(None);
     }
@@ -87,7 +88,7 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
     let is_wanted =
         match origin.and_then(|origin| Some((Owner::read(&source, &origin).ok()??, origin))) {
             // Unless a store has handed the project back, it is ahead of this state.
-            Some((owner, origin)) => owner.synced || is_asked && owner.has_handed_back(&origin),
+            Some((owner, origin)) => owner.synced || (is_asked && owner.has_handed_back(&origin)),
             None if text.as_deref().is_some_and(marker::is_kept_current) => true,
             None if is_asked || has_synced_workspace(syncer, &backend) => match &text {
                 Some(text) => loader.owner_by_content(text)?.is_none(),

@@ -59,11 +59,12 @@ impl Digest {
 
     /// Covers only the attributes.
     pub(super) fn of_values(record: &Record) -> Self {
-        let keys = Vec::from_iter(record.deposed.iter().map(|old| &old.key));
-        let values = record
+        let keys: Vec<_> = record.deposed.iter().map(|old| &old.key).collect();
+        let values: Vec<_> = record
             .objects()
-            .map(|object| String::from_utf8_lossy(&object.attributes));
-        Self::of_json(json!([record.type_name, keys, Vec::from_iter(values)]))
+            .map(|object| String::from_utf8_lossy(&object.attributes))
+            .collect();
+        Self::of_json(json!([record.type_name, keys, values]))
     }
 
     /// Identifies the real object of a record, and survives updates if that has an ID.

@@ -35,10 +35,13 @@ impl Syncer {
         require_blocks(root, view, plan)?;
         let reading = self.reading();
         require_unprotected(reading.text.as_deref(), plan)?;
-        let mut warnings = Vec::from_iter(reading.warning);
+        let mut warnings: Vec<_> = reading.warning.into_iter().collect();
         let lacks_changes = self.lacks_changes(view)?;
         // Without a position, this run holds the locks.
-        let Some(backend) = reading.backend.filter(|_| reading.position.is_some()) else {
+        if reading.position.is_none() {
+            return Ok(warnings);
+        }
+        let Some(backend) = reading.backend else {
             return Ok(warnings);
         };
         let source = self.source(&backend)?;
@@ -95,11 +98,16 @@ fn require_unprotected(text: Option<&str>, plan: &Plan) -> Result<(), Error> {
         .changes
         .iter()
         .filter(|change| change.kind == Kind::Resource);
-    let destroyed = Vec::from_iter(changes.filter(|change| {
-        change.action.is_replace()
-            || matches!(change.action, Action::Delete | Action::DeleteDeposed)
-    }));
-    let Some(Ok(document)) = text.filter(|_| !destroyed.is_empty()).map(Document::parse) else {
+    let destroyed: Vec<_> = changes
+        .filter(|change| {
+            change.action.is_replace()
+                || matches!(change.action, Action::Delete | Action::DeleteDeposed)
+        })
+        .collect();
+    if destroyed.is_empty() {
+        return Ok(());
+    }
+    let Some(Ok(document)) = text.map(Document::parse) else {
         return Ok(());
     };
     let mut entries = destroyed.iter().filter_map(|change| {
@@ -170,9 +178,10 @@ fn kept_without_block(
             && !leaving.contains(address)
             && spelling.of_declared(address).is_none()
     });
-    Ok(kept
-        .filter(|_| plan.blocked.is_empty())
-        .map(|(address, _)| address))
+    if !plan.blocked.is_empty() {
+        return Ok(None);
+    }
+    Ok(kept.map(|(address, _)| address))
 }
 
 pub(super) fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnostic>, Error> {

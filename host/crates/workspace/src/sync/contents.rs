@@ -32,9 +32,9 @@ pub(super) fn digest(text: &str, serial: u64) -> Option<String> {
     }
     objects.sort();
     let outputs = state.get("outputs")?.as_object()?.iter();
-    let outputs = BTreeMap::from_iter(
-        outputs.map(|(name, output)| (name, canonical(&output["value"], Json::is_null))),
-    );
+    let outputs: BTreeMap<_, _> = outputs
+        .map(|(name, output)| (name, canonical(&output["value"], Json::is_null)))
+        .collect();
     let contents = json!([serial, objects, outputs]).to_string();
     Some(ContentHash::of(contents.as_bytes()).to_string())
 }
@@ -48,7 +48,8 @@ fn canonical(value: &Json, is_absent: fn(&Json) -> bool) -> Json {
             .collect(),
         Json::Object(entries) => {
             let set = entries.iter().filter(|(_, entry)| !is_absent(entry));
-            BTreeMap::from_iter(set)
+            let sorted: BTreeMap<_, _> = set.collect();
+            sorted
                 .into_iter()
                 .map(|(key, entry)| (key.clone(), canonical(entry, is_absent)))
                 .collect()

@@ -40,10 +40,8 @@ pub(super) fn update(
     view: &dyn StateView,
 ) -> Result<(), StateError> {
     let mut history = view.transactions()?;
-    let (current, previous) = (
-        history.pop().unwrap_or_default(),
-        history.pop().unwrap_or_default(),
-    );
+    let current = history.pop().unwrap_or_default();
+    let previous = history.pop().unwrap_or_default();
     if current.command == "import" {
         return Ok(());
     }
@@ -59,7 +57,8 @@ pub(super) fn update(
         .values()
         .map(|entry| address::block(&entry.path))
         .collect();
-    let (mut closures, mut written) = (HashMap::new(), HashMap::new());
+    let mut closures = HashMap::new();
+    let mut written = HashMap::new();
     let places = tree.map(|tree| Places::new(tree));
     for (address, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_managed()) {
         let head = tree.and(records.get(address)).map(|record| &record.head);
@@ -69,9 +68,10 @@ pub(super) fn update(
             || head.is_some_and(|head| head.read_at.0 > previous.begun);
         for object in &mut entry.objects {
             let listed = field(object, FIELD).as_array().into_iter().flatten();
-            let before = BTreeSet::from_iter(listed.filter_map(|name| name.as_str()));
-            let (mut after, is_current) = (before.clone(), text(object, "deposed").is_empty());
-            if is_applied && is_current || is_read && before.is_empty() {
+            let before: BTreeSet<_> = listed.filter_map(|name| name.as_str()).collect();
+            let mut after = before.clone();
+            let is_current = text(object, "deposed").is_empty();
+            if (is_applied && is_current) || (is_read && before.is_empty()) {
                 let (closure, has_gap) = &*closures
                     .entry(address::block(&entry.path))
                     .or_insert_with_key(|block| {
@@ -88,22 +88,28 @@ pub(super) fn update(
                 after.clear();
             }
             // The records say nothing about a pending change, or about blocks without instances.
-            if let Some(places) = places.as_ref().filter(|_| is_read && is_current) {
+            if is_read
+                && is_current
+                && let Some(places) = &places
+            {
                 let names = written
                     .entry(address::block(&entry.path))
                     .or_insert_with(|| {
                         let blocks = places.blocks_before(&entry.path);
-                        Vec::from_iter(
-                            blocks
-                                .iter()
-                                .filter(|block| block.resource.kind != Kind::Ephemeral)
-                                .map(address::block),
-                        )
+                        blocks
+                            .iter()
+                            .filter(|block| block.resource.kind != Kind::Ephemeral)
+                            .map(address::block)
+                            .collect::<Vec<_>>()
                     });
                 after.extend(names.iter().map(String::as_str));
             }
             if after != before {
-                let list = json!(Some(after).filter(|names| !names.is_empty()));
+                let list = if after.is_empty() {
+                    serde_json::Value::Null
+                } else {
+                    json!(after)
+                };
                 set(object, fields::OF_INSTANCE, FIELD, list);
             }
         }

@@ -68,7 +68,8 @@ pub(super) fn pull(
     loader: &Loader,
     may_plan: bool,
 ) -> Result<Pulled, Error> {
-    let (mut pulled, records) = (Pulled::default(), base::records(view)?);
+    let mut pulled = Pulled::default();
+    let records = base::records(view)?;
     let taken = merge(snapshot, &records, view)?;
     let outputs = snapshot.base.outputs.clone();
     pulled.annotations.extend(pull_outputs(snapshot, view)?);
@@ -100,15 +101,16 @@ pub(super) fn pull(
         .iter()
         .filter_map(|one| Some((one.places.first()?, one)))
         .collect();
-    let (mut mirror, mut instances) = (Mirror::new(&tfstate.records), HashSet::new());
+    let mut mirror = Mirror::new(&tfstate.records);
+    let mut instances = HashSet::new();
     for address in &taken {
         let Some(entry) = snapshot.document.entries.get(address) else {
             snapshot.base.entries.remove(address);
             if let Some(record) = records.get(address) {
                 pulled.changes.push(Change::Remove(address.clone()));
-                pulled
-                    .forgotten
-                    .extend((record.head.kind == Kind::Resource).then(|| address.clone()));
+                if record.head.kind == Kind::Resource {
+                    pulled.forgotten.push(address.clone());
+                }
             }
             continue;
         };
@@ -157,7 +159,8 @@ pub(super) fn pull(
                 .flat_map(|objects| &objects.dependencies)
                 .any(|block| grown.contains(block))
         {
-            (head.dependencies, head.fingerprint) = (mirror.dependencies(one), None);
+            head.dependencies = mirror.dependencies(one);
+            head.fingerprint = None;
         }
         if head != record.head {
             pulled
@@ -195,10 +198,17 @@ fn merge(
     let is_own_write = snapshot.is_unrecorded_write(view)?;
     let Snapshot { base, document, .. } = snapshot;
     let interrupted = rule::interruptions(view)?;
-    let (mut taken, mut conflicts) = (BTreeSet::new(), BTreeSet::new());
-    for address in BTreeSet::from_iter(base.entries.keys().chain(document.entries.keys()).cloned())
-    {
-        let (entry, record) = (document.entries.get(&address), records.get(&address));
+    let mut taken = BTreeSet::new();
+    let mut conflicts = BTreeSet::new();
+    let addresses: BTreeSet<_> = base
+        .entries
+        .keys()
+        .chain(document.entries.keys())
+        .cloned()
+        .collect();
+    for address in addresses {
+        let entry = document.entries.get(&address);
+        let record = records.get(&address);
         if base.has_entry(&address, entry) {
             continue;
         }
@@ -255,7 +265,8 @@ fn conflict(
     records: &Records,
     interrupted: Option<IntentAction>,
 ) -> Diagnostic {
-    let (entry, record) = (document.entries.get(address), records.get(address));
+    let entry = document.entries.get(address);
+    let record = records.get(address);
     let name = entry.map_or_else(|| address.to_string(), Instance::name);
     let mut help = format!("to keep Terraform's version, run state rm '{name}' with pravo");
     if entry
@@ -307,7 +318,8 @@ fn pull_outputs(
     snapshot: &mut Snapshot,
     view: &dyn StateView,
 ) -> Result<Option<Annotation>, Error> {
-    let (stored, theirs) = (StoredOutputs::read(view)?, &snapshot.document.outputs);
+    let stored = StoredOutputs::read(view)?;
+    let theirs = &snapshot.document.outputs;
     let now = digests(&outputs::normalised(theirs));
     let before = std::mem::replace(&mut snapshot.base.outputs, now.clone());
     if now == before && (stored.is_some() || snapshot.document.entries.is_empty()) {
@@ -340,7 +352,8 @@ fn memory(
 ) -> Result<Option<Annotation>, Error> {
     const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
     let stored: Option<Remembered> = KEY.read_json(view)?;
-    let (document, earlier) = (&snapshot.document, stored.as_ref().map(Remembered::peer));
+    let document = &snapshot.document;
+    let earlier = stored.as_ref().map(Remembered::peer);
     let providers = document.entries.values().map(Instance::provider);
     let writer = loader.writer(document.version(), providers, tree, earlier);
     let mut remembered =

@@ -64,7 +64,7 @@ pub(super) fn push(
         new: old.clone(),
         edits: Edits::default(),
     };
-    let changed = BTreeSet::from_iter(old.base.unwritten(records));
+    let changed: BTreeSet<_> = old.base.unwritten(records).collect();
     push.new
         .document
         .entries
@@ -138,7 +138,8 @@ fn is_opentofu(syncer: &Syncer, document: &Document) -> bool {
 
 impl Push<'_> {
     fn update_entries(&mut self, changed: &BTreeSet<&Address>) -> Result<(), Error> {
-        let (code, old) = (self.syncer.code(), &self.old.document);
+        let code = self.syncer.code();
+        let old = &self.old.document;
         let Some((root, tree)) = self
             .syncer
             .root()
@@ -175,10 +176,8 @@ impl Push<'_> {
             code.and_then(|code| code.schema(package))
                 .or_else(|| cached.get(package))
         };
-        let (earlier, sources) = (
-            Earlier::new(self.old, changed),
-            Sources::new(self.syncer, old),
-        );
+        let earlier = Earlier::new(self.old, changed);
+        let sources = Sources::new(self.syncer, old);
         let stores_schema_marks = minor_version(&version(self.syncer, old, self.view)?) >= 9;
         let mut blocks = HashMap::new();
         for new in &entries {
@@ -244,7 +243,8 @@ impl Push<'_> {
         let Some(ours) = outputs::exported(self.view)? else {
             return Ok(());
         };
-        let (before, now) = (&self.old.base.outputs, digests(&ours));
+        let before = &self.old.base.outputs;
+        let now = digests(&ours);
         let theirs = &mut self.new.document.outputs;
         theirs.retain(|name, _| now.contains_key(name) || !before.contains_key(name));
         theirs.extend(
@@ -282,7 +282,8 @@ impl<'a> Earlier<'a> {
 
     /// The entry, and whether it is known to have the record's values.
     fn of(&self, record: &Record) -> (Option<&'a Instance>, bool) {
-        let (values, object) = (Digest::of_values(record), Digest::of_object(record));
+        let values = Digest::of_values(record);
+        let object = Digest::of_object(record);
         let here = self.snapshot.document.entries.get(&record.address);
         let elsewhere = |digest| {
             self.changed

@@ -50,16 +50,20 @@ impl Session {
         let operator = syncer.loader.state_operator();
         loop {
             let state = state.stored()?;
-            let (lock, view) = (state.lock(command)?, state.view()?);
+            let lock = state.lock(command)?;
+            let view = state.view()?;
             let backend = if intent == Intent::Write || SyncSetting::read(&*view)?.is_some() {
                 syncer.backend(&*view)?
             } else {
                 let Reading {
                     backend, problem, ..
                 } = syncer.read(&*view)?;
-                problem
-                    .filter(|_| backend.is_none())
-                    .map_or(Ok(backend), Err)?
+                if backend.is_none()
+                    && let Some(problem) = problem
+                {
+                    return Err(problem);
+                }
+                backend
             };
             let Some(backend) = backend else {
                 return Ok((lock, None));
@@ -135,12 +139,13 @@ impl Session {
         let mut first = None;
         for _ in 0..MAX_ROUNDS {
             let view = self.state.view()?;
-            let (setting, mut pulled) = (SyncSetting::read(&*view)?, self.pull(&*view, intent)?);
+            let setting = SyncSetting::read(&*view)?;
+            let mut pulled = self.pull(&*view, intent)?;
             let is_new = setting
                 .as_ref()
                 .is_none_or(|known| known.file != Some(self.snapshot.digest()));
             if !pulled.is_empty()
-                || intent == Intent::CatchUp && is_new && self.snapshot.text.is_some()
+                || (intent == Intent::CatchUp && is_new && self.snapshot.text.is_some())
             {
                 if setting.is_none() {
                     self.keep_copy()?;
@@ -222,10 +227,11 @@ impl Session {
         if intent == Intent::Write && (is_behind || is_new || self.snapshot.text.is_none()) {
             return push(&self.syncer, &self.snapshot, view).map(Some);
         }
-        let next = is_behind.then(|| push(&self.syncer, &self.snapshot, view).ok());
-        Ok(next
-            .flatten()
-            .filter(|next| next.document != self.snapshot.document))
+        if !is_behind {
+            return Ok(None);
+        }
+        let next = push(&self.syncer, &self.snapshot, view).ok();
+        Ok(next.filter(|next| next.document != self.snapshot.document))
     }
 
     /// Writes a snapshot, and records that in a transaction of its own.
@@ -312,17 +318,20 @@ impl Session {
             return Ok(());
         };
         let mut owner = Owner::new(origin, &self.state, view);
-        (owner.synced, owner.exported) = (handed_back.is_none(), handed_back);
+        owner.synced = handed_back.is_none();
+        owner.exported = handed_back;
         blocking(|| owner.write(&self.target.source))
     }
 
     fn keep_copy(&self) -> Result<(), Error> {
+        if self.is_announced {
+            return Ok(());
+        }
         let Some((text, origin)) = self
             .snapshot
             .text
             .clone()
             .zip(self.snapshot.origin.as_ref())
-            .filter(|_| !self.is_announced)
         else {
             return Ok(());
         };
@@ -332,7 +341,8 @@ impl Session {
             origin.serial,
             ContentHash::of(text.as_bytes()).hex()
         );
-        let (loader, (name, path)) = (&self.syncer.loader, self.target.keep_copy(suffix, text)?);
+        let loader = &self.syncer.loader;
+        let (name, path) = self.target.keep_copy(suffix, text)?;
         if let Some(path) = path {
             loader.keep_out_of_git(&path);
         }
@@ -361,7 +371,7 @@ impl Session {
         let dropped = entries.filter(|(address, entry)| {
             entry.is_managed() && !next.document.entries.contains_key(*address)
         });
-        let dropped = Vec::from_iter(dropped.map(|(_, entry)| entry.name()));
+        let dropped: Vec<_> = dropped.map(|(_, entry)| entry.name()).collect();
         if !dropped.is_empty() {
             let note = format!(
                 "pravo has no record at these addresses, so only that copy keeps them: {}.",
@@ -394,10 +404,12 @@ impl Session {
         }
         // Whichever program applies next is the one that the team goes on with.
         if self.is_announced {
-            self.set_owner(
-                &*view,
-                Some(origin.serial.saturating_add(is_settled.into())),
-            )?;
+            let handed_back_at = if is_settled {
+                origin.serial.saturating_add(1)
+            } else {
+                origin.serial
+            };
+            self.set_owner(&*view, Some(handed_back_at))?;
         }
         let Some(tfstate) = settled else {
             return Ok(Vec::new());

@@ -41,7 +41,8 @@ impl SyncSetting {
             return Ok(false);
         }
         let base: Option<Base> = AnnotationKey::TerraformEntries.read_json(view)?;
-        let (base, records) = (base.unwrap_or_default(), records(view)?);
+        let base = base.unwrap_or_default();
+        let records = records(view)?;
         Ok(base.unwritten(&records).next().is_some())
     }
 

@@ -50,7 +50,8 @@ impl Snapshot {
         if let Some(text) = &text {
             snapshot.document = Document::parse(text).map_err(|why| snapshot.unusable(&why))?;
         }
-        (snapshot.origin, snapshot.text) = (snapshot.document.origin(), text);
+        snapshot.origin = snapshot.document.origin();
+        snapshot.text = text;
         Ok(snapshot)
     }
 
@@ -64,7 +65,8 @@ impl Snapshot {
         let Some(setting) = SyncSetting::read(view)? else {
             return Ok(());
         };
-        let (recorded, is_default) = (Origin::read(view)?, self.workspace == workspaces::DEFAULT);
+        let recorded = Origin::read(view)?;
+        let is_default = self.workspace == workspaces::DEFAULT;
         let found = match (&recorded, &self.origin) {
             (None, Some(_)) => Found::Later,
             (None, None) => Found::NeverWritten,
@@ -107,7 +109,8 @@ impl Snapshot {
                 {
                     self.document.set_header(origin, marker::unmarked(version));
                 }
-                (self.base, self.written) = (Base::outdated(&self.document), 0);
+                self.base = Base::outdated(&self.document);
+                self.written = 0;
             }
             Verdict::Follow | Verdict::FollowAndWarn if setting.file.is_none() => {
                 self.base = upgrade::base(
@@ -141,8 +144,11 @@ impl Snapshot {
         let is_earlier_write = setting.version.as_ref().is_some_and(|last| last != version)
             && marker::author(version, view)?.is_some_and(|author| author < setting.transaction);
         let is_seen = || setting.has_seen(self.text.as_deref().unwrap_or_default(), was);
-        Ok(is < was && is_seen() != Some(true)
-            || (is == was || is_earlier_write) && is_seen() == Some(false))
+
+        if is < was && is_seen() != Some(true) {
+            return Ok(true);
+        }
+        Ok((is == was || is_earlier_write) && is_seen() == Some(false))
     }
 
     fn other_lineage(&self, view: &dyn StateView) -> Result<Found, Error> {

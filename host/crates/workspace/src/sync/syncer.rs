@@ -178,10 +178,8 @@ impl Syncer {
 
     /// Terraform's state is fetched after pravo's, so it is never older than what that remembers.
     pub(super) fn read(&self, view: &dyn StateView) -> Result<Reading, StateError> {
-        let (last, setting) = (
-            view.last_transaction()?.map(|last| last.id),
-            SyncSetting::read(view)?,
-        );
+        let last = view.last_transaction()?.map(|last| last.id);
+        let setting = SyncSetting::read(view)?;
         let position = Some((last, setting.clone()));
         let known = self.last_reading().clone();
         if let Some(known) =
@@ -194,7 +192,7 @@ impl Syncer {
             ..Reading::default()
         };
         if setting.is_some()
-            || last.is_none() && pravo_terraform::tree::is_project(self.loader.directory())
+            || (last.is_none() && pravo_terraform::tree::is_project(self.loader.directory()))
         {
             reading.problem = blocking(|| self.fetch(&mut reading, setting, view)).err();
         }
@@ -207,11 +205,11 @@ impl Syncer {
         setting: Option<SyncSetting>,
         view: &dyn StateView,
     ) -> Result<(), Error> {
-        let adopted;
-        (reading.backend, adopted) = match setting {
+        let (backend, adopted) = match setting {
             Some(_) => (self.backend(view)?, None),
             None => adoption::find(self)?.unzip(),
         };
+        reading.backend = backend;
         let Some(backend) = &reading.backend else {
             return Ok(());
         };

@@ -17,7 +17,8 @@ pub(super) fn base(
     document: &Document,
     view: &dyn StateView,
 ) -> Result<Base, Error> {
-    let (recorded, now) = (Origin::read(view)?, records(view)?);
+    let recorded = Origin::read(view)?;
+    let now = records(view)?;
     let is_seen = recorded
         .as_ref()
         .and_then(|origin| setting.has_seen(text, origin.serial))
@@ -41,7 +42,9 @@ pub(super) fn base(
         // That release overlooked some of Terraform's changes, so an entry is pulled unless that would
         // undo a change of pravo's.
         let is_unwritten = now.get(address) != Some(record);
-        if !(is_own || is_unwritten && entry.is_some_and(|entry| are_equivalent(entry, record))) {
+        let keeps_record =
+            is_own || (is_unwritten && entry.is_some_and(|entry| are_equivalent(entry, record)));
+        if !keeps_record {
             agreed.entry = Some(Digest::default());
         }
         base.entries.insert(address.clone(), agreed);

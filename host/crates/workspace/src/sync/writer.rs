@@ -48,8 +48,9 @@ impl StateLock for SyncedLock {
             .annotations(&*session.state.view()?)
             .map_err(as_state_error)?;
         let writer: Arc<dyn StateWriter> = lock.write()?.into();
-        let ((stop, stopped), shared, runtime) =
-            (mpsc::channel(), writer.clone(), Handle::try_current());
+        let (stop, stopped) = mpsc::channel();
+        let shared = writer.clone();
+        let runtime = Handle::try_current();
         let thread = thread::Builder::new().stack_size(STACK).spawn(move || {
             let _runtime = runtime.as_ref().map(Handle::enter);
             write_periodically(&mut session, &*shared, &stopped);
@@ -74,9 +75,11 @@ fn write_periodically(
         .source
         .remote()
         .map_or(LOCAL_INTERVAL, |_| REMOTE_INTERVAL);
-    let (mut pause, mut written) = (interval, 0);
+    let mut pause = interval;
+    let mut written = 0;
     while stopped.recv_timeout(pause) == Err(RecvTimeoutError::Timeout) {
-        let (begun, commits) = (Instant::now(), writer.commits());
+        let begun = Instant::now();
+        let commits = writer.commits();
         if commits == written {
             continue;
         }
@@ -140,7 +143,8 @@ impl SyncedWriter {
 
 impl Drop for SyncedWriter {
     fn drop(&mut self) {
-        if let Some(mut session) = self.take_session().filter(|_| self.writer.commits() > 0)
+        if let Some(mut session) = self.take_session()
+            && self.writer.commits() > 0
             && let Err(error) = blocking(|| write_interim(&mut session, &*self.writer))
         {
             session
@@ -200,9 +204,10 @@ impl StateWriter for SyncedWriter {
         outcome: TransactionRecord,
         annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
-        let (Some(mut session), id) = (self.take_session(), self.transaction().0) else {
+        let Some(mut session) = self.take_session() else {
             return self.writer.finish_annotated(outcome, annotations).await;
         };
+        let id = self.transaction().0;
         let written =
             blocking(|| write_last(&mut session, id)).map_err(|error| outdated(&session, error));
         let annotations = [annotations, written.clone().unwrap_or_default()].concat();

@@ -40,7 +40,8 @@ impl TerraformAddresses {
         tree: &Arc<Tree>,
         state: &dyn StateView,
     ) -> Result<(), StateError> {
-        let (spelling, mut undeclared) = (Spelling::new(tree.clone(), state)?, Vec::new());
+        let spelling = Spelling::new(tree.clone(), state)?;
+        let mut undeclared = Vec::new();
         for (address, head) in state.heads()? {
             if spelling.of_declared(&address).is_none()
                 && let Some(record) = state.record_of(&address, &head)?
@@ -79,7 +80,8 @@ impl TerraformAddresses {
 
     /// Replaces the addresses in a message. Each may be followed by the path of an attribute.
     pub fn in_text(&self, text: &str) -> String {
-        let (mut result, mut rest) = (String::new(), text);
+        let mut result = String::new();
+        let mut rest = text;
         while let Some(first) = rest.chars().next() {
             let ends = segment_ends(rest);
             let spelled = ends.iter().rev().find_map(|end| {
@@ -106,7 +108,8 @@ impl TerraformAddresses {
 /// Where each segment of the address at the start of a text would end.
 fn segment_ends(text: &str) -> Vec<usize> {
     const MAX_SEGMENTS: usize = 64;
-    let (mut ends, mut end) = (Vec::new(), 0);
+    let mut ends = Vec::new();
+    let mut end = 0;
     while ends.len() < MAX_SEGMENTS {
         let rest = text.get(end..).unwrap_or_default();
         let length = match (ends.is_empty(), rest.strip_prefix('.')) {

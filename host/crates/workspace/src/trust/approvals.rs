@@ -47,7 +47,8 @@ impl Guard {
     }
 
     pub(crate) fn trusted_lock(&self) -> Result<LockFile, Error> {
-        let (target, name) = (self.target(), self.lock_name());
+        let target = self.target();
+        let name = self.lock_name();
         let path = if target.is_dir() {
             target.join(pravo_registry::lock::FILE)
         } else {

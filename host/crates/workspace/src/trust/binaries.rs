@@ -137,8 +137,9 @@ impl Guard {
     }
 
     fn check_pin(&self, entry: &LockedBinary, reviewed: &LockedBinary) -> Result<(), Error> {
-        let (name, target, platform) =
-            (entry.package.short(), self.lock_name(), Platform::current());
+        let name = entry.package.short();
+        let target = self.lock_name();
+        let platform = Platform::current();
         let release = |entry: &LockedBinary| format!("{} {}", entry.source, entry.version);
         let error = if release(entry) != release(reviewed) {
             needs_merge(format!(
@@ -239,7 +240,8 @@ impl Guard {
     /// Checks where an installed binary is. Its hash does not cover links, or the files around its
     /// package that a loader may look for.
     pub(crate) fn check_package(&self, binary: &Binary) -> Result<(), Error> {
-        let (name, directory) = (binary.locked.package.short(), binary.directory());
+        let name = binary.locked.package.short();
+        let directory = binary.directory();
         if binary.is_override() {
             return Err(needs_review(&format!(
                 "run the Terraform provider {name} from dev_overrides, where it is not verified"

@@ -96,7 +96,8 @@ impl Checkout {
             };
             for entry in self.top.join(&directory).read_dir().map_err(named)? {
                 let entry = entry?;
-                let (kind, relative) = (entry.file_type()?, directory.join(entry.file_name()));
+                let kind = entry.file_type()?;
+                let relative = directory.join(entry.file_name());
                 if kind.is_symlink()
                     && (is_written_by_pravo(&relative)
                         || !entry.path().exists()

@@ -45,16 +45,12 @@ pub(super) fn check_path_to_root(path: &Path, root: &Path) -> Result<(), Error> 
                 .parent()
                 .is_some_and(|directory| Checkout::around(directory).is_git)
     };
-    match path
-        .ancestors()
-        .find(is_committed)
-        .filter(|_| path.canonicalize().is_ok_and(|real| real == root))
-    {
-        Some(link) => Err(refusal(
+    match path.ancestors().find(is_committed) {
+        Some(link) if path.canonicalize().is_ok_and(|real| real == root) => Err(refusal(
             &format!("enter the root through the link {link:?}, which the change may have set"),
             "name the root's real path",
         )),
-        None => Ok(()),
+        _ => Ok(()),
     }
 }
 
@@ -101,9 +97,12 @@ impl Guard {
 
     /// The root on the target branch, or the directory of the lock file that was named instead.
     pub(super) fn target_directory(&self) -> PathBuf {
-        Some(self.target())
-            .filter(|target| target.is_dir())
-            .unwrap_or_else(|| self.target().with_file_name("."))
+        let target = self.target();
+        if target.is_dir() {
+            target
+        } else {
+            target.with_file_name(".")
+        }
     }
 
     /// Whether the pull request can modify the file at this path.

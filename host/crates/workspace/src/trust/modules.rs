@@ -67,13 +67,15 @@ impl Guard {
 
     /// Stamps in the checkout are no evidence that a module has been verified.
     pub(crate) fn stamps(&self) -> Stamps {
-        Some(Stamps::of(&self.environment))
-            .filter(|stamps| {
-                stamps
-                    .directory()
-                    .is_some_and(|directory| !self.controls(directory))
-            })
-            .unwrap_or_default()
+        let stamps = Stamps::of(&self.environment);
+        let is_outside_checkout = stamps
+            .directory()
+            .is_some_and(|directory| !self.controls(directory));
+        if is_outside_checkout {
+            stamps
+        } else {
+            Stamps::default()
+        }
     }
 }
 

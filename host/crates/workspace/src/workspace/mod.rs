@@ -78,7 +78,8 @@ impl Loader {
         unlinked: UnlinkedRoot,
         is_destroy: bool,
     ) -> Result<Workspace, Error> {
-        let (settings, operator) = (&unlinked.root_settings, self.state_operator());
+        let settings = &unlinked.root_settings;
+        let operator = self.state_operator();
         let store = open_own_state(self, &unlinked.root, &settings.state, operator.clone())?;
         let roots = match self.purpose.scratch() {
             Some(scratch) => Roots::given(settings, &scratch.roots)?,
@@ -86,7 +87,9 @@ impl Loader {
             None => Roots::read(self, settings)?,
         };
         let loaded = unlinked.link(self, &roots)?;
-        if let Some(syncer) = Syncer::of(&store).filter(|_| loaded.root().project().is_some()) {
+        if let Some(syncer) = Syncer::of(&store)
+            && loaded.root().project().is_some()
+        {
             syncer.set_code(loaded.code());
         }
         Ok(Workspace {
@@ -190,7 +193,8 @@ impl Workspace {
 
     /// Evaluates a field against the state.
     pub(crate) async fn field(&self, path: &str) -> Result<Output, Error> {
-        let (view, front_end) = (self.view()?, self.loaded.front_end());
+        let view = self.view()?;
+        let front_end = self.loaded.front_end();
         self.quiet_engine(&front_end)
             .evaluation(&*view, Known::Records, Wanted::Path(path.to_owned()))
             .output(Some(path))

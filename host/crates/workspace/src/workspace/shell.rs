@@ -25,10 +25,8 @@ pub(crate) fn provisioning(loader: &Loader, root: &Root) -> Result<Provisioning,
     {
         return Ok(Provisioning::Skip);
     }
-    let (lock, allow) = (
-        LockFile::read(loader.directory())?.unwrap_or_default(),
-        root.command_allow(),
-    );
+    let lock = LockFile::read(loader.directory())?.unwrap_or_default();
+    let allow = root.command_allow();
     Ok(Provisioning::Run(Arc::new(ApprovedShell {
         approved: lock.commands().clone(),
         runner: loader

@@ -27,11 +27,15 @@ pub struct GeneratedPackage {
 impl MainModule {
     /// The packages for the loader's directory whose copies are missing or out of date.
     pub fn outdated_packages(&self) -> Result<Vec<GeneratedPackage>, Error> {
-        let (root, schemas) = (self.loader.parse()?, CachedSchemas::load(&self.loader)?);
+        let root = self.loader.parse()?;
+        let schemas = CachedSchemas::load(&self.loader)?;
         inventory(&self.loader)?
             .load(&required_by(&root))
             .map_err(|error| import_error(&error, &root, self.loader.environment()))?;
-        let mut sources = BTreeMap::from_iter(root.generated_packages());
+        let mut sources = root
+            .generated_packages()
+            .into_iter()
+            .collect::<BTreeMap<_, _>>();
         for package in schemas.packages() {
             sources.insert(
                 package.to_owned(),
@@ -51,9 +55,10 @@ impl MainModule {
             self.check_destination(&package.file)?;
             let written =
                 pravo_files::read_text(&self.directory.join(&package.file), MAXIMUM_BYTES);
-            outdated.extend(Some(package).filter(|package| {
-                !written.is_ok_and(|written| written.lines().eq(package.text.lines()))
-            }));
+            let is_current = written.is_ok_and(|written| written.lines().eq(package.text.lines()));
+            if !is_current {
+                outdated.push(package);
+            }
         }
         Ok(outdated)
     }

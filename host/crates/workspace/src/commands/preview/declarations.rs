@@ -36,7 +36,8 @@ pub struct Declaration {
 impl Preview {
     /// The same package with each of the other sets of tags that its code mentions.
     pub fn with_other_tags(&self) -> Result<Vec<Self>, Error> {
-        let (loader, mut parameters) = (self.without_secrets(), self.loader.parameters.clone());
+        let loader = self.without_secrets();
+        let mut parameters = self.loader.parameters.clone();
         let alternatives = parameters
             .given_tags(loader.environment())?
             .alternatives(self.read(&loader)?.0.sources());
@@ -60,11 +61,12 @@ impl Preview {
     pub fn declarations(&self) -> Result<Option<Declarations>, Error> {
         let mut missing = BTreeSet::new();
         for _ in 1..MOST_ATTEMPTS {
-            let (found, known) = (self.declarations_without(&missing), missing.len());
+            let found = self.declarations_without(&missing);
+            let missing_before = missing.len();
             if let Err(error) = &found {
                 missing.extend(missing_tags(&error.diagnostics, &error.sources));
             }
-            if missing.len() == known {
+            if missing.len() == missing_before {
                 return found;
             }
         }
@@ -76,17 +78,16 @@ impl Preview {
         missing: &BTreeSet<String>,
     ) -> Result<Option<Declarations>, Error> {
         let loader = self.without_secrets();
-        let (mut root, true) = self.read(&loader)? else {
+        let (mut root, is_root) = self.read(&loader)?;
+        if !is_root {
             return Ok(None);
-        };
+        }
         self.assume_unknown_tags(&mut root, missing);
         let loader =
             loader.with_providers(Arc::new(SchemasOnly(self.installation.schemas.clone()?)));
         let loaded = UnlinkedRoot::of(&loader, root)?.link_unknown(&loader)?;
-        let (schemas, purpose) = (
-            |package: &str| loaded.providers.schema(package),
-            Purpose::inspect(Demand::Nothing),
-        );
+        let schemas = |package: &str| loaded.providers.schema(package);
+        let purpose = Purpose::inspect(Demand::Nothing);
         let mut conversation =
             loaded
                 .root
@@ -115,8 +116,9 @@ impl Preview {
 }
 
 fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diagnostic>> {
-    let (mut declarations, mut instances, mut previous) =
-        (Declarations::new(), HashMap::new(), BTreeSet::new());
+    let mut declarations = Declarations::new();
+    let mut instances = HashMap::new();
+    let mut previous = BTreeSet::new();
     loop {
         let batch = conversation.advance()?;
         if batch.events.is_empty() && !batch.more && !batch.done {
@@ -166,10 +168,8 @@ fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diag
                         ..
                     } = *body;
                     previous.extend(meta.from.map(|moved| moved.from));
-                    let (instance, previous) = (
-                        instances.get(&instance).cloned(),
-                        std::mem::take(&mut previous),
-                    );
+                    let instance = instances.get(&instance).cloned();
+                    let previous = std::mem::take(&mut previous);
                     declarations.insert(
                         address,
                         Declaration {

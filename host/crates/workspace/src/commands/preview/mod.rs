@@ -56,12 +56,11 @@ impl Installation {
 
     /// Fails if `pravo init` has to run.
     fn check(&self, root: &Root) -> Result<(), Error> {
-        let (required, mut satisfied) = (
-            required_by(root),
-            self.satisfied
-                .lock()
-                .unwrap_or_else(PoisonError::into_inner),
-        );
+        let required = required_by(root);
+        let mut satisfied = self
+            .satisfied
+            .lock()
+            .unwrap_or_else(PoisonError::into_inner);
         if required != *satisfied {
             inventory(&self.loader)?
                 .load(&required)
@@ -277,7 +276,8 @@ impl Preview {
 
 async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
     let loaded = UnlinkedRoot::of(loader, root)?.link_unknown(loader)?;
-    let (state, values) = (pravo_state::empty()?, Arc::new(OnceLock::new()));
+    let state = pravo_state::empty()?;
+    let values = Arc::new(OnceLock::new());
     let front_end = |purpose: &Purpose| {
         let schemas = |package: &str| loaded.providers.schema(package);
         let conversation = loaded

@@ -115,7 +115,8 @@ impl Deployed {
         workspace: &str,
     ) -> Result<(), Error> {
         let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
-        let (place, text) = (source.place(), source.fetch()?);
+        let place = source.place();
+        let text = source.fetch()?;
         let malformed = |why| Error::message("tfstate.format", format!("{place}: {why}"));
         for record in records(&text).map_err(malformed)? {
             if record.kind == Kind::Resource {
@@ -194,7 +195,7 @@ impl Places {
                 .push(unreadable("Terraform's state", &error)),
         }
         let given = loader.parameters.given_tags(loader.environment())?;
-        let selecting = BTreeSet::from_iter(root.state_tags().into_iter().flatten());
+        let selecting: BTreeSet<_> = root.state_tags().into_iter().flatten().collect();
         let selects_state = |tags: &Tags| {
             tags.values
                 .symmetric_difference(&given.values)
@@ -233,7 +234,8 @@ impl Places {
     /// Adds a file, with the keys of the root's other states.
     fn add_file(&mut self, path: String) {
         let mut state = self.states.first().cloned().unwrap_or_default();
-        (state.location, state.schema) = (Location::File(path), None);
+        state.location = Location::File(path);
+        state.schema = None;
         self.add(state);
     }
 
@@ -271,7 +273,8 @@ impl Places {
                 Location::File(file) => Path::new(file).parent(),
                 _ => None,
             });
-        for directory in BTreeSet::from_iter(parents.chain([Path::new("")]).map(Path::to_owned)) {
+        let directories: BTreeSet<_> = parents.chain([Path::new("")]).map(Path::to_owned).collect();
+        for directory in directories {
             for name in names_in(&root.join(&directory)) {
                 let extension = name
                     .rsplit_once('.')

@@ -41,7 +41,8 @@ impl Workspace {
         objects: &KnownObjects,
         path: Option<&str>,
     ) -> Result<Output, Error> {
-        let (view, front_end) = (self.view()?, self.loaded.front_end());
+        let view = self.view()?;
+        let front_end = self.loaded.front_end();
         let wanted = path.map_or(Wanted::All, |path| Wanted::Path(path.to_owned()));
         let evaluation = self
             .quiet_engine(&front_end)
@@ -70,10 +71,8 @@ impl Workspace {
             )
             .at(span, "")
         });
-        self.loader.reporter.warn(
-            &Vec::from_iter(planned.cloned().chain(unsupported)),
-            plan.sources(),
-        );
+        let warnings: Vec<_> = planned.cloned().chain(unsupported).collect();
+        self.loader.reporter.warn(&warnings, plan.sources());
     }
 }
 

@@ -30,7 +30,8 @@ impl Workspace {
         let Some(test) = self.root().test_run() else {
             return Ok(Verdict::default());
         };
-        let (view, front_end) = (self.view()?, self.loaded.front_end());
+        let view = self.view()?;
+        let front_end = self.loaded.front_end();
         test.start_judging();
         let evaluated = self
             .quiet_engine(&front_end)

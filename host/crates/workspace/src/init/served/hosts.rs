@@ -77,11 +77,10 @@ fn is_pinned(grants: &Grants, template: &Host) -> bool {
 }
 
 fn check_names(grants: &Grants, settings: &[(String, String)]) -> Result<(), Error> {
-    let known = Vec::from_iter(
-        templates(grants)
-            .filter_map(|template| template.terms().setting.as_ref())
-            .flat_map(HostSetting::attributes),
-    );
+    let known: Vec<_> = templates(grants)
+        .filter_map(|template| template.terms().setting.as_ref())
+        .flat_map(HostSetting::attributes)
+        .collect();
     let Some((name, _)) = settings.iter().find(|(name, _)| !known.contains(&&**name)) else {
         return Ok(());
     };

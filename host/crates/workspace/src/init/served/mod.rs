@@ -151,7 +151,8 @@ impl ServedInstallation {
         };
         if component.locked.needs.kubeconfig {
             let schema = component_schema(loader, &wasm_host(loader)?, &component).await?;
-            let types = Vec::from_iter(schema.resources.keys().map(String::as_str)).join(", ");
+            let types: Vec<_> = schema.resources.keys().map(String::as_str).collect();
+            let types = types.join(", ");
             let reason =
                 format!("its types rely on pravo to select and protect a cluster: {types}");
             return Err(not_served(package, &reason));
@@ -186,7 +187,8 @@ impl ServedInstallation {
         loader: &Loader,
         mirror: Option<&Path>,
     ) -> Result<Installed, Error> {
-        let (root, entry) = (loader.directory(), &self.component.locked);
+        let root = loader.directory();
+        let entry = &self.component.locked;
         let schema = self.store(loader).await?;
         let mut served = self.previous.served().clone();
         let allow = self.allow.clone();
@@ -267,7 +269,8 @@ async fn resolve(
     upgrade: bool,
 ) -> Result<Resolution, Error> {
     let failed = |error| Error::registry_in(&error, loader.environment());
-    let (package, locked) = (&source.package, lock.component(&source.package));
+    let package = &source.package;
+    let locked = lock.component(&source.package);
     let origin = source
         .origin
         .as_ref()
@@ -279,7 +282,7 @@ async fn resolve(
     };
     let requirement = Requirement {
         package: package.to_string(),
-        sources: Vec::from_iter(origin.map(ToString::to_string)),
+        sources: origin.into_iter().map(ToString::to_string).collect(),
         versions,
         allows: vec![allow.canonical()],
     };
@@ -289,10 +292,9 @@ async fn resolve(
             .is_some_and(|(version, locked)| *version != locked.version.to_string());
     let mut options =
         resolution::resolve_options(loader, &InitOptions::default()).map_err(failed)?;
-    options.upgraded = (upgrade || is_chosen)
-        .then(|| package.clone())
-        .into_iter()
-        .collect();
+    if upgrade || is_chosen {
+        options.upgraded = [package.clone()].into();
+    }
     options.instances = [(package.clone(), vec![allow.clone()])].into();
     let resolver = Resolver::new(inventory(loader)?, options, &[requirement], lock.clone());
     resolution::run(loader, resolver.map_err(failed)?)
@@ -302,10 +304,11 @@ async fn resolve(
 
 fn parse_allow(text: Option<&str>) -> Result<Allow, Error> {
     let mut sources = Default::default();
-    text.map_or(Ok(Allow::default()), |text| {
-        pravo_specification::allow_option(&mut sources, "--allow", text)
-    })
-    .map_err(|diagnostics| Error::new(diagnostics, sources))
+    let Some(text) = text else {
+        return Ok(Allow::default());
+    };
+    pravo_specification::allow_option(&mut sources, "--allow", text)
+        .map_err(|diagnostics| Error::new(diagnostics, sources))
 }
 
 fn not_served(package: &Package, reason: &str) -> Error {

@@ -39,7 +39,10 @@ pub(super) fn sharing(directory: &Path, package: &Package) -> Vec<PathBuf> {
 pub(super) fn dependency_note(unit: &Path) -> Option<String> {
     let mut files = roots::Code::of(unit).files;
     files.retain(|file| file.extension().is_some_and(|extension| extension == "hcl"));
-    let texts = Vec::from_iter(files.iter().filter_map(|file| contents::text(file)));
+    let texts: Vec<_> = files
+        .iter()
+        .filter_map(|file| contents::text(file))
+        .collect();
     let has_line = |start| {
         texts
             .iter()

@@ -28,20 +28,24 @@ impl Usage {
         let mut roots = vec![root.to_owned()];
         roots.extend(units::sharing(root, package));
         let data = terraform::data_directory(root, loader.environment());
-        let mut directories = BTreeSet::from_iter(terraform::installed_modules(root, &data));
-        let mut files = BTreeSet::from_iter(roots.iter().map(|root| root.join(TERRAFORM_LOCK)));
+        let mut directories: BTreeSet<_> = terraform::installed_modules(root, &data)
+            .into_iter()
+            .collect();
+        let mut files: BTreeSet<_> = roots.iter().map(|root| root.join(TERRAFORM_LOCK)).collect();
         for code in roots.iter().map(|root| Code::of(root)) {
             directories.extend(code.directories);
             files.extend(code.files);
         }
-        let (scope, import_path) = (loader.scope(), package.to_string());
-        let constraints = directories
+        let scope = loader.scope();
+        let import_path = package.to_string();
+        let constraints: BTreeSet<_> = directories
             .iter()
-            .flat_map(|directory| version_constraints(directory, &scope, &import_path));
+            .flat_map(|directory| version_constraints(directory, &scope, &import_path))
+            .collect();
         let texts = files.iter().filter_map(|file| contents::text(file));
         Self {
             roots,
-            constraints: Vec::from_iter(BTreeSet::from_iter(constraints)),
+            constraints: constraints.into_iter().collect(),
             hosts: texts
                 .flat_map(|text| hosts_in(&text, &package.short()))
                 .collect(),

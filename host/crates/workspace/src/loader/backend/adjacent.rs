@@ -35,7 +35,8 @@ impl Backend {
     /// The path, key or name of the adjacent state of the default workspace.
     pub(crate) fn adjacent_name(&self, environment: &Environment) -> Result<String, String> {
         let suffixed = |path: &str| {
-            Vec::from_iter(path.split('/').filter(|step| *step != ".")).join("/") + SUFFIX
+            let steps: Vec<_> = path.split('/').filter(|step| *step != ".").collect();
+            steps.join("/") + SUFFIX
         };
         match &self.kind {
             BackendKind::Local => self.required("path").map(suffixed),
@@ -75,7 +76,8 @@ impl Backend {
         let name = || self.adjacent_name(environment);
         let bucket = |setting| {
             let mut bucket = Bucket::default();
-            (bucket.name, bucket.key) = (self.required(setting)?.to_owned(), name()?);
+            bucket.name = self.required(setting)?.to_owned();
+            bucket.key = name()?;
             Ok::<_, String>(bucket)
         };
         state.location = match &self.kind {
@@ -114,10 +116,8 @@ impl Backend {
     pub(crate) fn holds(&self, state: &StateSettings, environment: &Environment) -> bool {
         self.locate(StateSettings::default(), environment)
             .is_ok_and(|default| {
-                let (name, start) = (
-                    State::name_of(&state.location),
-                    State::name_of(&default.location) + "@",
-                );
+                let name = State::name_of(&state.location);
+                let start = State::name_of(&default.location) + "@";
                 let workspace = name.strip_prefix(&start).unwrap_or(workspaces::DEFAULT);
                 is_same_place(&state_of(default, workspace), state)
             })

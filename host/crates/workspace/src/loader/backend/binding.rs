@@ -147,8 +147,8 @@ impl Binding {
 
     /// A setting that either side lacks may come from `-backend-config`, and so is no difference.
     fn matches(&self, other: &Backend, root: &Root) -> bool {
-        let ((kind, ours), (other_kind, theirs)) =
-            (selection(&self.backend, root), selection(other, root));
+        let (kind, ours) = selection(&self.backend, root);
+        let (other_kind, theirs) = selection(other, root);
         kind == other_kind
             && ours.iter().all(|(name, value)| {
                 theirs

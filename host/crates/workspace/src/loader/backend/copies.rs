@@ -55,16 +55,18 @@ fn hash_of_resources(text: &str) -> Option<ContentHash> {
         .iter()
         .filter(|resource| resource["mode"] == "managed");
     // Other fields depend on the program that has written the file.
-    let objects = Vec::from_iter(resources.flat_map(|resource| {
-        let instances = resource["instances"].as_array().into_iter().flatten();
-        instances.map(|instance| {
-            [
-                &resource["type"],
-                &resource["name"],
-                &instance["attributes"],
-            ]
+    let objects: Vec<_> = resources
+        .flat_map(|resource| {
+            let instances = resource["instances"].as_array().into_iter().flatten();
+            instances.map(|instance| {
+                [
+                    &resource["type"],
+                    &resource["name"],
+                    &instance["attributes"],
+                ]
+            })
         })
-    }));
+        .collect();
     (!objects.is_empty())
         .then(|| ContentHash::of(serde_json::json!(objects).to_string().as_bytes()))
 }

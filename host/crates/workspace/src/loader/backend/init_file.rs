@@ -87,7 +87,8 @@ impl InitFile {
 
     pub(crate) fn write(&self, loader: &Loader) -> Result<(), Error> {
         let to_text = |file: &Self| format!("{:#}\n", serde_json::json!(file));
-        let (text, last) = (to_text(self), Self::read(loader)?);
+        let text = to_text(self);
+        let last = Self::read(loader)?;
         // In a shared checkout, only the first user may be able to create files in the directory.
         if text == to_text(&last) && !last.syncs() {
             return Ok(());
@@ -142,7 +143,8 @@ impl Loader {
 
     /// As in Terraform, a file keeps its mode, and the umask decides that of a new one.
     pub(crate) fn write_data_file(&self, name: &str, text: &str) -> Result<(), Error> {
-        let (written, root) = (self.data_file(name), self.directory());
+        let written = self.data_file(name);
+        let root = self.directory();
         std::fs::create_dir_all(root.join(self.data_file("")))
             .and_then(|()| pravo_files::replace(&root.join(&written), text.as_bytes()))
             .map_err(|error| Error::file("write", &written, &error))

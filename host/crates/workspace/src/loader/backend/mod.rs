@@ -90,7 +90,8 @@ pub(crate) fn backend_of(
     root: &Root,
     options: &[String],
 ) -> Result<Backend, Error> {
-    let (project, declared) = (root.project(), declared(root));
+    let project = root.project();
+    let declared = declared(root);
     if !options.is_empty() {
         return completed(declared, options, loader);
     }
@@ -176,7 +177,8 @@ pub(crate) fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend
 pub(crate) fn comparable(value: &Json) -> Option<String> {
     let mut parts: Vec<String> = match value {
         Json::Null => Vec::new(),
-        Json::String(text) => Vec::from_iter((!text.is_empty()).then(|| text.clone())),
+        Json::String(text) if text.is_empty() => Vec::new(),
+        Json::String(text) => vec![text.clone()],
         Json::Bool(_) | Json::Number(_) => vec![value.to_string()],
         Json::Array(elements) => elements.iter().filter_map(comparable).collect(),
         Json::Object(entries) => entries
@@ -209,19 +211,13 @@ fn settings_in(option: &str, loader: &Loader) -> Result<Vec<(String, Json)>, Err
     };
     if let Some((name, text)) = option.split_once('=') {
         let name = name.trim();
-        let parse = || {
-            syntax::parse_expression(FileId(0), text)
-                .and_then(|expression| constant(&expression))
-                .map_err(|_| invalid(name))
-        };
-        return Ok(vec![(
-            name.to_owned(),
-            if STRUCTURED.contains(&name) {
-                json(&parse()?)
-            } else {
-                text.into()
-            },
-        )]);
+        if !STRUCTURED.contains(&name) {
+            return Ok(vec![(name.to_owned(), text.into())]);
+        }
+        let value = syntax::parse_expression(FileId(0), text)
+            .and_then(|expression| constant(&expression))
+            .map_err(|_| invalid(name))?;
+        return Ok(vec![(name.to_owned(), json(&value))]);
     }
     let text = pravo_files::read_text(&loader.directory().join(option), MAX_SETTINGS_BYTES);
     let text =

@@ -65,21 +65,18 @@ pub(super) fn decode(stored: &StoredObject) -> Result<Value, String> {
 }
 
 pub(super) fn plan(PlanRequest { prior, config, .. }: &PlanRequest) -> PlannedObject {
-    let (input, triggers) = (config.attribute("input"), config.attribute(TRIGGERS));
+    let input = config.attribute("input");
+    let triggers = config.attribute(TRIGGERS);
     let is_replaced = !prior.is_null() && prior.attribute(TRIGGERS) != triggers;
     let planned = if config.is_null() {
         Value::Null
     } else if prior.is_null() || is_replaced {
-        object(
-            Value::Unknown,
-            input,
-            if input.is_null() {
-                Value::Null
-            } else {
-                Value::Unknown
-            },
-            triggers,
-        )
+        let output = if input.is_null() {
+            Value::Null
+        } else {
+            Value::Unknown
+        };
+        object(Value::Unknown, input, output, triggers)
     } else if prior.attribute("input") != input {
         object(
             prior.attribute("id").clone(),
@@ -90,9 +87,14 @@ pub(super) fn plan(PlanRequest { prior, config, .. }: &PlanRequest) -> PlannedOb
     } else {
         prior.clone()
     };
+    let requires_replace = if is_replaced {
+        vec![Path::attribute(TRIGGERS)]
+    } else {
+        Vec::new()
+    };
     PlannedObject {
         planned,
-        requires_replace: Vec::from_iter(is_replaced.then(|| Path::attribute(TRIGGERS))),
+        requires_replace,
         private: Vec::new(),
     }
 }
@@ -119,9 +121,9 @@ fn random_id() -> Result<String, String> {
     let mut bytes = [0; 16];
     getrandom::fill(&mut bytes).map_err(|error| format!("cannot generate an id: {error}"))?;
     let mut id = format!("{:032x}", u128::from_be_bytes(bytes));
-    [20, 16, 12, 8]
-        .into_iter()
-        .for_each(|at| id.insert(at, '-'));
+    for position in [20, 16, 12, 8] {
+        id.insert(position, '-');
+    }
     Ok(id)
 }
 

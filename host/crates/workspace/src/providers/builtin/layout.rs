@@ -28,10 +28,10 @@ struct Line {
 impl Line {
     /// The width of its key, if its equals sign is aligned with those next to it.
     fn aligned_width(&self) -> Option<usize> {
-        self.key
-            .as_ref()
-            .filter(|_| self.opens == 0)
-            .map(|key| key.chars().count())
+        if self.opens != 0 {
+            return None;
+        }
+        self.key.as_ref().map(|key| key.chars().count())
     }
 }
 
@@ -90,7 +90,8 @@ impl Lines {
 
     fn finish(mut self) -> String {
         self.end_line();
-        let (mut indentation, mut texts) = (Indentation::default(), Vec::new());
+        let mut indentation = Indentation::default();
+        let mut texts = Vec::new();
         for group in self
             .done
             .chunk_by(|one, next| one.aligned_width().is_some() && next.aligned_width().is_some())
@@ -136,10 +137,9 @@ impl Indentation {
         while let Some(open) = self.0.pop_if(|open| *open <= closes) {
             closes -= open;
         }
-        self.0
-            .last_mut()
-            .into_iter()
-            .for_each(|open| *open -= closes);
+        if let Some(open) = self.0.last_mut() {
+            *open -= closes;
+        }
         self.0.len()
     }
 }
@@ -162,5 +162,11 @@ fn quoted(text: &str) -> String {
 /// The standard library has this table only behind `escape_debug`, which treats a combining mark at
 /// the start of a text differently.
 fn is_printable(character: char) -> bool {
-    character == '\'' || String::from_iter([' ', character]).escape_debug().count() == 2
+    character == '\''
+        || [' ', character]
+            .iter()
+            .collect::<String>()
+            .escape_debug()
+            .count()
+            == 2
 }

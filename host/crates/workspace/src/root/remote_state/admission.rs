@@ -49,14 +49,14 @@ pub(crate) fn admit_backend(
 ) -> Result<Environment, Error> {
     loader.purpose.allow_named_states()?;
     // A local state is read within the scope.
-    let Some(guard) = loader
-        .guard()
-        .filter(|_| backend.kind != BackendKind::Local)
-    else {
-        return Ok(loader
-            .environment()
-            .clone()
-            .with_working_directory(loader.directory()));
+    let guard = match loader.guard() {
+        Some(guard) if backend.kind != BackendKind::Local => guard,
+        _ => {
+            return Ok(loader
+                .environment()
+                .clone()
+                .with_working_directory(loader.directory()));
+        }
     };
     if !has_applied(loader, guard, is_same)? {
         let summary = format!(

@@ -47,12 +47,12 @@ struct Outputs {
 
 impl Outputs {
     fn add(&mut self, name: &str, value: Value, is_sensitive: bool) {
-        if is_sensitive {
+        let entries = if is_sensitive {
             &mut self.sensitive
         } else {
             &mut self.plain
-        }
-        .insert(name.into(), value);
+        };
+        entries.insert(name.into(), value);
     }
 }
 
@@ -83,7 +83,7 @@ fn read(loader: &Loader, config: &Value) -> Reply<Value> {
             );
             Reply {
                 value: Some(Value::Map(result)),
-                diagnostics: Vec::from_iter(warning.map(convert)),
+                diagnostics: warning.into_iter().map(convert).collect(),
             }
         }
         Err(failure) => Reply {
@@ -139,15 +139,16 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
         .open_backend_in(&environment, &backend, workspace)
         .map_err(|error| Error::of(error.with_help(help)))?;
     let text = source.find()?;
-    let (mut warning, mut is_outdated) = (None, text.as_deref().is_none_or(Tfstate::is_empty));
+    let mut warning = None;
+    let mut is_outdated = text.as_deref().is_none_or(Tfstate::is_empty);
     let unmarked = text.as_deref().filter(|text| !is_kept_current(text));
     if let Some(origin) = unmarked.and_then(Origin::of_text) {
         match Owner::read(&source, &origin) {
             Ok(Some(owner)) => {
-                (warning, is_outdated) = (
-                    owner.warning(&source, &origin),
-                    is_outdated || !owner.synced,
-                );
+                warning = owner.warning(&source, &origin);
+                if !owner.synced {
+                    is_outdated = true;
+                }
             }
             Ok(None) => {}
             Err(_) => warning = unknown_owner(loader, &source),
@@ -227,13 +228,18 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
     let invalid =
         |summary: String, help: &str| Error::of(Diagnostic::error(CODE, summary).with_help(help));
     let name = backend.settings.get("root").and_then(|name| name.as_str());
-    let Some(name) = name.filter(|_| {
-        backend.settings.len() == 1 && workspace == TerraformBackend::DEFAULT_WORKSPACE
-    }) else {
-        return Err(invalid(
-            format!("the backend {ROOT_BACKEND} takes only the name of a root, and no workspace"),
-            r#"write config = { root = "NAME" }"#,
-        ));
+    let has_nothing_else =
+        backend.settings.len() == 1 && workspace == TerraformBackend::DEFAULT_WORKSPACE;
+    let name = match name {
+        Some(name) if has_nothing_else => name,
+        _ => {
+            return Err(invalid(
+                format!(
+                    "the backend {ROOT_BACKEND} takes only the name of a root, and no workspace"
+                ),
+                r#"write config = { root = "NAME" }"#,
+            ));
+        }
     };
     let roots = loader.settings()?.roots;
     let settings = roots.get(name).ok_or_else(|| {

@@ -27,10 +27,8 @@ impl RootState {
         from: &Address,
         to: &Address,
     ) -> Result<Vec<(Address, Address)>, Error> {
-        let (lock, view) = (
-            self.writable()?.lock(StateCommand::Move.name())?,
-            self.store.view()?,
-        );
+        let lock = self.writable()?.lock(StateCommand::Move.name())?;
+        let view = self.store.view()?;
         let moves: Vec<(Address, Address)> = at_and_below(self, &*view, from)?
             .into_iter()
             .filter_map(|old| Some((old.clone(), old.rebase(from, to)?)))
@@ -75,14 +73,15 @@ impl RootState {
         target: &Self,
         to: &Address,
     ) -> Result<(Vec<(Address, Address)>, Vec<Diagnostic>), Error> {
-        let (state, target) = (self.writable()?, target.writable()?);
+        let state = self.writable()?;
+        let target = target.writable()?;
         let has_same_key = || {
             state
                 .view()
                 .is_ok_and(|own| target.view().is_ok_and(|other| own.key() == other.key()))
         };
         if state.place() == target.place()
-            || state.to_string() == target.to_string() && has_same_key()
+            || (state.to_string() == target.to_string() && has_same_key())
         {
             return Err(Error::message(
                 "state.store",
@@ -110,15 +109,13 @@ impl RootState {
                  there",
             )
         });
-        Ok((moves, Vec::from_iter(warning)))
+        Ok((moves, warning.into_iter().collect()))
     }
 
     /// Removes records or groups, and closes their intents, without destroying any object.
     pub async fn remove_records(&self, wanted: &[Address]) -> Result<Vec<Removed>, Error> {
-        let (lock, view) = (
-            self.writable()?.lock(StateCommand::Remove.name())?,
-            self.store.view()?,
-        );
+        let lock = self.writable()?.lock(StateCommand::Remove.name())?;
+        let view = self.store.view()?;
         let known: BTreeSet<Address> = self
             .select(&*view, wanted)?
             .into_iter()

@@ -59,20 +59,27 @@ impl Loader {
         let is_backend_synced = |_| {
             let selected = self.selected_workspace()?;
             let name = selected.as_ref().map_or(DEFAULT, |one| &one.name);
-            let (backend, settings) =
-                (file.backend().unwrap_or_default(), StateSettings::default());
+            let backend = file.backend().unwrap_or_default();
+            let settings = StateSettings::default();
             let state = self.adjacent_state(&backend, name, settings.clone())?;
             let state = Syncer::attach(self, state, &settings, name);
             Ok::<_, Error>(state.view().map(|_| Syncer::active(&state).is_some())?)
         };
-        Ok(pravo_terraform::tree::is_project(self.directory())
-            && (crate::sync::is_requested(self)?.unwrap_or(file.syncs())
-                || !self.purpose.is_stateless()
-                    && self
-                        .syncs_tfstate()
-                        .or_else(is_backend_synced)
-                        .inspect_err(|error| tracing::debug!(%error, "the state cannot be reached"))
-                        .unwrap_or(false)))
+
+        if !pravo_terraform::tree::is_project(self.directory()) {
+            return Ok(false);
+        }
+        if crate::sync::is_requested(self)?.unwrap_or(file.syncs()) {
+            return Ok(true);
+        }
+        if self.purpose.is_stateless() {
+            return Ok(false);
+        }
+        Ok(self
+            .syncs_tfstate()
+            .or_else(is_backend_synced)
+            .inspect_err(|error| tracing::debug!(%error, "the state cannot be reached"))
+            .unwrap_or(false))
     }
 
     #[doc(hidden)]
@@ -170,7 +177,9 @@ impl RootState {
                         && !is_beside_module(name, &address, Kind::Data, &data.type_name)
                 })
             });
-            selected.extend(is_wanted.then_some(address));
+            if is_wanted {
+                selected.push(address);
+            }
         }
         Ok(selected)
     }

@@ -61,9 +61,10 @@ fn check_chosen(
     given: &Tags,
 ) -> Result<(), Error> {
     let open = choices.find(|names| !given.values.iter().any(|(name, _)| names.contains(name)));
-    let Some(names) = open.map(Vec::from_iter) else {
+    let Some(names) = open else {
         return Ok(());
     };
+    let names: Vec<_> = names.into_iter().collect();
     let help = match names.as_slice() {
         [name] => format!(
             "say which state is meant with --to-tag {name}=VALUE; for a tag of @if, --to-tag \

@@ -20,7 +20,8 @@ impl RootState {
     /// Marks a record as tainted, so that the next apply replaces its object.
     #[doc(hidden)]
     pub async fn taint(&self, address: &Address) -> Result<(), Error> {
-        let (lock, view) = (self.writable()?.lock(TAINT)?, self.store.view()?);
+        let lock = self.writable()?.lock(TAINT)?;
+        let view = self.store.view()?;
         let mut record = view
             .record(address)?
             .ok_or_else(|| no_record(address, ""))?;
@@ -33,7 +34,8 @@ impl RootState {
                 format!("{address} has no object that could be replaced"),
             ));
         }
-        (record.head.status, record.head.fingerprint) = (Status::Tainted, None);
+        record.head.status = Status::Tainted;
+        record.head.fingerprint = None;
         commit(
             &*lock.write()?,
             vec![Change::Put(record.into())],
@@ -45,7 +47,8 @@ impl RootState {
     /// Marks a tainted record as ready. The next plan compares it with its configuration.
     #[doc(hidden)]
     pub async fn untaint(&self, address: &Address) -> Result<(), Error> {
-        let (lock, view) = (self.writable()?.lock(UNTAINT)?, self.store.view()?);
+        let lock = self.writable()?.lock(UNTAINT)?;
+        let view = self.store.view()?;
         let mut record = view
             .record(address)?
             .ok_or_else(|| no_record(address, ""))?;
@@ -55,7 +58,8 @@ impl RootState {
                 "pravo why '{address}' explains a planned change"
             ))));
         }
-        (record.head.status, record.head.fingerprint) = (Status::Ready, None);
+        record.head.status = Status::Ready;
+        record.head.fingerprint = None;
         commit(
             &*lock.write()?,
             vec![Change::Put(record.into())],
@@ -73,13 +77,18 @@ impl RootState {
         to: &str,
         wanted: &[Address],
     ) -> Result<Vec<Address>, Error> {
-        let (from, to) = (package(from)?, package(to)?);
-        let (lock, view) = (self.writable()?.lock(REPLACE_PROVIDER)?, self.store.view()?);
-        let selected = BTreeSet::from_iter(self.select(&*view, wanted)?);
+        let from = package(from)?;
+        let to = package(to)?;
+        let lock = self.writable()?.lock(REPLACE_PROVIDER)?;
+        let view = self.store.view()?;
+        let selected: BTreeSet<_> = self.select(&*view, wanted)?.into_iter().collect();
         let mut records = view.records()?;
         records
             .retain(|record| record.binding.package == from && selected.contains(&record.address));
-        let changed = Vec::from_iter(records.iter().map(|record| record.address.clone()));
+        let changed: Vec<_> = records
+            .iter()
+            .map(|record| record.address.clone())
+            .collect();
         let is_unused = |name: &&Address| !changed.iter().any(|address| name.contains(address));
         if let Some(name) = wanted.iter().find(is_unused) {
             return Err(no_record(name, &format!(" that belongs to {from}")));
@@ -92,7 +101,8 @@ impl RootState {
         }
         check_finished(&*view, &changed)?;
         let changes = records.into_iter().map(|mut record| {
-            (record.binding.package, record.head.fingerprint) = (to.clone(), None);
+            record.binding.package = to.clone();
+            record.head.fingerprint = None;
             Change::Put(record.into())
         });
         commit(&*lock.write()?, changes.collect(), entry(REPLACE_PROVIDER)).await?;

@@ -252,13 +252,17 @@ impl PendingApply<'_> {
         )
         .await;
         let activity = workspace.activity_annotation(publisher.transaction(), &plan.plan);
-        let restored = match undone.filter(|_| publisher.has_transaction()) {
-            Some(undone) => undone.store(workspace, &*publisher).await,
-            None => Ok(()),
+        let restored = match undone {
+            Some(undone) if publisher.has_transaction() => {
+                undone.store(workspace, &*publisher).await
+            }
+            _ => Ok(()),
         };
-        let marked = match outdated.filter(|_| publisher.has_transaction()) {
-            Some(outdated) => outdated.mark(&workspace.store, &*publisher).await,
-            None => Ok(()),
+        let marked = match outdated {
+            Some(outdated) if publisher.has_transaction() => {
+                outdated.mark(&workspace.store, &*publisher).await
+            }
+            _ => Ok(()),
         };
         // Under the lock, reading the state takes no request.
         let is_accepted =

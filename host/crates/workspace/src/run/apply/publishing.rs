@@ -19,7 +19,8 @@ pub(super) async fn run(
     operation: Operation,
     is_complete: bool,
 ) -> Result<(), Error> {
-    let (workspace, plan) = (review.workspace, &review.first.plan);
+    let workspace = review.workspace;
+    let plan = &review.first.plan;
     if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
         return Ok(());
     }
@@ -33,7 +34,7 @@ pub(super) async fn run(
     }
     // A plan file in format 1 does not record what it publishes.
     let publishes =
-        plan.publication().is_some() || plan.provenance().is_none() && !plan.is_partial();
+        plan.publication().is_some() || (plan.provenance().is_none() && !plan.is_partial());
     if !is_complete || !publishes {
         if is_complete && !plan.is_empty() {
             workspace.loader.warn(outdated(workspace).await?.as_slice());
@@ -75,11 +76,12 @@ pub(super) async fn run(
 
 /// Warns if other roots still read values that a partial apply has made outdated.
 async fn outdated(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
-    let Some(published) =
-        published::read(&*workspace.view()?)?.filter(|_| workspace.settings().publishes)
-    else {
+    let Some(published) = published::read(&*workspace.view()?)? else {
         return Ok(None);
     };
+    if !workspace.settings().publishes {
+        return Ok(None);
+    }
     let Ok(current) = workspace.field(PUBLISH).await else {
         return Ok(None);
     };

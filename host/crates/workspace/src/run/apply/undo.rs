@@ -131,11 +131,10 @@ fn later_transactions(view: &dyn StateView, first: u64) -> Result<Option<Diagnos
             .or_default()
             .push(format!("{} ({})", run.id, run.command));
     }
-    let lines = Vec::from_iter(
-        by_user
-            .iter()
-            .map(|(user, runs)| format!("By {user}: {}", runs.join(", "))),
-    );
+    let lines: Vec<_> = by_user
+        .iter()
+        .map(|(user, runs)| format!("By {user}: {}", runs.join(", ")))
+        .collect();
     let summary = format!("this also undoes the transactions after {first}");
     Ok((!lines.is_empty()).then(|| {
         Diagnostic::warning("undo.later", summary)
@@ -161,16 +160,14 @@ fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
 /// Checks that a transaction exists, and that no secret has been purged from any of the records
 /// that would be restored.
 fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
-    let (transaction, before) = (
-        existing(view, transaction)?,
-        TransactionId(transaction.saturating_sub(1)),
-    );
-    for address in view
+    let before = TransactionId(transaction.saturating_sub(1));
+    let transaction = existing(view, transaction)?;
+    let changed: BTreeSet<_> = view
         .history(before, TransactionId(u64::MAX))?
         .into_iter()
         .map(|entry| entry.address)
-        .collect::<BTreeSet<_>>()
-    {
+        .collect();
+    for address in changed {
         if view
             .record_at(&address, before)?
             .is_some_and(|record| record.head.kind == Kind::Resource && is_purged(&record))

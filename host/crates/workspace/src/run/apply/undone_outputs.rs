@@ -52,7 +52,9 @@ impl UndoneOutputs {
                 let is_back = evaluated
                     .get(&name)
                     .is_some_and(|after| after.value.is_wholly_known() && !after.value.is_null());
-                removed.extend(is_back.then_some(name));
+                if is_back {
+                    removed.insert(name);
+                }
                 continue;
             };
             let after = evaluated.remove(&name).filter(|after| {
@@ -83,7 +85,8 @@ impl UndoneOutputs {
 
 /// Errors in the project must not stop an undo, so they leave the result empty.
 async fn evaluate(workspace: &Workspace) -> Result<ProjectOutputs, Error> {
-    let (view, front_end) = (workspace.view()?, workspace.loaded.front_end());
+    let view = workspace.view()?;
+    let front_end = workspace.loaded.front_end();
     let engine = workspace.quiet_engine(&front_end);
     let evaluation = engine.evaluation(&*view, Known::Records, Wanted::Nothing);
     Ok(evaluation.project_outputs().await.unwrap_or_default())

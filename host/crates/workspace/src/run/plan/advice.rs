@@ -50,7 +50,10 @@ pub(crate) fn explain_denials<'a>(
     diagnostics: impl IntoIterator<Item = &'a mut Diagnostic>,
     root: &Root,
 ) {
-    for diagnostic in diagnostics.into_iter().filter(|_| root.project().is_some()) {
+    if root.project().is_none() {
+        return;
+    }
+    for diagnostic in diagnostics {
         // A failed login stops a provider too, but no grant helps with that.
         let mentions = |word| diagnostic.summary.contains(word) || diagnostic.detail.contains(word);
         let advises_grant = ["$allow", "reads: ["].into_iter().any(mentions);

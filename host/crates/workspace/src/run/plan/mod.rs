@@ -170,7 +170,7 @@ impl Workspace {
             .check(&*view)?;
         state_check::note_absence(&self.loader, &self.settings().state, &self.store, &*view)?;
         let is_synced = Syncer::active(&self.store).is_some();
-        if let Some(project) = self.root().project().filter(|_| is_synced) {
+        if is_synced && let Some(project) = self.root().project() {
             require_current(project, self.loader.directory(), self.loader.environment())
                 .map_err(Error::of)?;
         }
@@ -198,7 +198,7 @@ impl Workspace {
         let mut places = HashSet::new();
         let mut is_wanted = |one: &Diagnostic| {
             one.code != INCOMPATIBLE
-                || is_synced && places.insert(one.labels.first().map(|label| label.span))
+                || (is_synced && places.insert(one.labels.first().map(|label| label.span)))
         };
         let mut plan = plan.map_err(|mut failure| {
             failure.diagnostics.retain(&mut is_wanted);

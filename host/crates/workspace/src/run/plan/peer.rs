@@ -15,7 +15,8 @@ fn unknown_version(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
     if peer.is_known() || plan.document.summary.destroy == 0 {
         return None;
     }
-    let (program, (major, minor)) = (peer.program, peer.last_known());
+    let program = peer.program;
+    let (major, minor) = peer.last_known();
     let summary = format!(
         "this plan destroys objects, and the root follows {peer}, which pravo does not know"
     );
@@ -31,7 +32,8 @@ fn unknown_version(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
 }
 
 fn other_archives(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
-    let (peer, calls) = (memory.peer(), memory.doubtful_archives());
+    let peer = memory.peer();
+    let calls = memory.doubtful_archives();
     if calls.is_empty() || plan.is_empty() {
         return None;
     }

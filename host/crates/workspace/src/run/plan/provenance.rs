@@ -47,10 +47,8 @@ pub(crate) fn of(
     })?;
     let mut provenance = Provenance::new(u128::from_le_bytes(id), state, place(workspace))?;
     let (tags, _) = codec::decode(plan.tags())?;
-    let (usage, sensitive) = (
-        workspace.root().tag_usage(),
-        workspace.loaded.sensitive_tags(),
-    );
+    let usage = workspace.root().tag_usage();
+    let sensitive = workspace.loaded.sensitive_tags();
     for tag in &tags {
         let (name, value) = tag.split_once('=').unwrap_or((tag, ""));
         let is_marked = usage.may_be_sensitive(name) || sensitive.contains(name);
@@ -80,7 +78,7 @@ pub(crate) fn login_inputs(workspace: &Workspace, plan: &Plan) -> BTreeSet<Strin
     let keys = &workspace.settings().state.keys;
     let is_credential = |text: &str| {
         plan.logs_in_with(text)
-            || text.len() >= SHORTEST_SECRET && is_state_credential(workspace, text)
+            || (text.len() >= SHORTEST_SECRET && is_state_credential(workspace, text))
             || keys.contains(&KeySource::Passphrase(text.to_owned()))
     };
     tags.chain(variables)
@@ -101,12 +99,11 @@ fn is_state_credential(workspace: &Workspace, text: &str) -> bool {
 /// The path of a file relative to a directory. The file need not exist.
 fn relative_to(directory: &Path, file: &Path) -> PathBuf {
     let resolved = |path: &Path| path.canonicalize().unwrap_or_else(|_| path.to_owned());
-    let (directory, file) = (
-        resolved(directory),
-        file.parent()
-            .zip(file.file_name())
-            .map_or_else(|| file.into(), |(parent, name)| resolved(parent).join(name)),
-    );
+    let directory = resolved(directory);
+    let file = file
+        .parent()
+        .zip(file.file_name())
+        .map_or_else(|| file.into(), |(parent, name)| resolved(parent).join(name));
     let shared = directory
         .components()
         .zip(file.components())

@@ -39,7 +39,8 @@ pub(crate) fn encode(mut tags: Vec<String>, saved: &SavedVariables) -> Vec<Strin
 
 /// Separates the ordinary tags from the variables.
 pub(crate) fn decode(tags: &[String]) -> Result<(Vec<String>, SavedVariables), Error> {
-    let (mut ordinary, mut saved) = (Vec::new(), SavedVariables::default());
+    let mut ordinary = Vec::new();
+    let mut saved = SavedVariables::default();
     for tag in tags {
         match tag.split_once(' ') {
             Some(("-workspace", name)) => saved.workspace = Some(name.to_owned()),

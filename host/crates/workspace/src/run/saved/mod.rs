@@ -59,12 +59,11 @@ impl Workspace {
     #[doc(hidden)]
     pub fn save_plan(&self, plan: &CheckedPlan, file: &Path) -> Result<(), Error> {
         self.allow_saving()?;
-        let (keys, mut plan) = (
-            self.store.keys(),
-            plan.plan
-                .without_secrets(self.providers(), &*self.view()?)
-                .map_err(Error::of)?,
-        );
+        let keys = self.store.keys();
+        let mut plan = plan
+            .plan
+            .without_secrets(self.providers(), &*self.view()?)
+            .map_err(Error::of)?;
         plan.set_activity(self.activity_of_plan());
         if keys.is_empty() {
             for tag in plan.withhold_tags() {

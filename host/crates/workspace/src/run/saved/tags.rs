@@ -68,10 +68,8 @@ fn with_saved_tags(loader: &Loader, saved: &[String]) -> Result<Loader, Error> {
 }
 
 async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Workspace, Error> {
-    let (mut saved, variables) = (
-        Tags::parse(tags.iter().map(String::as_str)),
-        tags::from_environment(loader.environment())?,
-    );
+    let mut saved = Tags::parse(tags.iter().map(String::as_str));
+    let variables = tags::from_environment(loader.environment())?;
     let current = |(name, value): &(String, Option<String>)| {
         (
             name.clone(),
@@ -130,7 +128,7 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
     if changed.is_empty() {
         return Ok(workspace);
     }
-    let changed = Vec::from_iter(changed);
+    let changed: Vec<_> = changed.into_iter().collect();
     let comparison = Comparison {
         workspace: &workspace,
         plan,
@@ -256,15 +254,16 @@ impl Comparison<'_> {
     /// Loads the root with exactly these tags, and marks some parameters as ephemeral. The other
     /// variables get their saved values.
     fn load(&self, tags: &Tags, marked: &[Parameter]) -> Result<LoadedRoot, Error> {
-        let (loader, providers) = (
-            &self.workspace.loader,
-            self.workspace.loaded.providers.clone(),
-        );
-        let marked_tags = Vec::from_iter(marked.iter().filter_map(Parameter::tag).cloned());
-        let marked_variables =
-            Vec::from_iter(marked.iter().filter_map(Parameter::variable).cloned());
+        let loader = &self.workspace.loader;
+        let providers = self.workspace.loaded.providers.clone();
+        let marked_tags: Vec<_> = marked.iter().filter_map(Parameter::tag).cloned().collect();
+        let marked_variables: Vec<_> = marked
+            .iter()
+            .filter_map(Parameter::variable)
+            .cloned()
+            .collect();
         let unmarked = self.changed.iter().filter(|one| !marked.contains(one));
-        let restored = Vec::from_iter(unmarked.filter_map(Parameter::variable));
+        let restored: Vec<_> = unmarked.filter_map(Parameter::variable).collect();
         let mut options = loader.parameters.variables.clone();
         if !restored.is_empty() {
             options.push(loader.parameters.saved_variables.restoring(&restored));
@@ -305,7 +304,8 @@ impl Comparison<'_> {
     }
 
     async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {
-        let (front_end, state) = (variant.front_end(), self.workspace.view()?);
+        let front_end = variant.front_end();
+        let state = self.workspace.view()?;
         let publishes = variant.root_settings.publishes
             && self.plan.publication().is_some()
             && !self.plan.is_destroy();
@@ -327,9 +327,11 @@ impl Comparison<'_> {
         planned: &LoadedRoot,
         variant: &LoadedRoot,
     ) -> Result<Difference, Error> {
-        let (then, now) = (&planned.root_settings, &variant.root_settings);
+        let then = &planned.root_settings;
+        let now = &variant.root_settings;
         let mut rest = now.clone();
-        (rest.state, rest.roots) = (then.state.clone(), then.roots.clone());
+        rest.state = then.state.clone();
+        rest.roots = then.roots.clone();
         if rest != *then || !then.roots.keys().eq(now.roots.keys()) {
             return Ok(Difference::At("$settings".to_owned()));
         }

@@ -132,10 +132,8 @@ impl LocalLock {
 
     /// Returns the path of the copy, and its name in messages.
     pub(crate) fn keep_copy(&self, suffix: &str, text: &str) -> Result<(PathBuf, String), Error> {
-        let (path, shown) = (
-            with_suffix(&self.path, suffix),
-            with_suffix(&self.shown, suffix),
-        );
+        let path = with_suffix(&self.path, suffix);
+        let shown = with_suffix(&self.shown, suffix);
         match pravo_files::create_new_private(&path, text.as_bytes()) {
             Err(error) if error.kind() != ErrorKind::AlreadyExists => {
                 Err(Error::file("write", &shown, &error))

@@ -156,7 +156,7 @@ impl Source {
     /// The other workspaces of the backend. This one must not be the default.
     pub(crate) fn other_workspaces(&self) -> Result<Vec<String>, Error> {
         Ok(match self {
-            Self::Remote(remote) => Vec::from_iter(remote.workspaces()?),
+            Self::Remote(remote) => remote.workspaces()?.into_iter().collect(),
             Self::Local { path, .. } => {
                 let entries = path
                     .ancestors()

@@ -143,7 +143,9 @@ pub(crate) fn configuration(instance: &Address, default: &str) -> Option<String>
     let names: Vec<&str> = segments.iter().map(field).collect::<Option<_>>()?;
     let (modules, rest) = names.split_at(names.iter().position(|name| *name == PROVIDER_GROUP)?);
     let modules = modules.iter().flat_map(|name| ["module", name]);
-    Some(Vec::from_iter(modules.chain([default]).chain(rest.get(2).copied())).join("."))
+    let alias = rest.get(2).copied();
+    let parts: Vec<_> = modules.chain([default]).chain(alias).collect();
+    Some(parts.join("."))
 }
 
 pub(crate) fn field(segment: &Segment) -> Option<&str> {
@@ -192,7 +194,8 @@ pub(crate) fn readings<'a>(
             type_name: type_name.into(),
             name: identifier(block.last()?)?,
         };
-        let modules = block.strip_suffix(Vec::from_iter(resource.segments()).as_slice())?;
+        let own_segments: Vec<_> = resource.segments().collect();
+        let modules = block.strip_suffix(own_segments.as_slice())?;
         Some(Reading {
             modules,
             resource,
@@ -211,7 +214,8 @@ fn identifier(segment: &Segment) -> Option<Name> {
 /// `a.b` is `module.a["b"]` or `module.a.module.b`. The project decides, if it has the calls for
 /// one of the two.
 pub(crate) fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<ModulePath> {
-    let (mut path, mut tree) = (ModulePath::default(), Some(tree));
+    let mut path = ModulePath::default();
+    let mut tree = Some(tree);
     while let [name, rest @ ..] = segments {
         let name = identifier(name)?;
         let has_for_each = tree
@@ -232,9 +236,13 @@ pub(crate) fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<Modul
                 _ => return None,
             },
         };
-        path.0
-            .push((name, rest.first().filter(|_| is_key).and_then(key)));
-        segments = rest.get(usize::from(is_key)..)?;
+        if is_key {
+            path.0.push((name, rest.first().and_then(key)));
+            segments = rest.get(1..)?;
+        } else {
+            path.0.push((name, None));
+            segments = rest;
+        }
     }
     Some(path)
 }

@@ -67,10 +67,8 @@ fn encode(value: &Value, ty: &Type) -> Json {
 
 /// A value with its type. `None` if it is not wholly known, or is a null without a type.
 pub(crate) fn typed(value: &HclValue) -> Option<Json> {
-    let (plain, ty) = (
-        to_model(value, &mut Path::root(), &mut MarkedPaths::default()).ok()?,
-        dynamic::model_type(value.ty()),
-    );
+    let plain = to_model(value, &mut Path::root(), &mut MarkedPaths::default()).ok()?;
+    let ty = dynamic::model_type(value.ty());
     (plain.is_wholly_known() && ty != Type::Dynamic)
         .then(|| json!({"value": to_json(&plain), "type": json::encode_type(&ty)}))
 }
@@ -102,7 +100,8 @@ pub(crate) fn of_remote_state(attributes: Json) -> Json {
             .flatten()
             .collect()
     };
-    let (values, mut types) = (joined("/value"), joined("/type/1"));
+    let values = joined("/value");
+    let mut types = joined("/type/1");
     let exact = attributes.shift_remove(OUTPUT_TYPES).unwrap_or_default();
     for (name, ty) in &mut types {
         if let Some(Ok(exact)) = exact.get(name).and_then(Json::as_str).map(str::parse) {

@@ -158,8 +158,8 @@ impl Document {
             .others
             .iter()
             .map(|other| (block(other), other.clone()));
-        let mut resources = BTreeMap::from_iter(others);
-        let mut entries = Vec::from_iter(self.entries.values());
+        let mut resources: BTreeMap<_, _> = others.collect();
+        let mut entries: Vec<_> = self.entries.values().collect();
         entries.sort_by_key(|entry| &entry.path);
         for instances in entries.chunk_by(|one, other| one.block() == other.block()) {
             if let Some(first) = instances.first() {
@@ -169,7 +169,8 @@ impl Document {
                 resources.insert(block(&resource), resource);
             }
         }
-        let (mut file, mut outputs) = (self.header.clone(), self.outputs.clone());
+        let mut file = self.header.clone();
+        let mut outputs = self.outputs.clone();
         outputs.sort_keys();
         file.insert("outputs".to_owned(), outputs.into());
         file.insert("resources".to_owned(), resources.into_values().collect());

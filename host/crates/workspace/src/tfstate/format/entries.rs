@@ -60,9 +60,12 @@ impl Naming<'_> {
         &self,
         records: impl Iterator<Item = &'r Exported>,
     ) -> Result<Vec<Entry<'r>>, Vec<Diagnostic>> {
-        let (mut entries, mut errors, mut defaults) = (Vec::new(), Vec::new(), HashMap::new());
+        let mut entries = Vec::new();
+        let mut errors = Vec::new();
+        let mut defaults = HashMap::new();
         for exported in records {
-            let (record, listed) = (&exported.record, self.listed(exported));
+            let record = &exported.record;
+            let listed = self.listed(exported);
             let package = record.binding.package.as_str();
             let is_declared = match self.inventory {
                 Some(_) => listed.is_some(),
@@ -77,7 +80,7 @@ impl Naming<'_> {
                 Some(_) => is_declared || self.path(exported, false).is_ok(),
                 None => is_declared && package != BUILTIN_PROVIDER,
             };
-            if !has_objects || is_data && !is_wanted {
+            if !has_objects || (is_data && !is_wanted) {
                 continue;
             }
             let default: &String = defaults
@@ -143,7 +146,8 @@ impl Naming<'_> {
         }
     }
 
-    fn refusal(&self, address: &Address, (reason, advice): Obstacle) -> Diagnostic {
+    fn refusal(&self, address: &Address, obstacle: Obstacle) -> Diagnostic {
+        let Obstacle { reason, advice } = obstacle;
         let error = Diagnostic::error(
             "tfstate.address",
             format!("{address} cannot be exported: {reason}"),
@@ -158,10 +162,10 @@ impl Naming<'_> {
 
     /// The types that the last apply has seen in a `terraform_data`.
     fn remembered(&self, record: &Record) -> Option<DynamicTypes> {
-        let object = record
-            .object
-            .as_ref()
-            .filter(|_| record.type_name == DATA)?;
+        if record.type_name != DATA {
+            return None;
+        }
+        let object = record.object.as_ref()?;
         let attributes = json::parse(&object.attributes).ok()?;
         let mut types = self
             .remembered_types
@@ -185,11 +189,9 @@ impl Naming<'_> {
 /// The types in the code, except for an attribute that is set only there. A null would fit any type.
 fn applied_types(listed: &Listed, Exported { record, body }: &Exported) -> DynamicTypes {
     let mut types = listed.types.clone();
-    if let Some((object, body)) = record
-        .object
-        .as_ref()
-        .zip(body.as_ref())
-        .filter(|_| !types.is_empty())
+    if !types.is_empty()
+        && let Some(object) = &record.object
+        && let Some(body) = body
     {
         let recorded = json::parse(&object.attributes).unwrap_or_default();
         types.retain(|name, _| {
@@ -206,20 +208,23 @@ fn applied_types(listed: &Listed, Exported { record, body }: &Exported) -> Dynam
 }
 
 /// Why a record cannot be exported, and what to do.
-type Obstacle = (&'static str, &'static str);
+struct Obstacle {
+    reason: &'static str,
+    advice: &'static str,
+}
 
-const IN_CUE: Obstacle = (
-    "it is declared in CUE, so Terraform would destroy it",
-    "move it to a .tf file",
-);
-const MAY_BE_IN_CUE: Obstacle = (
-    "no .tf file declares it, and if CUE does, Terraform would destroy it",
-    "pass the same variables as for a plan",
-);
-const UNCERTAIN: Obstacle = (
-    "its block is gone, and its address in Terraform is not certain",
-    "run pravo apply first",
-);
+const IN_CUE: Obstacle = Obstacle {
+    reason: "it is declared in CUE, so Terraform would destroy it",
+    advice: "move it to a .tf file",
+};
+const MAY_BE_IN_CUE: Obstacle = Obstacle {
+    reason: "no .tf file declares it, and if CUE does, Terraform would destroy it",
+    advice: "pass the same variables as for a plan",
+};
+const UNCERTAIN: Obstacle = Obstacle {
+    reason: "its block is gone, and its address in Terraform is not certain",
+    advice: "run pravo apply first",
+};
 
 pub(crate) fn resources(
     entries: &[Entry<'_>],
@@ -273,47 +278,56 @@ impl Entry<'_> {
         dependencies: &Json,
         schemas: SchemaSource<'_>,
     ) -> Result<Vec<Json>, Error> {
+        let record = &self.exported.record;
+        let mut objects = Vec::new();
+        if let Some(current) = &record.object {
+            objects.push(self.encode_object(current, None, dependencies, schemas)?);
+        }
+        for old in &record.deposed {
+            let key = Some(old.key.as_str());
+            objects.push(self.encode_object(&old.object, key, dependencies, schemas)?);
+        }
+        Ok(objects)
+    }
+
+    /// Encodes one element of a resource's `instances`. `deposed` is the key of a deposed object,
+    /// and `None` for the current object.
+    fn encode_object(
+        &self,
+        object: &Object,
+        deposed: Option<&str>,
+        dependencies: &Json,
+        schemas: SchemaSource<'_>,
+    ) -> Result<Json, Error> {
         let Exported { record, body } = self.exported;
-        let current = record.object.iter().map(|object| (object, None));
-        let encode = |(object, deposed): (&Object, Option<&str>)| {
-            let private = Private::decode(&object.private);
-            // pravo also marks values that it has found to be copies of secrets. Terraform would
-            // plan to unmark those.
-            let sensitive: &[Path] = body
-                .as_ref()
-                .filter(|_| deposed.is_none())
-                .map_or(&object.sensitive, |body| &body.sensitive);
-            let identity = private
-                .identity
-                .as_ref()
-                .map(|identity| self.parse(&identity.json))
-                .transpose()?;
-            Ok(without_defaults(json!({
-                "index_key": self.path.key.as_ref().map(|key| match key {
-                    Key::Index(index) => json!(index),
-                    Key::Name(name) => json!(&**name),
-                }),
-                "status": (deposed.is_none() && record.head.status == Status::Tainted).then_some("tainted"),
-                "deposed": deposed,
-                "schema_version": object.schema_version,
-                "attributes": self.attributes(object, &private, schemas)?,
-                "sensitive_attributes": Json::from_iter(sensitive.iter().map(attributes::path)),
-                "identity_schema_version": private.identity.as_ref().map(|identity| identity.version),
-                "identity": identity,
-                "private": STANDARD.encode(&private.bytes),
-                "dependencies": dependencies,
-                "create_before_destroy": record.create_before_destroy,
-            })))
+        let private = Private::decode(&object.private);
+        // pravo also marks values that it has found to be copies of secrets. Terraform would
+        // plan to unmark those.
+        let sensitive: &[Path] = match body {
+            Some(body) if deposed.is_none() => &body.sensitive,
+            _ => &object.sensitive,
         };
-        current
-            .chain(
-                record
-                    .deposed
-                    .iter()
-                    .map(|deposed| (&deposed.object, Some(deposed.key.as_str()))),
-            )
-            .map(encode)
-            .collect()
+        let identity = private
+            .identity
+            .as_ref()
+            .map(|identity| self.parse(&identity.json))
+            .transpose()?;
+        Ok(without_defaults(json!({
+            "index_key": self.path.key.as_ref().map(|key| match key {
+                Key::Index(index) => json!(index),
+                Key::Name(name) => json!(&**name),
+            }),
+            "status": (deposed.is_none() && record.head.status == Status::Tainted).then_some("tainted"),
+            "deposed": deposed,
+            "schema_version": object.schema_version,
+            "attributes": self.attributes(object, &private, schemas)?,
+            "sensitive_attributes": Json::from_iter(sensitive.iter().map(attributes::path)),
+            "identity_schema_version": private.identity.as_ref().map(|identity| identity.version),
+            "identity": identity,
+            "private": STANDARD.encode(&private.bytes),
+            "dependencies": dependencies,
+            "create_before_destroy": record.create_before_destroy,
+        })))
     }
 
     /// An object of another schema is written as it is stored, and Terraform has its provider
@@ -337,7 +351,7 @@ impl Entry<'_> {
                 .iter()
                 .map(|(name, ty)| (name.as_str().into(), hcl_type(ty)))
                 .collect();
-            let hints = Vec::from_iter(self.types.iter().chain([&computed]));
+            let hints: Vec<_> = self.types.iter().chain([&computed]).collect();
             Some(attributes::object(
                 &json::decode_bytes(&object.attributes, &ty).ok()?,
                 &ty,
@@ -410,7 +424,8 @@ impl Dependencies {
                 .cloned()
                 .unwrap_or_else(|| Node::LeftOut(address.clone()))
         };
-        let (mut direct, mut seen) = (HashMap::<_, HashSet<_>>::new(), HashMap::new());
+        let mut direct = HashMap::<_, HashSet<_>>::new();
+        let mut seen = HashMap::new();
         for record in records {
             let unseen = record
                 .head
@@ -445,7 +460,8 @@ impl Dependencies {
         let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
             return HashSet::new();
         };
-        let (mut found, mut open) = (HashSet::new(), vec![start]);
+        let mut found = HashSet::new();
+        let mut open = vec![start];
         while let Some(next) = open.pop() {
             open.extend(
                 self.direct
@@ -464,7 +480,9 @@ pub(crate) fn unsettled(view: &dyn StateView) -> Result<Vec<Address>, Error> {
     let heads = view.heads()?.into_iter();
     let uncertain = heads.filter(|(_, head)| head.status == Status::Uncertain);
     let intents = view.intents()?.into_iter().map(|intent| intent.address);
-    let mut addresses = Vec::from_iter(intents.chain(uncertain.map(|(address, _)| address)));
+    let mut addresses: Vec<_> = intents
+        .chain(uncertain.map(|(address, _)| address))
+        .collect();
     addresses.sort();
     addresses.dedup();
     Ok(addresses)

@@ -80,7 +80,8 @@ pub(crate) fn add(entry: &RawValue, objects: &mut Objects) -> Result<bool, Strin
             objects.deposed.push(Deposed { key, object })
         }
         None if objects.current.is_none() => {
-            (objects.current, objects.tainted) = (Some(object), tainted)
+            objects.current = Some(object);
+            objects.tainted = tainted;
         }
         _ => return Err("it is in the file twice".to_owned()),
     }
@@ -93,16 +94,19 @@ pub(crate) fn add(entry: &RawValue, objects: &mut Objects) -> Result<bool, Strin
 
 /// The ID of a `terraform_data`, and the types of its arguments, unless they are all primitive.
 pub(crate) fn data_types(attributes: &Json) -> Option<(String, BTreeMap<String, Type>)> {
-    let types = BTreeMap::from_iter(DATA_ARGUMENTS.into_iter().filter_map(|name| {
-        let written = attributes
-            .get(name)?
-            .get("type")
-            .filter(|ty| ty.is_array())?;
-        Some((
-            name.to_owned(),
-            json::decode_type_bytes(written.to_string().as_bytes()).ok()?,
-        ))
-    }));
+    let types: BTreeMap<_, _> = DATA_ARGUMENTS
+        .into_iter()
+        .filter_map(|name| {
+            let written = attributes
+                .get(name)?
+                .get("type")
+                .filter(|ty| ty.is_array())?;
+            Some((
+                name.to_owned(),
+                json::decode_type_bytes(written.to_string().as_bytes()).ok()?,
+            ))
+        })
+        .collect();
     let id = attributes.get("id")?.as_str()?;
     (!types.is_empty()).then(|| (id.to_owned(), types))
 }

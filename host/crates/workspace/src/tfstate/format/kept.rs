@@ -16,7 +16,9 @@ impl Tfstate {
         migration: &mut Migration,
         knows_instances: bool,
     ) -> Vec<&ForeignRecord> {
-        let (mut records, mut withheld, mut forgotten) = (Vec::new(), HashSet::new(), Vec::new());
+        let mut records = Vec::new();
+        let mut withheld = HashSet::new();
+        let mut forgotten = Vec::new();
         let undeclared: HashSet<String> = migration
             .undeclared
             .extract_if(.., |name| self.kept.contains(name))

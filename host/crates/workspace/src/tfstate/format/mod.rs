@@ -162,17 +162,15 @@ impl Tfstate {
         text: &str,
         check_fields: impl Fn(&str, &[&str], &str) -> Result<(), String>,
     ) -> Result<Self, String> {
-        let (
-            File {
-                terraform_version,
-                lineage,
-                serial,
-                outputs,
-                resources,
-                ..
-            },
-            mut reader,
-        ) = (file(text)?, Reader::default());
+        let File {
+            terraform_version,
+            lineage,
+            serial,
+            outputs,
+            resources,
+            ..
+        } = file(text)?;
+        let mut reader = Reader::default();
         check_fields(text, fields::OF_FILE, "it")?;
         for (index, entry) in resources.into_iter().flatten().enumerate() {
             match parse::<Resource<'_>>(entry) {
@@ -334,10 +332,8 @@ impl Reader {
             Mode::Data => Kind::Data,
             Mode::Ephemeral => return,
         };
-        let (module, type_name) = (
-            resource.module.as_deref().unwrap_or_default(),
-            &resource.type_name,
-        );
+        let module = resource.module.as_deref().unwrap_or_default();
+        let type_name = &resource.type_name;
         let name = ResourceName {
             kind,
             type_name: type_name.as_str().into(),
@@ -373,7 +369,8 @@ impl Reader {
             .by_name
             .entry(address::printable(&path.to_string()))
             .or_insert_with_key(|name| {
-                let (block, objects) = (address::block(&path), Ok(Objects::default()));
+                let block = address::block(&path);
+                let objects = Ok(Objects::default());
                 providers.extend(
                     resource
                         .provider
@@ -407,13 +404,12 @@ impl Reader {
     }
 
     fn add_malformed(&mut self, name: String, reason: String) {
-        let (block, type_name, places) = Default::default();
         self.state.records.push(ForeignRecord {
             name,
-            block,
-            places,
+            block: String::new(),
+            places: Vec::new(),
             kind: Kind::Resource,
-            type_name,
+            type_name: String::new(),
             objects: Err(reason),
         });
     }

@@ -79,11 +79,9 @@ fn encode(output: &StoredOutput) -> Json {
     let mut entry = Map::new();
     entry.insert("value".to_owned(), to_json(&output.value));
     entry.insert("type".to_owned(), json::encode_type(&output.ty));
-    entry.extend(
-        output
-            .sensitive
-            .then(|| ("sensitive".to_owned(), json!(true))),
-    );
+    if output.sensitive {
+        entry.insert("sensitive".to_owned(), json!(true));
+    }
     entry.into()
 }
 

@@ -83,7 +83,10 @@ impl Spelling {
     ) -> Result<InstancePath, Error> {
         let segments = address.segments();
         let readings = address::readings(&segments, kind, type_name);
-        let mut paths = Vec::from_iter(readings.iter().filter_map(|one| self.declared(one)));
+        let mut paths: Vec<_> = readings
+            .iter()
+            .filter_map(|one| self.declared(one))
+            .collect();
         if paths.is_empty() {
             paths.extend(readings.iter().flat_map(|one| self.former(one)));
         }
@@ -100,7 +103,8 @@ impl Spelling {
 
     /// The path of a reading whose block is in the project.
     fn declared(&self, reading: &Reading<'_>) -> Option<InstancePath> {
-        let (mut tree, mut module) = (&self.tree, ModulePath::default());
+        let mut tree = &self.tree;
+        let mut module = ModulePath::default();
         let mut segments = reading.modules.iter();
         while let Some(segment) = segments.next() {
             let call = tree.module.calls.get(address::field(segment)?)?;
@@ -118,11 +122,16 @@ impl Spelling {
     /// The paths that a reading may have had in earlier versions of the project.
     fn former(&self, reading: &Reading<'_>) -> Vec<InstancePath> {
         let patterns = self.remembered.iter();
-        let mut modules = Vec::from_iter(patterns.filter_map(|one| matched(one, reading.modules)));
+        let mut modules: Vec<_> = patterns
+            .filter_map(|one| matched(one, reading.modules))
+            .collect();
         if modules.is_empty() {
             modules.extend(address::module_path(reading.modules, &self.tree));
         }
-        Vec::from_iter(modules.into_iter().map(|module| reading.in_module(module)))
+        modules
+            .into_iter()
+            .map(|module| reading.in_module(module))
+            .collect()
     }
 }
 
@@ -139,7 +148,8 @@ fn uncertain(address: &Address) -> Error {
 
 /// The instance of a module that the segments name, if they fit the pattern.
 fn matched(pattern: &str, segments: &[Segment]) -> Option<ModulePath> {
-    let (mut path, mut parts) = (ModulePath::default(), pattern.split('.'));
+    let mut path = ModulePath::default();
+    let mut parts = pattern.split('.');
     for segment in segments {
         if let Segment::Field(name) = segment {
             match parts.next()? {
@@ -163,12 +173,13 @@ pub(crate) fn pattern(module: &ModulePath) -> String {
         Some(Key::Name(_)) => format!("{name}.{ANY_KEY}"),
         _ => name.to_string(),
     });
-    Vec::from_iter(parts).join(".")
+    parts.collect::<Vec<_>>().join(".")
 }
 
 /// The patterns of all modules that a project calls, directly or not.
 pub(crate) fn module_patterns(project: &Tree) -> Vec<String> {
-    let (mut patterns, mut pending) = (Vec::new(), vec![(ModulePath::default(), project)]);
+    let mut patterns = Vec::new();
+    let mut pending = vec![(ModulePath::default(), project)];
     while let Some((path, tree)) = pending.pop() {
         let calls = tree.module.calls.values();
         for (call, child) in calls.filter_map(|call| Some((call, tree.children.get(&call.name)?))) {

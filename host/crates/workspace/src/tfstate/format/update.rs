@@ -30,18 +30,18 @@ pub(crate) struct Update<'a> {
 impl Update<'_> {
     /// The new entry. Its objects have the dependencies that they had before.
     pub(crate) fn apply(&self, schemas: SchemaSource<'_>) -> Result<Instance, Error> {
-        let (record, path) = (&self.new.exported.record, &self.new.path);
+        let record = &self.new.exported.record;
+        let path = &self.new.path;
         let provider = schemas(&record.binding.package);
         let schema = provider
             .as_ref()
             .and_then(|one| one.get(record.head.kind, &record.type_name));
         let rendered = objects(Some(self.new.objects(&Json::Null, schemas)?.into()));
-        let mut objects = Vec::from_iter(
-            rendered
-                .into_iter()
-                .flatten()
-                .map(|new| self.object(new, schema)),
-        );
+        let mut objects: Vec<_> = rendered
+            .into_iter()
+            .flatten()
+            .map(|new| self.object(new, schema))
+            .collect();
         objects.sort_by(|one, other| text(one, "deposed").cmp(text(other, "deposed")));
 
         let mut resource = self.old.map(|old| old.resource.clone()).unwrap_or_default();
@@ -81,12 +81,14 @@ impl Update<'_> {
 
         let mut names = vec!["index_key", "deposed", "schema_version"];
         // A deposed object keeps the status that it had.
-        names.extend(deposed.is_empty().then_some("status"));
+        if deposed.is_empty() {
+            names.push("status");
+        }
         // pravo's own build of a provider may do without the private data of Terraform's.
         if !is_same || new.contains_key("private") {
             names.push("private");
         }
-        if new.contains_key("identity") || !is_same && object.contains_key("identity") {
+        if new.contains_key("identity") || (!is_same && object.contains_key("identity")) {
             names.extend(["identity_schema_version", "identity"]);
         }
         // A record has one value for all of its objects, which only an apply changes.
@@ -126,7 +128,8 @@ impl Update<'_> {
         new: &Fields,
         schema: Option<&ResourceSchema>,
     ) -> Option<Json> {
-        let (before, mut after) = (field(old, ATTRIBUTES), field(new, ATTRIBUTES).clone());
+        let before = field(old, ATTRIBUTES);
+        let mut after = field(new, ATTRIBUTES).clone();
         if before.is_null() || field(old, "schema_version") != field(new, "schema_version") {
             return Some(after);
         }
@@ -173,8 +176,13 @@ impl Update<'_> {
             );
         }
         let list = |object| field(object, MARKS).as_array().cloned().unwrap_or_default();
-        let with_declared =
-            |marks: &[Json]| BTreeSet::from_iter(marks.iter().chain(&declared).map(steps));
+        let with_declared = |marks: &[Json]| {
+            marks
+                .iter()
+                .chain(&declared)
+                .map(steps)
+                .collect::<BTreeSet<_>>()
+        };
         let mut marks = list(new);
         // The code may mark a value that has not been applied yet.
         marks.retain(|path| {
@@ -187,7 +195,9 @@ impl Update<'_> {
         if is_same && with_declared(&list(old)) == with_declared(&marks) {
             return None;
         }
-        marks.extend(declared.into_iter().filter(|_| self.stores_schema_marks));
+        if self.stores_schema_marks {
+            marks.extend(declared);
+        }
         marks.sort_by_cached_key(steps);
         marks.dedup_by_key(|path| steps(path));
         Some(marks.into())
@@ -208,11 +218,10 @@ fn steps(path: &Json) -> Vec<String> {
 
 /// The paths of the sensitive attributes, even if they are null. Terraform derives those within sets again.
 fn schema_marks(shape: Shape<'_>, value: &Json, path: &Path, marks: &mut Vec<Json>) {
-    let mut nested = Vec::from_iter(
-        shape
-            .blocks()
-            .map(|(name, one)| (name, one.nesting, Shape::from(&one.block))),
-    );
+    let mut nested: Vec<_> = shape
+        .blocks()
+        .map(|(name, one)| (name, one.nesting, Shape::from(&one.block)))
+        .collect();
     for (name, attribute) in shape.attributes() {
         if attribute.sensitive && value.get(name.as_str()).is_some() {
             marks.push(attributes::path(
