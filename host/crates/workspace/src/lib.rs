@@ -25,8 +25,8 @@
 //!
 //! # Where to look
 //!
-//! Each directory uses only those in the rows before it, which `tests/tests/layers` checks. A directory
-//! may add methods to [`Loader`] or [`Workspace`], but no earlier one may call them.
+//! Each directory uses only those in the rows before it, which `tests/tests/layers` checks. A
+//! directory may add methods to [`Loader`] or [`Workspace`], but no earlier one may call them.
 //!
 //! | Directory | Questions that it answers |
 //! |---|---|

@@ -18,8 +18,8 @@ pub(crate) fn blocking<T>(work: impl FnOnce() -> T) -> T {
     }
 }
 
-/// Runs a future to its end from code that is not asynchronous, such as taking a lock. It gets a thread of
-/// its own, since the caller may be running on the runtime.
+/// Runs a future to its end from code that is not asynchronous, such as taking a lock. It gets a
+/// thread of its own, since the caller may be running on the runtime.
 pub(crate) fn block_on<F: Future<Output: Send>>(
     start: impl FnOnce() -> F + Send,
 ) -> Result<F::Output, Error> {
@@ -40,6 +40,7 @@ pub(crate) fn block_on<F: Future<Output: Send>>(
     result.map_err(|error| no_thread(&error))
 }
 
+/// The error for a thread or a runtime that could not be started.
 pub(crate) fn no_thread(error: &io::Error) -> Error {
     Error::message("runtime", format!("cannot start a thread: {error}"))
 }

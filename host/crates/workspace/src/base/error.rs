@@ -31,10 +31,12 @@ impl Error {
 
 #[doc(hidden)]
 impl Error {
+    /// Creates an error from a single diagnostic that refers to no source file.
     pub fn of(diagnostic: Diagnostic) -> Self {
         Self::new(vec![diagnostic], SourceMap::new())
     }
 
+    /// Creates an error that has only a code and a summary.
     pub fn message(code: &str, summary: impl Into<String>) -> Self {
         Self::of(Diagnostic::error(code, summary))
     }
@@ -69,6 +71,7 @@ impl Error {
     }
 }
 
+/// The diagnostic code under which a registry error is reported.
 fn registry_code(error: &pravo_registry::Error) -> &'static str {
     use pravo_registry::Error;
     match error {

@@ -1,6 +1,7 @@
 //! Tells the operator of each refusal once, whatever the provider has made of it.
 //!
-//! A plan and an apply report their own. Those of other commands are reported when the command ends.
+//! A plan and an apply report their own. Those of other commands are reported when the command
+//! ends.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
@@ -11,10 +12,12 @@ use pravo_diag::Diagnostic;
 use pravo_net::activity::{Event, Journal};
 use pravo_specification::PROVIDERS;
 
-/// How many characters of a refusal's reason a diagnostic has to quote. The rest may have been cut off.
+/// How many characters of a refusal's reason a diagnostic has to quote. The rest may have been cut
+/// off.
 const QUOTED: usize = 40;
 
-/// Collects the refusals of all that a command opens.
+/// Collects the operations that pravo has refused to any provider during one command, so that each
+/// is reported once.
 #[derive(Default)]
 pub struct Refusals(Mutex<Pending>);
 
@@ -33,10 +36,12 @@ impl fmt::Debug for Refusals {
 }
 
 impl Refusals {
+    /// Includes the refusals in `journal` when [`Refusals::take`] is called.
     pub(crate) fn watch(&self, journal: Arc<Journal>) {
         self.pending().journals.push(journal);
     }
 
+    /// Records warnings that were added to a result, in case the command does not show that result.
     pub(crate) fn note_issued(&self, warnings: &[Diagnostic]) {
         self.pending().issued.extend_from_slice(warnings);
     }
@@ -49,7 +54,8 @@ impl Refusals {
         }
     }
 
-    /// Warnings for the refusals that the operator has not seen.
+    /// Returns a warning for each refusal that the operator has not seen, and empties the
+    /// collection.
     pub fn take(&self) -> Vec<Diagnostic> {
         let Pending {
             journals,
@@ -61,6 +67,8 @@ impl Refusals {
             .flat_map(|journal| journal.new_refusals())
             .collect();
         issued.extend(warnings(refusals, shown.iter().chain(&issued)));
+
+        // Drop the warnings that were shown already, and those that repeat an earlier warning.
         let mut seen: BTreeSet<_> = shown
             .into_iter()
             .map(|one| (one.summary, one.detail))
@@ -74,7 +82,9 @@ impl Refusals {
     }
 }
 
-/// One warning for each provider and reason, except for the refusals that are quoted in `shown`.
+/// Builds one warning for each provider and reason. `refusals` pairs a provider's package with the
+/// refused event. A refusal is left out if a diagnostic in `shown` already quotes its target and
+/// its reason.
 pub(crate) fn warnings<'a>(
     refusals: Vec<(String, Event)>,
     shown: impl IntoIterator<Item = &'a Diagnostic>,
@@ -138,6 +148,7 @@ fn refusal_warning(package: &str, reason: &str, mut attempts: BTreeSet<String>) 
     .with_help("the provider did not report this; allow it only if you expect it of this provider")
 }
 
+/// Describes a refused operation for a message: the operation, its target and its resource.
 fn describe_attempt(event: &Event) -> String {
     let context = match &event.resource {
         _ if event.abridged => format!(" ({} more)", event.count),

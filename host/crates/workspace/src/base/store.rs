@@ -18,6 +18,9 @@ pub(crate) fn entry(command: &str) -> TransactionRecord {
     }
 }
 
+/// Commits the changes and annotations, and then finishes the transaction with `entry` as its
+/// history entry. The transaction is finished even if the commit fails, and is then marked as
+/// failed.
 pub(crate) async fn commit_annotated(
     writer: &dyn StateWriter,
     changes: Vec<Change>,

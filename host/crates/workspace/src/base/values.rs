@@ -44,6 +44,7 @@ pub fn require_known(value: &Value, path: &str) -> Result<(), Error> {
     ))
 }
 
+/// The path of the first unknown value inside `value`, which is itself at the path `at`.
 fn first_unknown(value: &Value, at: Path) -> Option<Path> {
     match value {
         Value::Unknown => Some(at),

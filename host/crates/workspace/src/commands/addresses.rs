@@ -13,7 +13,8 @@ use pravo_terraform::tree::is_project;
 use crate::loader::project::is_plain_project;
 use crate::{Error, Loader};
 
-/// Reads an address in either spelling. If it has both, this is the CUE path.
+/// Parses an address that is either a CUE path or in Terraform's spelling. A text that is valid in
+/// both is read as a CUE path.
 pub fn parse(text: &str) -> Result<Address, String> {
     text.parse().or_else(
         |error: pravo_model::AddressError| match text.parse::<Target>() {
@@ -31,8 +32,8 @@ pub fn depends_on_root(text: &str) -> bool {
     in_terraform(text).is_some_and(|address| text.parse().ok() != Some(address))
 }
 
-/// Refuses to move a resource to the address of a module, where no block can have it, so that the
-/// next plan would destroy it.
+/// Refuses to move a resource to the address of a module. No block can have that address, so the
+/// next plan would destroy the resource. `meanings` is the result of `Loader::resolve_addresses`.
 pub fn check_move(from: &str, to: &str, meanings: &BTreeMap<String, Address>) -> Result<(), Error> {
     let is_terraform = |text| {
         meanings
@@ -55,6 +56,7 @@ pub fn check_move(from: &str, to: &str, meanings: &BTreeMap<String, Address>) ->
     }
 }
 
+/// The address that `text` means in Terraform's spelling, if it is valid in that spelling.
 fn in_terraform(text: &str) -> Option<Address> {
     text.parse::<Target>().ok()?.address(None).ok()
 }
@@ -83,6 +85,7 @@ impl Loader {
         let view = self.open_state()?.store().view()?;
         let known = known_addresses(self, &*view, root.as_ref().is_some_and(may_declare_paths))?;
         let matches = |address: &Address| known.iter().any(|known| address.contains(known));
+
         let mut meanings = BTreeMap::new();
         for (text, terraform) in texts
             .iter()
@@ -104,7 +107,8 @@ impl Loader {
         Ok(meanings)
     }
 
-    /// The address that is closest to the first of `texts` that matches nothing.
+    /// Finds the first of `texts` that matches no known address, and suggests the address that was
+    /// probably meant.
     #[doc(hidden)]
     pub fn suggest_address(&self, texts: &[&str]) -> Option<Address> {
         let state = self.open_state().ok()?;
@@ -115,6 +119,7 @@ impl Loader {
                 .filter_map(move |length| Address::from_segments(segments.get(..length)?).ok())
         };
         let candidates: BTreeSet<Address> = known.iter().flat_map(groups).collect();
+
         let is_unknown = |text: &&&str| {
             [parse(text).ok(), in_terraform(text)]
                 .iter()
@@ -123,6 +128,7 @@ impl Loader {
         };
         let text = texts.iter().find(is_unknown)?;
         let wanted = in_terraform(text).or_else(|| parse(text).ok())?;
+
         if !has_terraform(self, self.parse().ok().as_ref()) {
             // Terraform's addresses have the type before the name.
             let [groups @ .., _, name] = &*wanted.segments() else {
@@ -131,6 +137,8 @@ impl Loader {
             let untyped = Address::from_segments(&[groups, std::slice::from_ref(name)].concat());
             return untyped.ok().filter(|address| known.contains(address));
         }
+
+        // Prefer the same address inside a module to an address that is only spelled similarly.
         let in_module = || {
             candidates
                 .iter()
@@ -144,8 +152,8 @@ impl Loader {
     }
 }
 
-/// Whether the specification may have something at the CUE reading. Most projects cannot, and are
-/// spared an evaluation.
+/// Whether the specification may declare something at the address that a text means as a CUE path.
+/// Most Terraform projects cannot, which saves evaluating them.
 fn may_declare_paths(root: &Root) -> bool {
     !is_plain_project(root)
         || root
@@ -153,8 +161,9 @@ fn may_declare_paths(root: &Root) -> bool {
             .is_some_and(|tree| tree.module.calls.contains_key("module"))
 }
 
+/// Fails if the address of a module would also select resources outside the module. For example,
 /// `module.aws_instance` has the address `aws_instance`, which also covers the resources of that
-/// type next to it.
+/// type next to the module.
 fn check_is_module(
     text: &str,
     module: &Address,
@@ -190,6 +199,8 @@ fn check_is_module(
     Ok(())
 }
 
+/// The error for a text that could mean one address as a CUE path and another in Terraform's
+/// spelling.
 fn ambiguous(text: &str, terraform: &Address) -> Error {
     let (first, rest) = text.split_once('.').unwrap_or((text, ""));
     let error = Diagnostic::error(
@@ -201,7 +212,8 @@ fn ambiguous(text: &str, terraform: &Address) -> Error {
     )))
 }
 
-/// `root` is `None` if it has errors, which does not stop the commands for the state.
+/// Whether the root has Terraform code. `root` is `None` if it has errors, which must not stop the
+/// commands for the state, so the files in the directory decide then.
 fn has_terraform(loader: &Loader, root: Option<&Root>) -> bool {
     root.map_or_else(|| is_project(loader.directory()), Root::has_terraform)
 }

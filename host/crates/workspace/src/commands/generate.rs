@@ -12,14 +12,15 @@ use crate::{Error, Loader, PlanOptions, Workspace};
 /// A file that completes the resources which are imported, but have no record.
 #[doc(hidden)]
 pub struct GeneratedCode {
-    /// It is not formatted yet.
+    /// The generated code, which is not formatted yet.
     pub text: String,
-    /// The resources that it adds to.
+    /// The resources that the code adds to.
     pub addresses: Vec<Address>,
 }
 
 impl Loader {
-    /// Reads the imported objects that the targets and exclusions of `options` select.
+    /// Reads the imported objects that the targets and exclusions of `options` select, and
+    /// generates the CUE that declares their attributes.
     #[doc(hidden)]
     pub async fn generate_code(&self, options: &PlanOptions) -> Result<GeneratedCode, Error> {
         let workspace = self.open_to_generate()?;
@@ -28,6 +29,7 @@ impl Loader {
         let selected = |address: &Address| {
             (options.targets.is_empty() || targets.cover(address)) && !excludes.cover(address)
         };
+
         let front_end = workspace.loaded.front_end();
         let generated = workspace
             .quiet_engine(&front_end)
@@ -36,6 +38,7 @@ impl Loader {
             .map_err(|failure| workspace.loaded.with_sources(failure))?;
         self.reporter
             .warn(&generated.warnings, workspace.loaded.sources());
+
         let mut text = match workspace.root().package().name.as_str() {
             "" => String::new(),
             name => format!("package {name}\n"),
@@ -69,8 +72,8 @@ impl Loader {
         Ok(GeneratedCode { text, addresses })
     }
 
-    /// Writes a block for each resource that only an `import` block names. No plan is possible while one is
-    /// missing, so targets do not limit them.
+    /// Generates an HCL block for each resource that only an `import` block names. No plan is
+    /// possible while such a block is missing, so targets do not apply here.
     #[doc(hidden)]
     pub async fn generate_blocks(&self) -> Result<GeneratedCode, Error> {
         let workspace = self.open_to_generate()?;
@@ -90,6 +93,7 @@ impl Loader {
         if addresses.is_empty() {
             return Ok(GeneratedCode { text, addresses });
         }
+
         let front_end = workspace.loaded.front_end();
         let generated = workspace
             .quiet_engine(&front_end)
@@ -98,6 +102,7 @@ impl Loader {
             .map_err(|failure| workspace.loaded.with_sources(failure))?;
         self.reporter
             .warn(&generated.warnings, workspace.loaded.sources());
+
         for (resource, address) in resources.into_iter().zip(&addresses) {
             let found = generated.configs.iter().find(|one| one.address == *address);
             let block = found.and_then(|one| {
@@ -119,6 +124,8 @@ impl Loader {
         Ok(GeneratedCode { text, addresses })
     }
 
+    /// Opens the root while allowing resources to lack the attributes that are about to be
+    /// generated.
     fn open_to_generate(&self) -> Result<Workspace, Error> {
         let mut root = self.parse()?;
         root.allow_missing_attributes();
@@ -128,6 +135,7 @@ impl Loader {
     }
 }
 
+/// Explains why no block could be generated for the resource at `address`.
 fn no_block(workspace: &Workspace, address: &Address) -> Result<Diagnostic, Error> {
     let (why, help) = match workspace.view()?.record(address)? {
         Some(_) => (

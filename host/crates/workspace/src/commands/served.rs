@@ -1,5 +1,5 @@
-//! A component that Terraform or OpenTofu has started as a plugin. It runs in the same sandbox as it
-//! would for pravo, with the pin and the grants in the root's lock file.
+//! A component that Terraform or OpenTofu has started as a plugin. It runs in the same sandbox as
+//! it would for pravo, with the pin and the grants in the root's lock file.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -25,7 +25,8 @@ use crate::{Error, Loader};
 
 const MAX_COMMAND_LINE: u64 = 16 << 20;
 
-/// Failures are left to the first call, because Terraform shows those of a call in full.
+/// A WebAssembly provider that Terraform or OpenTofu runs as a plugin. It is loaded by the first
+/// call, because Terraform shows the failure of a call in full.
 pub struct ServedProvider {
     /// For the directory in which the component is installed.
     loader: Loader,
@@ -82,6 +83,7 @@ impl ServedProvider {
         &self.served.install_command
     }
 
+    /// Loads the component on first use. Later calls get the same result, even if it is a failure.
     async fn loaded(&self) -> Result<&Loaded, ProviderFailure> {
         let load = || async { self.load().await.map_err(failure) };
         self.loaded
@@ -91,6 +93,8 @@ impl ServedProvider {
             .map_err(Clone::clone)
     }
 
+    /// Checks that the lock file approves the component in the version that Terraform has selected,
+    /// and prepares its sandbox.
     async fn load(&self) -> Result<Loaded, Error> {
         let root = self.loader.directory();
         let package = &self.package;
@@ -105,6 +109,7 @@ impl ServedProvider {
                 )),
             ));
         };
+
         if entry.version.to_string() != self.version {
             let summary = format!(
                 "version {} of {} is installed, but pravo.lock pins {}",
@@ -119,15 +124,20 @@ impl ServedProvider {
                 )),
             ));
         }
+
         if entry.bundled_hash().is_none() && !Cache::new(root).has_schema(entry.hash) {
             ServedInstallation::restore(&self.loader, package).await?;
         }
+
         let requirement = Requirement {
             package: package.to_string(),
             allows: vec![served.allow.canonical()],
             ..Requirement::default()
         };
         let providers = blocking(|| ProviderSet::load(&self.loader, vec![requirement]))?;
+
+        // Keep the component away from Terraform's own files, and from the files on its command
+        // line.
         providers.protect(self.terraforms_files().into_iter().map(Protected::Path));
         let command_line = clients_command_line();
         for base in [&self.root].into_iter().chain(&self.served.unit) {
@@ -151,6 +161,8 @@ impl ServedProvider {
         files
     }
 
+    /// The failure for a host that a setting names and the lock file does not approve. It includes
+    /// the command that approves the host.
     fn not_approved(&self, pin: &Host) -> ProviderFailure {
         let setting = pin.terms().setting.as_ref();
         let option = setting
@@ -187,7 +199,8 @@ impl Hosted for ServedProvider {
         loaded.providers.shared().start(&binding).await
     }
 
-    /// The sandbox makes the same check, but could not name the command.
+    /// Fails if `config` names a host that is not approved. The sandbox makes the same check, but
+    /// could not name the command that approves the host.
     async fn check_settings(&self, config: &Value) -> Result<(), ProviderFailure> {
         let Loaded { entry, allow, .. } = self.loaded().await?;
         let variables = |name: &str| self.loader.environment().text(name).map(str::to_owned);
@@ -200,6 +213,7 @@ impl Hosted for ServedProvider {
         }
     }
 
+    /// Warnings for the operations that the sandbox has newly refused, unless `shown` quotes them.
     fn refusals(&self, shown: &[ProviderDiagnostic]) -> Vec<ProviderDiagnostic> {
         let Some(Ok(Loaded { providers, .. })) = self.loaded.get() else {
             return Vec::new();
@@ -221,6 +235,8 @@ impl Hosted for ServedProvider {
         warnings.into_iter().map(convert).collect()
     }
 
+    /// Rewrites advice that is meant for users of pravo, such as running `pravo init`, for a user
+    /// of Terraform.
     fn adapt_advice(&self, diagnostic: &mut ProviderDiagnostic) {
         let command = self.install_command();
         for text in [&mut diagnostic.summary, &mut diagnostic.detail] {

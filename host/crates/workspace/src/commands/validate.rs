@@ -23,7 +23,8 @@ impl Loader {
         self.for_validation().validate_root(must_be_concrete).await
     }
 
-    /// Checks the `.tftest.hcl` files in the root and in `directory`, and the modules that they run.
+    /// Checks the `.tftest.hcl` files in the root and in `directory`, and the modules that they
+    /// run.
     #[doc(hidden)]
     pub fn validate_terraform_tests(&self, directory: &Path) -> Result<(), Error> {
         if self.terraform_tests(directory)?.is_empty() {
@@ -53,6 +54,8 @@ impl Loader {
         )
     }
 
+    /// Validates the root, and repeats that for as long as the result reveals further tags that are
+    /// not set. Those tags are then unknown, unless values `must_be_concrete`.
     async fn validate_root(&self, must_be_concrete: bool) -> Result<Valid, Error> {
         let mut unset = BTreeSet::new();
         loop {
@@ -63,6 +66,7 @@ impl Loader {
                 }
                 Err(error) => (None, Err(error)),
             };
+
             let unset_before = unset.len();
             match &result {
                 _ if must_be_concrete => {}
@@ -72,6 +76,8 @@ impl Loader {
             if unset.len() > unset_before {
                 continue;
             }
+
+            // This attempt is the last, so its warnings and notes are the ones to report.
             if let Some((loaded, unread)) = loaded {
                 self.reporter.warn(&loaded.warnings(), loaded.sources());
                 if let Some(why) = unread {
@@ -104,6 +110,7 @@ impl Workspace {
     }
 }
 
+/// Fails with all `mistakes` if any of them is an error.
 fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
     if mistakes.iter().any(Diagnostic::is_error) {
         Err(Error::new(mistakes, root.sources().clone()))
@@ -112,8 +119,8 @@ fn require_none(mistakes: Vec<Diagnostic>, root: &Root) -> Result<(), Error> {
     }
 }
 
-/// Does not open the root's own state. Also returns the reason if those of other roots cannot be
-/// read, in which case their values are unknown.
+/// Loads the root with the `unset` tags unknown, and without opening its own state. If the states
+/// of other roots cannot be read, their values are unknown too, and the reason is returned as well.
 fn load_to_validate(
     loader: &Loader,
     unset: &BTreeSet<String>,

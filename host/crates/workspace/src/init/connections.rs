@@ -35,7 +35,7 @@ pub struct Connections {
 #[derive(Default)]
 pub(super) struct Changes {
     lines: Vec<String>,
-    /// False if they only withdraw approvals.
+    /// False if the changes only withdraw approvals.
     need_approval: bool,
 }
 
@@ -47,6 +47,7 @@ impl Changes {
         }
     }
 
+    /// Appends the changes for one provider, with its name in front of each line.
     fn add(&mut self, package: &Package, other: Self) {
         self.lines.extend(
             other
@@ -114,9 +115,9 @@ impl Connections {
     }
 }
 
-/// Returns a line for each cluster and proxy that a lock file lacks. Returns none if that cannot be
-/// determined, because a job that only installs providers may lack the files and credentials for
-/// that.
+/// Returns a line for each cluster and proxy that a lock file lacks. The list is empty if that
+/// cannot be determined, because a job that only installs providers may lack the necessary files
+/// and credentials.
 pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
     extend_lock(loader, lock, Data::Recorded)
         .await
@@ -133,10 +134,11 @@ struct ExtendedLock {
     unread: Option<Error>,
 }
 
-/// Returns a copy of the lock file with this environment's clusters and proxies added, a line
-/// that describes each change, and the errors of the data sources that could not be read.
+/// Evaluates the provider instances, and adds the clusters, proxies and hosts that they need in
+/// this environment to a copy of the lock file.
 async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<ExtendedLock, Error> {
     let mut entries: Vec<_> = lock.components().cloned().collect();
+
     // The syntax may not show every instance that gets a declined need.
     let is_evaluated = entries
         .iter()
@@ -148,6 +150,7 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
     } else {
         (None, Instances::default())
     };
+
     let mut changes = Changes::default();
     let proxies = Proxies::new(loader.environment());
     // An entry that this code does not use stays as it is, and may not even be installed.
@@ -160,6 +163,8 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
                 .any(|required| required.package == package)
         }) || instances.of(package).next().is_some()
     };
+
+    // Components get approvals for the clusters and hosts of each instance.
     for entry in entries.iter_mut().filter(|entry| is_used(&entry.package)) {
         let mut usage = Usage {
             is_partial: instances.is_partial,
@@ -186,6 +191,8 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
         changes.add(&entry.package, Changes::new(new, Vec::new()));
         usage.note_unused(loader, &entry.approved);
     }
+
+    // Binaries get approvals for what they need behind the gateway.
     let mut binaries: Vec<_> = lock
         .binaries()
         .filter(|entry| entry.gateway.is_some() && is_used(&entry.package))
@@ -197,6 +204,7 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
             changes.add(&entry.package, new);
         }
     }
+
     let mut lock = lock.clone();
     lock.extend(
         entries
@@ -211,8 +219,8 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
     })
 }
 
-/// The requests for the host in a setting were approved with the setting's grant, and are not
-/// repeated.
+/// Describes a capability in a line for the user to approve. For a host that comes from a setting,
+/// the list of requests is left out, because it was approved with the setting's grant.
 pub(super) fn need(capability: Capability) -> String {
     match &capability {
         Capability::Net(host) if host.is_pin() => format!("needs {}", capability.summary()),
@@ -224,11 +232,13 @@ pub(super) fn need(capability: Capability) -> String {
 #[derive(Default)]
 struct Usage {
     used: Grants,
-    /// Whether they may use others too.
+    /// Whether the instances may also use approvals that are not listed in `used`.
     is_partial: bool,
 }
 
 impl Usage {
+    /// Tells the user about each approved host and cluster that no instance uses, unless the usage
+    /// is only partly known.
     fn note_unused(&self, loader: &Loader, approved: &Grants) {
         if self.is_partial {
             return;
@@ -248,6 +258,7 @@ impl Usage {
     }
 }
 
+/// Tells the user that the lock file approves something which this run does not use.
 pub(super) fn note_unused(loader: &Loader, unused: &str) {
     loader.reporter.note(&format!(
         "Note: pravo.lock also approves the {unused}, which this run does not use; delete its \
@@ -255,7 +266,8 @@ pub(super) fn note_unused(loader: &Loader, unused: &str) {
     ));
 }
 
-/// Points out the lists of requests that apply to no host, since their authors rely on them.
+/// Points out each list of requests that applies to no host because its setting is not set. The
+/// author of the list probably relies on it.
 pub(super) fn note_unused_lists(
     loader: &Loader,
     instance: &Instance,
@@ -274,6 +286,8 @@ pub(super) fn note_unused_lists(
     }
 }
 
+/// Finds the provider instances, and checks that the components have the settings which their
+/// grants take hosts from.
 async fn instances(
     loader: &Loader,
     entries: &[LockedComponent],
@@ -317,8 +331,11 @@ fn check_settings(entry: &LockedComponent, asked: &Grants, schema: &Block) -> Re
     ))
 }
 
-/// The context that an instance needs. A missing kubeconfig is not an error, because an apply may
-/// have to create it first.
+/// Reads the kubeconfig context that an instance selects, and records its cluster in `usage`.
+/// Returns `None` if there is no cluster to approve. `later` tells the user that something is not
+/// known yet.
+///
+/// A missing kubeconfig is not an error, because an apply may have to create it first.
 fn selected(
     loader: &Loader,
     entry: &LockedComponent,
@@ -356,8 +373,12 @@ fn selected(
     Ok(None)
 }
 
-/// Approves what an instance gets, with the hosts that its settings name, and returns what is new.
-/// Earlier hosts stay approved, because other tags may select them.
+/// Adds the capabilities that an instance asks for, and the hosts that its settings name, to the
+/// approvals in `entry`. Returns what is new. `later` tells the user that a setting is not known
+/// yet.
+///
+/// Earlier hosts stay approved, because other tags may select them. The configuration of the last
+/// apply adds no approvals, and only marks hosts as used.
 fn pin_hosts(
     loader: &Loader,
     entry: &mut LockedComponent,
@@ -374,6 +395,7 @@ fn pin_hosts(
         new = entry.unapproved(&allow.requested(&entry.needs));
         entry.approved = entry.approved.union(&new);
     }
+
     let mut grants = allow
         .effective(&entry.needs, &entry.approved)
         .unwrap_or_default();
@@ -382,6 +404,7 @@ fn pin_hosts(
     if !new.is_empty() {
         loader.check_lock(&LockFile::new([Entry::Component(entry.clone())]))?;
     }
+
     let pins = grants
         .pins_for(&instance.config, &variables)
         .and_then(|pins| {
@@ -398,6 +421,7 @@ fn pin_hosts(
                 .configured(&instance.config, &variables)
                 .map(|_| (pins, missing))
         });
+
     match pins {
         Ok((pins, missing)) => {
             note_unused_lists(loader, instance, &grants, &pins);
@@ -421,6 +445,7 @@ fn pin_hosts(
                     usage.is_partial = true;
                 }
             }
+
             usage.used.net.extend(
                 grants
                     .net
@@ -433,6 +458,7 @@ fn pin_hosts(
             }
             return Ok(new);
         }
+
         Err(_) if instance.origin != Origin::Specification => {}
         Err(SettingError::Unknown(setting)) => later(&format!("the setting {setting}")),
         Err(error) => {
@@ -442,6 +468,8 @@ fn pin_hosts(
             ));
         }
     }
+
+    // The hosts of this instance are not known, so it may use any approval.
     usage.is_partial = true;
     Ok(new)
 }

@@ -33,11 +33,12 @@ struct Usage {
     without_gateway: Option<Capabilities>,
     /// The commands that the logins would run which are not approved yet.
     commands: BTreeSet<Vec<String>>,
-    /// Whether they may need more.
+    /// Whether the instances may need more than is listed here.
     is_partial: bool,
 }
 
-/// Approves what the instances of a binary need, and withdraws a way of running it that none uses.
+/// Adds what the instances of a binary need to the approvals in `entry`. If the binary is approved
+/// both with and without the gateway, this withdraws the way that no instance uses.
 pub(super) fn extend(
     loader: &Loader,
     root: &LoadedRoot,
@@ -55,6 +56,7 @@ pub(super) fn extend(
         &gateway,
         &root.providers.schema(&package)?,
     )?;
+
     let is_written = |behind_gateway| {
         root.root
             .allows(&package)
@@ -66,6 +68,7 @@ pub(super) fn extend(
         .as_ref()
         .map(|asked| approve_without(entry, &mut gateway, asked))
         .unwrap_or_default();
+
     let mut withdrawn = Vec::new();
     if gateway.optional && !instances.is_partial {
         match (&usage.without_gateway, &usage.behind_gateway) {
@@ -92,6 +95,7 @@ pub(super) fn extend(
             (Some(_), _) => {}
         }
     }
+
     let needs = usage.behind_gateway.unwrap_or_default();
     lines.extend(connect(
         &mut gateway,
@@ -104,6 +108,7 @@ pub(super) fn extend(
             .iter()
             .map(|words| format!("needs pravo to run {words:?}")),
     );
+
     if !usage.is_partial {
         withdrawn.extend(record_narrower(&mut gateway, &needs));
         unused(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
@@ -153,6 +158,7 @@ pub(super) fn check_machine(
     Ok(())
 }
 
+/// Fails if this machine cannot isolate an instance with these grants behind the gateway.
 fn check_isolation(
     loader: &Loader,
     package: &Package,
@@ -172,6 +178,7 @@ fn check_isolation(
 }
 
 impl Usage {
+    /// Works out from their settings what the instances of a binary need. No provider is started.
     fn of(
         loader: &Loader,
         instances: &Instances,
@@ -196,6 +203,7 @@ impl Usage {
             Value::is_wholly_known(config)
                 && !(loader.trust().is_reviewed() && inputs.names_missing_file(config))
         };
+
         let mut usage = Self {
             is_partial: instances.is_partial,
             ..Self::default()
@@ -211,6 +219,7 @@ impl Usage {
             };
             let allow = InstanceAllow::parse(&instance.binding.allow)
                 .map_err(|error| failed(error.to_string()))?;
+
             if !allow.gateway {
                 let asked = usage.without_gateway.get_or_insert_default();
                 if instance.origin == Origin::Removed {
@@ -218,6 +227,7 @@ impl Usage {
                 }
                 continue;
             }
+
             let asked = allow.capabilities.asked();
             let needs = match binary.gateway_needs(
                 schema,
@@ -241,6 +251,7 @@ impl Usage {
                 }
             };
             check_isolation(loader, &entry.package, &allow.capabilities, &needs)?;
+
             for path in binary.exposed_settings(
                 schema,
                 &allow.capabilities,
@@ -254,6 +265,7 @@ impl Usage {
                     instance.address
                 ));
             }
+
             if !gateway.unapproved(&needs).net.is_empty() {
                 usage.commands.extend(binary.login_command(
                     schema,
@@ -267,6 +279,7 @@ impl Usage {
     }
 }
 
+/// The note for an instance whose hosts cannot be determined yet.
 fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
     if instance.origin == Origin::Removed {
         format!(
@@ -297,8 +310,8 @@ fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> 
         .collect()
 }
 
-/// Records the needs that only a wider, unused connection covers, so that this one can be deleted.
-/// Returns a line for each.
+/// Approves the needs that so far only a wider, unused approval covers, so that the user can delete
+/// the wider approval. Returns a line for each need.
 fn record_narrower(gateway: &mut LockedGateway, needs: &Needs) -> Vec<String> {
     let mut used = gateway.clone();
     used.connections = gateway
@@ -319,14 +332,14 @@ fn record_narrower(gateway: &mut LockedGateway, needs: &Needs) -> Vec<String> {
         .collect()
 }
 
-/// It is not enough that an approval covers a need: a wildcard covers a narrower host, and a host
-/// with a login covers one without.
+/// Whether an approval is exactly one of the `needs`. Covering a need is not enough: a wildcard
+/// covers a narrower host, and a host with a login covers the same host without a login.
 fn is_needed(approved: &Capability, needs: &Needs) -> bool {
     needs.iter().any(|need| need == *approved)
 }
 
-/// The approved connections that are none of these needs. Proxies are left out, because other
-/// machines use other ones.
+/// Describes the approved connections that are not among the `needs`. Proxies are left out, because
+/// other machines use other proxies.
 fn unused(gateway: &LockedGateway, needs: &Needs) -> impl Iterator<Item = String> {
     gateway
         .connections

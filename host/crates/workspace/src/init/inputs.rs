@@ -1,5 +1,5 @@
-//! Grants for the files and URLs that the specification passes to binaries and bundled providers, unless
-//! a binary's directory of inputs covers them.
+//! Grants for the files and URLs that the specification passes to binaries and bundled providers,
+//! unless a binary's directory of inputs covers them.
 //!
 //! `init` asks about them after the other grants, because it needs the providers' schemas to
 //! evaluate the specification. Other tags may name other files, so an approval stays until it is

@@ -18,6 +18,7 @@ const MAX_ERRORS: usize = 3;
 
 const INCOMPLETE: &str = "pravo.lock may lack the hosts and clusters that they name.";
 
+/// A provider instance, with the configuration from which its hosts and clusters follow.
 pub(super) struct Instance {
     pub(super) address: Address,
     pub(super) binding: ProviderBinding,
@@ -29,6 +30,7 @@ pub(super) struct Instance {
     pub(super) origin: Origin,
 }
 
+/// Where the configuration of an instance comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Origin {
     Specification,
@@ -39,6 +41,7 @@ pub(super) enum Origin {
     Applied,
 }
 
+/// All instances that were found, and why the list may be incomplete.
 #[derive(Default)]
 pub(super) struct Instances {
     all: Vec<Instance>,
@@ -59,10 +62,13 @@ pub enum Data {
     Current,
 }
 
+/// Whether the approvals of a component depend on its settings, which select a cluster or name
+/// hosts.
 pub(super) fn depends_on_settings(entry: &LockedComponent) -> bool {
     entry.needs.kubeconfig || entry.approved.net.iter().any(Host::is_template)
 }
 
+/// Whether `init` has to know an instance's settings in order to approve its connections.
 fn needs_settings(lock: &LockFile, binding: &ProviderBinding) -> bool {
     match binding
         .package
@@ -79,9 +85,9 @@ fn needs_settings(lock: &LockFile, binding: &ProviderBinding) -> bool {
 }
 
 impl Instances {
-    /// Evaluates the specification against the state. If that cannot be read, whatever depends on
-    /// it is unknown, because a job that only updates the lock file has neither its key nor its
-    /// credentials.
+    /// Loads the root, and finds the instances in its specification and its state. If the state
+    /// cannot be read, whatever depends on it is unknown. That is not an error, because a job that
+    /// only updates the lock file has neither the state's key nor its credentials.
     pub(super) async fn find(
         loader: &Loader,
         lock: &LockFile,
@@ -104,6 +110,7 @@ impl Instances {
                 found.add_stored(&workspace.loaded, &*view)?;
                 Ok((workspace.loaded, found))
             }
+
             Err(error) => {
                 let root = loader.load()?;
                 let empty = pravo_state::empty()?;
@@ -130,6 +137,8 @@ impl Instances {
         }
     }
 
+    /// Evaluates the instances that the specification declares. Errors are reported as warnings,
+    /// and make the result partial.
     async fn of_specification(
         loader: &Loader,
         root: &LoadedRoot,
@@ -151,6 +160,8 @@ impl Instances {
         if let Some(failure) = failure {
             report(loader, root.with_sources(failure));
         }
+
+        // If asked to, read the data sources that the relevant settings depend on.
         let is_selected = |one: &specification::Instance| match data {
             Data::Current => !one.dependencies.is_empty() && needs_settings(lock, &one.binding),
             Data::Recorded => false,
@@ -171,6 +182,7 @@ impl Instances {
                 Err(failure) => unread = Some(root.with_sources(failure)),
             }
         }
+
         let all = instances.into_iter().map(|one| Instance {
             address: one.address,
             binding: one.binding,
@@ -187,6 +199,7 @@ impl Instances {
         }
     }
 
+    /// Adds the stored configuration of each instance that still has records in the state.
     fn add_stored(&mut self, root: &LoadedRoot, state: &dyn StateView) -> Result<(), Error> {
         let with_records: HashSet<Address> = state
             .records()?
@@ -273,6 +286,7 @@ pub(super) fn report_unread(loader: &Loader, error: Error) {
     warn(loader, error, notice);
 }
 
+/// Reports the first few errors in `error` as warnings, followed by `notice`.
 fn warn(loader: &Loader, error: Error, notice: Diagnostic) {
     let errors = error
         .diagnostics
@@ -289,8 +303,8 @@ fn warn(loader: &Loader, error: Error, notice: Diagnostic) {
     loader.reporter.warn(&warnings, &error.sources);
 }
 
-/// Makes the attributes unknown from which the state has left something out, so that no default is
-/// assumed for them.
+/// The state may leave out the `sensitive` parts of a stored configuration. This makes each
+/// attribute with such a gap unknown, so that no default is assumed for it.
 fn without_gaps(config: Value, sensitive: &[Path]) -> Value {
     let gaps: Vec<&Path> = sensitive
         .iter()

@@ -80,6 +80,7 @@ impl Installation {
         let mut found = resolution::resolve(&modules.loader(loader), options, &root, lock).await?;
         found.set_modules(modules.of_cue.pins().entries(), modules.of_terraform.pins());
         resolution::keep_terraform_in_step(loader, options, &mut found)?;
+
         let mut approved = found.clone();
         approved.approve();
         let commands = root.commands().map_err(Error::of)?;
@@ -94,6 +95,8 @@ impl Installation {
                 .is_none_or(|lock| !lock.commands().approves(&code.pin, &allow))
         };
         let new_commands = commands.into_iter().filter(is_new).collect();
+
+        // For a pull request, nothing may go beyond the approvals of the target branch.
         loader.check_lock(&approved.lock())?;
         loader.guarded(|guard| {
             approved
@@ -119,8 +122,9 @@ impl Installation {
         loader.remove_unapproved()
     }
 
-    /// Whether the providers can be installed without an approval, which takes a kernel that isolates
-    /// binaries fully. The plan of a pull request runs only what its target branch approves.
+    /// Whether the providers can be installed without an approval, which takes a kernel that
+    /// isolates binaries fully. The plan of a pull request runs only what its target branch
+    /// approves.
     #[doc(hidden)]
     pub fn may_skip_approval(&self, loader: &Loader) -> bool {
         loader.trust().is_reviewed()
@@ -135,6 +139,8 @@ impl Installation {
         Ok(self.approved.lock().write_unapproved(loader.directory())?)
     }
 
+    /// Stores the modules, the providers and their schemas in the cache. Unless `is_approved`,
+    /// binaries are asked for their schemas without any grant.
     async fn install(&self, loader: &Loader, is_approved: bool) -> Result<(), Error> {
         let host = wasm_host(loader)?;
         let mut schemas = Vec::new();
@@ -168,6 +174,8 @@ impl Installation {
                 }
             });
         }
+
+        // Write only now that every provider which had to be started has answered.
         self.modules.of_cue.store()?;
         for (binary, key, schema) in variants {
             binary.store_schema_variant(key, schema)?;
@@ -243,7 +251,8 @@ async fn unapproved_schema(
     Ok(program.schema(&Allow::default()).await?)
 }
 
-/// Installs only the modules of a root, and pins them. With `upgrade`, it takes their newest versions.
+/// Installs only the modules of a root, and pins them. With `upgrade`, it takes their newest
+/// versions.
 #[doc(hidden)]
 pub fn install_modules(loader: &Loader, upgrade: bool) -> Result<(), Error> {
     let before = LockFile::read(loader.directory())?.unwrap_or_default();

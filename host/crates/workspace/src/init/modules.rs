@@ -22,7 +22,8 @@ pub(super) struct Modules {
 }
 
 impl Modules {
-    /// In an upgrade, the registries are asked even about the CUE modules that are cached.
+    /// Prepares to fetch modules with the pins in `previous`. In an upgrade, the registries are
+    /// asked even about the CUE modules that are cached.
     pub(super) fn new(
         loader: &Loader,
         previous: &LockFile,
@@ -40,6 +41,7 @@ impl Modules {
         } else {
             Selection::LikeTerraform
         };
+
         let reporter = loader.reporter.clone();
         let environment = loader.environment().clone();
         let options = InstallOptions {
@@ -90,6 +92,8 @@ impl Modules {
         Ok(root)
     }
 
+    /// Installs the root's CUE modules, and then parses the root, which installs its Terraform
+    /// modules.
     fn read(&self, loader: &Loader, previous: &LockFile) -> Result<Root, Error> {
         let loader = self.loader(loader);
         let mut reader = loader.reader()?;
@@ -125,8 +129,8 @@ impl Modules {
     }
 }
 
-/// Reads a root, which installs the Terraform modules that it calls. They are recorded even if it
-/// has errors.
+/// Runs `parse`, which installs the Terraform modules that a root calls. The installed modules are
+/// recorded even if the root has errors.
 fn installing(
     installer: &Installer,
     parse: impl FnOnce() -> Result<Root, Error>,

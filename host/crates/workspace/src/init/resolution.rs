@@ -30,6 +30,8 @@ pub(super) async fn resolve(
     loader.guarded(|guard| {
         guard.check_sources(sources.chain(lock.components().map(|entry| entry.source.clone())))
     })?;
+
+    // A provider that the code no longer imports is still needed to destroy its objects.
     if !loader.purpose.is_stateless()
         && lock.packages().any(|package| {
             required
@@ -49,6 +51,7 @@ pub(super) async fn resolve(
         package: package.clone(),
         ..Requirement::default()
     }));
+
     let mut options = resolve_options(loader, options).map_err(failed)?;
     loader.guarded(|guard| guard.check_signature_files(&options.signatures))?;
     let packages = required
@@ -71,13 +74,16 @@ pub(super) async fn resolve(
             ))
         })
         .collect();
+
     let resolver =
         Resolver::new(inventory(loader)?, options, &required, lock.clone()).map_err(failed)?;
     loader.guarded(|guard| guard.check_downloads(&resolver, &lock))?;
     run(loader, resolver).await?.map_err(failed)
 }
 
-/// Lets `.terraform.lock.hcl` follow if Terraform has to read what these providers store.
+/// Decides what happens to `.terraform.lock.hcl` if pravo has selected other provider versions. In
+/// a synced project that file is going to be updated, because Terraform has to read what these
+/// providers store.
 pub(super) fn keep_terraform_in_step(
     loader: &Loader,
     options: &InitOptions,
@@ -118,7 +124,8 @@ pub(super) async fn run(
     })
 }
 
-/// The whole `$allow` of each instance. Those that come from the state are whole already.
+/// The complete `$allow` of each instance of a provider. If the code has no instance, these are the
+/// grants in `requirement`, which come from the state and are complete already.
 fn instances(root: &Root, requirement: &Requirement) -> Vec<Allow> {
     let mut allows = root.instance_allows(&requirement.package).to_vec();
     if allows.is_empty() {
@@ -132,8 +139,8 @@ fn instances(root: &Root, requirement: &Requirement) -> Vec<Allow> {
     allows.into_iter().map(|allow| allow.capabilities).collect()
 }
 
-/// The providers that only the state still needs. Tools run `init` in a scratch copy, which may have
-/// no lock file to remember them.
+/// The providers that only the state still needs. Tools run `init` in a scratch copy, which may
+/// have no lock file to remember them.
 fn unlocked_in_state(loader: &Loader, required: &[Requirement]) -> Result<BTreeSet<String>, Error> {
     if loader.purpose.is_stateless() || loader.followed_backend()?.is_none() {
         return Ok(BTreeSet::new());

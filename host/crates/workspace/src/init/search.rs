@@ -61,6 +61,8 @@ pub(super) fn run(loader: &Loader, lock: &LockFile) -> Found {
     }
 }
 
+/// Whether files and URLs are proposed for this provider: a binary, or one of the [`BUNDLED`]
+/// components.
 fn gets_proposals(entry: &Entry) -> bool {
     match entry {
         Entry::Binary(_) => true,
@@ -70,7 +72,8 @@ fn gets_proposals(entry: &Entry) -> bool {
     }
 }
 
-/// States are opened only for the values that other roots publish.
+/// Loads the root for the search, or returns `None` if that fails. States are opened only if the
+/// root reads the values of other roots.
 fn load(loader: &Loader) -> Option<LoadedRoot> {
     let root = loader.load().ok()?;
     if root.settings().roots.is_empty() {
@@ -91,6 +94,7 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
+    /// Runs the evaluation to its end, and passes each instance, body and action to `proposals`.
     /// Returns `None` if the specification has an error.
     fn converse(&mut self) -> Option<()> {
         let mut conversation = self
@@ -123,6 +127,8 @@ impl Search<'_> {
         }
     }
 
+    /// Registers a provider instance with the files that are already approved for it. Returns
+    /// `None` if its schema or the inventory is not available.
     fn add_instance(&mut self, instance: &Instance) -> Option<()> {
         let package = &instance.binding.package;
         let entry = self
@@ -171,8 +177,11 @@ impl Search<'_> {
         }
     }
 
-    /// Terraform's code asks for a whole object, even to read an argument such as `output_path`. It
-    /// gets the primitive arguments that are set and not secret. The provider may fill in the rest.
+    /// Answers a question for a whole object from its configuration, without a provider.
+    /// Terraform's code asks for the whole object even to read an argument such as `output_path`.
+    ///
+    /// Only the primitive arguments that are set and not secret are known, because the provider may
+    /// fill in the rest.
     fn answer(&self, question: &QuestionKind) -> Option<Answer> {
         let QuestionKind::Attribute { owner, path } = question else {
             return None;
@@ -186,6 +195,7 @@ impl Search<'_> {
             .get(&body.instance)?
             .get(body.kind, &body.type_name)?
             .block;
+
         let attributes = block.attributes.iter().map(|(name, attribute)| {
             let value = body.config.attribute(name);
             let path = Path::attribute(name.clone());
@@ -207,6 +217,7 @@ impl Search<'_> {
             .blocks
             .keys()
             .map(|name| (name.clone(), Value::Unknown));
+
         Some(Answer::Known {
             value: Value::object(attributes.chain(blocks)),
             sensitive: false,

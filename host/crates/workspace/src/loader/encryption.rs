@@ -1,7 +1,8 @@
 //! `TF_ENCRYPTION`, with which a team has OpenTofu encrypt its states and saved plans.
 //!
-//! pravo cannot write OpenTofu's encryption. So where that program would obey the variable, nothing that it
-//! covers is written in plain text. Terraform ignores the variable, and so does a project that follows it.
+//! pravo cannot write OpenTofu's encryption. So where that program would obey the variable, nothing
+//! that it covers is written in plain text. Terraform ignores the variable, and so does a project
+//! that follows it.
 
 use pravo_model::state::{AnnotationKey, StateError, StateErrorKind, StateStore};
 use pravo_terraform::dialect::{LOCK_FILE, is_opentofus_lock};
@@ -37,7 +38,8 @@ impl Loader {
         })
     }
 
-    /// True unless there is a sign of Terraform, and none of OpenTofu.
+    /// Whether the project may be run with OpenTofu. That is assumed unless there is a sign of
+    /// Terraform, and no sign of OpenTofu.
     fn may_follow_opentofu(&self, state: Option<&dyn StateStore>) -> bool {
         let directory = self.directory();
         let scope = self.scope();
@@ -54,7 +56,8 @@ impl Loader {
     }
 }
 
-/// A state that cannot be read cannot be written either.
+/// Whether the state remembers that the project follows OpenTofu. A state that cannot be read gives
+/// `false`, which is safe because it cannot be written either.
 fn is_from_opentofu(state: &dyn StateStore) -> bool {
     let memory = state
         .view()

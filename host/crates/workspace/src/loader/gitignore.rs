@@ -39,7 +39,8 @@ pub(crate) enum Rules {
 }
 
 impl Rules {
-    /// A plan becomes stale if a directory changes that it has read.
+    /// Chooses where to write rules without making `plan` stale. If the plan may have read the
+    /// root's directory, a new `.gitignore` there would change its inputs.
     pub(crate) fn for_plan(plan: &Plan) -> Self {
         let lists_root = |input: &str| {
             let (directory, _pattern) = input.strip_prefix("fileset:")?.split_once('\n')?;
@@ -88,7 +89,8 @@ impl Loader {
 }
 
 impl GitIgnore {
-    /// Adds a file or a cache with records, which need not exist yet.
+    /// Makes Git ignore a state file or a cache with records, which need not exist yet. If it is
+    /// below `.pravo`, that whole directory is ignored.
     pub(crate) fn add_state(&self, path: &Path, rules: Rules) {
         let is_own = |above: &&Path| above.ends_with(OWN_DIRECTORY);
         let Some(own) = path.ancestors().find(is_own) else {
@@ -97,7 +99,8 @@ impl GitIgnore {
         ignore_all(own);
     }
 
-    /// `companion` is the ending of another file that belongs to it.
+    /// Makes Git ignore `file`, and warns if that fails. `companion` is a suffix that gives the
+    /// name of a second file to ignore.
     fn add(&self, file: &Path, companion: Option<&str>, rules: Rules) {
         let directory = file.parent().and_then(|parent| parent.canonicalize().ok());
         let Some((directory, name)) = directory.zip(file.file_name()) else {
@@ -109,10 +112,12 @@ impl GitIgnore {
         {
             return self.add_without_repository(&directory, name, companion, rules);
         }
+
         let is_ignored = || self.is_ignored(&directory, name);
         if is_ignored() == Some(true) {
             return;
         }
+
         let shown = file.strip_prefix(&self.root).unwrap_or(file).display();
         let (place, listed) = match rules {
             Rules::Shared => (FILE, list(&directory.join(FILE), name, companion)),
@@ -144,13 +149,15 @@ impl GitIgnore {
                 "make Git ignore it, or keep it outside of the repository".to_owned(),
             ),
         };
+
         let summary = format!("{shown} may hold secrets, and Git does not ignore it");
         let warning = Diagnostic::warning("file.git", summary).with_detail(detail);
         self.reporter
             .warn(&[warning.with_help(help)], &SourceMap::new());
     }
 
-    /// Only the root is likely to become part of one.
+    /// Handles a file that is in no Git repository yet. Only a file below the root gets a rule or a
+    /// note, because only the root is likely to become part of a repository.
     fn add_without_repository(
         &self,
         directory: &Path,
@@ -184,7 +191,8 @@ impl GitIgnore {
         }
     }
 
-    /// A tracked file is never ignored. `None` if Git is not installed, or refuses the repository.
+    /// Asks Git whether it ignores a file, which it never does for a tracked file. `None` if Git is
+    /// not installed, or refuses the repository.
     fn is_ignored(&self, directory: &Path, name: &OsStr) -> Option<bool> {
         let file = format!("./{}", name.to_str()?);
         let checked = self.git(directory, &["check-ignore", "--quiet", &file]);
@@ -195,6 +203,7 @@ impl GitIgnore {
         }
     }
 
+    /// Adds a rule for the file `name` in `directory` to the repository's `info/exclude`.
     fn exclude(
         &self,
         directory: &Path,
@@ -270,6 +279,7 @@ fn read(path: &Path) -> io::Result<String> {
     Ok(String::from_utf8_lossy(&bytes).into_owned())
 }
 
+/// Looks for `pattern` among the `rules` of an ignore file. A negated rule takes precedence.
 fn find(rules: &str, pattern: &str) -> Option<Listed> {
     let names_it = |rule: &str| rule.strip_prefix('/').unwrap_or(rule) == pattern;
     if rules

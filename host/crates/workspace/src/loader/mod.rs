@@ -49,6 +49,7 @@ use crate::{Error, Parameters, Reporter, TagFile, Trust};
 #[doc(hidden)]
 pub const DEFAULT_STATE: &str = "pravo.state";
 
+/// Changes the working directory of the process. See [`Loader::with_chdir`].
 type Chdir = dyn Fn(&Path) -> io::Result<()> + Send + Sync;
 
 /// Describes how to open a root: its directory, trust level, environment, tags and providers.
@@ -66,18 +67,19 @@ pub struct Loader {
     pub(crate) custom_providers: Option<Arc<dyn Providers>>,
     /// During `pravo init`, it supplies the CUE modules in place of the cache.
     pub(crate) fetcher: Option<Arc<Fetcher>>,
-    /// The same for Terraform's modules.
+    /// During `pravo init`, it supplies the Terraform modules in place of the installed ones.
     pub(crate) installer: Option<Arc<Installer>>,
     pub(crate) reporter: Arc<dyn Reporter>,
     pub(crate) refusals: Option<Arc<Refusals>>,
     pub(crate) observer: Arc<dyn Observer>,
     pub(crate) interrupt: Interrupt,
     pub(crate) lock_timeout: Option<Duration>,
-    /// Without them, each store and backend logs in by itself.
+    /// The logins that all stores and backends share. If it is `None`, each logs in by itself.
     logins: Option<Logins>,
     chdir: Option<Arc<Chdir>>,
     pub(crate) started_in: Option<PathBuf>,
-    /// If Terraform runs the components: its working directory, which is their root, and their installation.
+    /// If Terraform runs the components: its working directory, which is their root, and their
+    /// installation.
     pub(crate) served: Option<(PathBuf, pravo_wasm::Served)>,
     pub(crate) components: Option<pravo_wasm::SharedComponents>,
     pub(crate) parallelism: Option<usize>,
@@ -116,15 +118,18 @@ impl Loader {
                 "pass an absolute path, or set one with Environment::with_working_directory",
             )));
         }
+
         let directory = named
             .canonicalize()
             .map_err(|error| Error::file("find the root", &named, &error))?;
         if environment.working_directory().is_relative() {
             environment = environment.with_working_directory(&directory);
         }
+
         trust.check_path_to_root(&named, &directory)?;
         let guard = trust.guard(&directory, &environment);
         guard.as_deref().map_or(Ok(()), Guard::enter)?;
+
         Ok(Self {
             directory,
             environment,
@@ -297,8 +302,8 @@ impl Loader {
         self
     }
 
-    /// Leaves it to the caller to show the refusals that no plan or apply has reported. Otherwise they go
-    /// to the reporter when the providers are dropped.
+    /// Leaves it to the caller to show the refusals that no plan or apply has reported. Otherwise
+    /// they go to the reporter when the providers are dropped.
     #[must_use]
     pub fn with_refusals(self, refusals: Arc<Refusals>) -> Self {
         Self {
@@ -480,8 +485,9 @@ impl Loader {
         self.store_in(self.followed_backend()?.as_ref(), settings, operator)
     }
 
-    /// Opens a store, with the login of `backend` if it lies next to that. Every state is opened
-    /// through this function, so that the guard can check all of them.
+    /// Opens the store that `settings` name. If the store is next to the state of `backend`, it
+    /// uses that backend's login. Every state is opened through this function, so that the guard
+    /// can check all of them.
     pub(crate) fn store_in(
         &self,
         backend: Option<&Backend>,

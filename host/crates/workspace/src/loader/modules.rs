@@ -38,11 +38,13 @@ impl Loader {
 }
 
 impl Loader {
+    /// The stamps that record which Terraform modules have been verified already.
     pub(crate) fn stamps(&self) -> Stamps {
         self.guard()
             .map_or_else(|| Stamps::of(self.environment()), Guard::stamps)
     }
 
+    /// Creates a fetcher of CUE modules. For a pull request, it fetches only what the guard allows.
     pub(crate) fn new_fetcher(&self) -> Fetcher {
         let client = Client::new(self.environment())
             .refusing_helpers(self.guard().and_then(Guard::helper_refusal));

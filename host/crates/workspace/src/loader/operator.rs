@@ -77,6 +77,9 @@ impl Operator for StateOperator {
         self.loader.allow_plain_text(Some(state))
     }
 
+    /// Sleeps before the next attempt to lock the state, and returns whether to try again. The
+    /// pause grows with the time waited, from 0.1 to 2 seconds. Without a lock timeout, this does
+    /// not wait.
     fn wait(&self, refusal: &StateError) -> bool {
         let Some(timeout) = self.loader.lock_timeout else {
             return false;
@@ -100,6 +103,7 @@ impl Operator for StateOperator {
     }
 }
 
+/// The warning that is shown for a notice from the state.
 fn diagnostic(notice: Notice) -> Diagnostic {
     match notice {
         Notice::TookOver { from, open } => {
@@ -117,6 +121,7 @@ fn diagnostic(notice: Notice) -> Diagnostic {
             )
             .with_detail(detail)
         }
+
         Notice::NotRecorded { addresses, kept } => {
             let warning = Diagnostic::warning(
                 "state.unrecorded",
@@ -139,6 +144,7 @@ fn diagnostic(notice: Notice) -> Diagnostic {
                 ),
             })
         }
+
         Notice::Recovered(addresses) => Diagnostic::warning(
             "state.recovered",
             format!(
@@ -146,6 +152,7 @@ fn diagnostic(notice: Notice) -> Diagnostic {
                 some_of(addresses, NAMED)
             ),
         ),
+
         Notice::Overtaken(addresses) => {
             let summary = format!(
                 "the result kept for {} is not recorded: another run has worked on it since",
@@ -159,6 +166,7 @@ fn diagnostic(notice: Notice) -> Diagnostic {
     }
 }
 
+/// Describes a change in progress, such as `creating web.server`.
 fn intent(intent: &Intent) -> String {
     let doing = match intent.action {
         IntentAction::Create => "creating",

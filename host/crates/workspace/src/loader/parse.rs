@@ -42,7 +42,8 @@ impl Loader {
         Ok(root)
     }
 
-    /// A loader whose tag `workspace` is replaced or removed.
+    /// A copy of the loader whose tag `workspace` is set to `name`, or is removed if `name` is
+    /// `None`.
     pub(crate) fn in_workspace(&self, name: Option<&str>) -> Result<Self, Error> {
         let mut tags = self.parameters.given_tags(self.environment())?;
         tags.values.retain(|(tag, _)| tag != TAG);
@@ -90,20 +91,25 @@ impl Loader {
         }
     }
 
-    /// The settings are needed before all variables are known, for example to open a saved plan
-    /// that has them, and also if pravo cannot plan the code. So this does without the modules that
-    /// variables choose, and without the blocks that it cannot read, if it has to.
+    /// Parses as much of the root as is needed to evaluate `$settings`.
+    ///
+    /// The settings are needed before all variables are known, for example to open a saved plan,
+    /// and also if pravo cannot plan the code. If necessary, this therefore skips the modules that
+    /// variables choose, and the blocks that it cannot read.
     pub(crate) fn parse_for_settings(&self) -> Result<Root, Error> {
         self.parse().or_else(|error| self.parse_in_part(error))
     }
 
-    /// For showing a state, which has to work with code that pravo cannot plan.
+    /// Parses as much of the root as is needed to show its state, which has to work with code that
+    /// pravo cannot plan.
     pub(crate) fn parse_for_reading(&self) -> Result<Root, Error> {
         self.parse_for_addresses()
             .or_else(|error| self.parse_in_part(error))
     }
 
-    /// `error` is the reason why the whole root cannot be read.
+    /// Parses a project without the parts that pravo cannot read. `error` is the reason why the
+    /// whole root cannot be read, and is returned if this fails too. A tampered module is never
+    /// skipped.
     fn parse_in_part(&self, error: Error) -> Result<Root, Error> {
         let is_tampered = |one: &Diagnostic| one.code == "module.tampered";
         if !is_project(self.source()) || error.diagnostics.iter().any(is_tampered) {
@@ -113,13 +119,15 @@ impl Loader {
             .or(Err(error))
     }
 
-    /// For syncing a state, which has to work while the code is being edited.
+    /// Parses the root without checking its Terraform code. Syncing a state uses this, because it
+    /// has to work while the code is being edited.
     pub(crate) fn parse_for_addresses(&self) -> Result<Root, Error> {
         self.parse_with(|reader| reader.with_tree_options(|options| options.skips_checks = true))
     }
 }
 
-/// For a tag that was probably meant as a variable.
+/// Adds advice about `-var` to the errors for unused tags, which were probably meant as Terraform
+/// variables.
 fn point_to_variables(mut error: Error) -> Error {
     for unused in error
         .diagnostics
@@ -131,6 +139,7 @@ fn point_to_variables(mut error: Error) -> Error {
     error
 }
 
+/// The values that were given for the tag `workspace`.
 fn workspace_tags(loader: &Loader) -> Result<Vec<Option<String>>, Error> {
     let Tags { values } = loader.parameters.given_tags(loader.environment())?;
     Ok(values
@@ -140,6 +149,7 @@ fn workspace_tags(loader: &Loader) -> Result<Vec<Option<String>>, Error> {
         .collect())
 }
 
+/// The workspace that `terraform workspace select` has saved in this checkout, if any.
 fn remembered_workspace(loader: &Loader) -> Result<Option<Selection>, Error> {
     let file = loader.data_file(SELECTION_FILE);
     let path = loader.directory().join(&file);
@@ -157,8 +167,11 @@ fn remembered_workspace(loader: &Loader) -> Result<Option<Selection>, Error> {
         .transpose()
 }
 
-/// HCP Terraform has no workspace `default`, and neither has the backend `remote` with a
-/// prefix.
+/// Chooses the workspace of a project: the operator's selection, or else the one that the `cloud`
+/// block names, or else `default`.
+///
+/// HCP Terraform has no workspace `default`, and neither has the backend `remote` with a prefix, so
+/// those need a selection.
 fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, Error> {
     let setting = |name| {
         backend?
@@ -193,7 +206,8 @@ fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, E
     }
 }
 
-/// A pull request must not choose which state it gets to read.
+/// Accepts a selection that comes from a file in the checkout. For a pull request, only `default`
+/// is accepted, because it must not choose which state it gets to read.
 fn unless_unreviewed(loader: &Loader, selection: Selection) -> Result<Selection, Error> {
     if loader.trust().is_reviewed() || selection.name == DEFAULT {
         return Ok(selection);

@@ -11,11 +11,13 @@ use super::Loader;
 use crate::tfstate::format::{TERRAFORM_VERSION, address};
 
 impl Loader {
+    /// The version of `program` that the project's version files pin, if any.
     pub(crate) fn pinned(&self, program: Program) -> Option<Peer> {
         Peer::pinned(program, self.directory(), &self.scope())
     }
 
-    /// What a state follows that neither program has written.
+    /// The program and version to follow for a state that neither Terraform nor OpenTofu has
+    /// written.
     pub(crate) fn peer_of_new_state(&self) -> Peer {
         let program = self.program();
         self.pinned(program).unwrap_or(Peer::tested(program))
@@ -42,8 +44,9 @@ impl Loader {
         }
     }
 
-    /// Who has written a state with this `terraform_version` and these provider configurations.
-    /// `None` for pravo's export. `earlier` is what the state has followed so far.
+    /// Works out which program has written a state with this `terraform_version` and these provider
+    /// configurations. `None` for pravo's export, or for a malformed version. `earlier` is the
+    /// program that the state has followed so far.
     pub(crate) fn writer<'p>(
         &self,
         version: &str,
@@ -61,6 +64,8 @@ impl Loader {
         Some(Peer { program, version })
     }
 
+    /// The program whose pinned version is in the same series as `version`, unless that holds for
+    /// both or neither.
     fn by_version_file(&self, version: Version) -> Option<Program> {
         let fits = |program| {
             self.pinned(program)
@@ -73,10 +78,13 @@ impl Loader {
         }
     }
 
+    /// Guesses which program has written `version` from two signs of OpenTofu: the checkout, and
+    /// what the state has followed so far.
     fn by_circumstances(&self, version: Version, earlier: Option<Peer>) -> Program {
         let program = Program::OpenTofu;
         let signs = [Some(self.program()), earlier.map(|peer| peer.program)];
-        // Terraform's numbers are ahead, so one that OpenTofu is not known to have needs both signs.
+        // Terraform's numbers are ahead, so one that OpenTofu is not known to have needs both
+        // signs.
         let needed = if (Peer { program, version }).is_known() {
             1
         } else {
@@ -90,8 +98,8 @@ impl Loader {
     }
 }
 
-/// Each program stores its own registry for a provider. OpenTofu stores Terraform's only if the code
-/// names it.
+/// Tells the program from the registries in a state's provider configurations. Each program stores
+/// its own registry, but OpenTofu stores Terraform's if the code names it.
 fn by_registry<'p>(
     providers: impl Iterator<Item = &'p str>,
     tree: Option<&Tree>,

@@ -55,8 +55,9 @@ impl RunPurpose {
         }
     }
 
-    /// Later runs and other roots do not rely on a test's state. So the checkout remembers neither it
-    /// nor its workspace, and it cannot be missing or belong to another root.
+    /// Whether the root is loaded for a test. Later runs and other roots do not rely on a test's
+    /// state. So the checkout remembers neither that state nor its workspace, and the state cannot
+    /// be missing or belong to another root.
     pub(crate) fn is_test(&self) -> bool {
         self.scratch().is_some()
     }
@@ -80,7 +81,8 @@ impl RunPurpose {
         Ok(())
     }
 
-    /// Each root has its own list of providers that were installed without an approval.
+    /// The purpose to use for another root. It does not inherit the use of unapproved providers,
+    /// because each root has its own list of them.
     pub(super) fn for_other_root(mut self) -> Self {
         if self.is_unapproved() {
             self.providers = ProviderUse::Approved;
@@ -91,7 +93,8 @@ impl RunPurpose {
 
 #[doc(hidden)]
 impl Loader {
-    /// For work that needs neither a backend nor a workspace.
+    /// Makes this a loader for work that needs neither a backend nor a workspace. A test keeps its
+    /// own state.
     #[must_use]
     pub fn without_state(mut self) -> Self {
         if !self.purpose.is_test() {
@@ -100,8 +103,9 @@ impl Loader {
         self
     }
 
-    /// Uses the providers that the last `init` has installed without an approval, if it has. They can only
-    /// validate. A pull request could have committed that list, so it does not count there.
+    /// Uses the providers that the last `init` has installed without an approval, if it has. They
+    /// can only validate. A pull request could have committed that list, so it does not count
+    /// there.
     #[must_use]
     pub fn with_unapproved_providers(mut self) -> Self {
         if self.trust.is_reviewed() && self.unapproved_path().is_file() {
@@ -110,7 +114,8 @@ impl Loader {
         self
     }
 
-    /// For providers that are never configured, and so need none of their grants.
+    /// Runs binaries without their grants, where the machine can enforce that. This suits providers
+    /// that are never configured.
     #[must_use]
     pub fn with_isolated_binaries(mut self) -> Self {
         if !self.purpose.is_unapproved() {

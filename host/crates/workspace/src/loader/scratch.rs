@@ -1,6 +1,7 @@
 //! What a test uses in place of the real world.
 //!
-//! A loader that has a [`Scratch`] cannot open any other state: see `RunPurpose::allow_named_states`.
+//! A loader that has a [`Scratch`] cannot open any other state: see
+//! `RunPurpose::allow_named_states`.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -68,7 +69,9 @@ impl Scratch {
         self.unmocked.is_empty() && matches!(self.state, ScratchState::Memory(_))
     }
 
-    /// Policies are relative to the specification that names them.
+    /// Adapts a root's settings to the test. A clean-up has no policies and no `$forget`.
+    /// Otherwise, the paths of policies are made to start at the test's specification, which names
+    /// them.
     pub(crate) fn adjust(&self, loader: &Loader, mut settings: RootSettings) -> RootSettings {
         if self.is_clean_up {
             settings.policies.clear();
@@ -126,6 +129,7 @@ impl ScratchState {
 }
 
 impl Access {
+    /// Opens the recording that requests are answered from or written to, if the test has one.
     pub(crate) fn cassette(&self) -> Result<Option<Cassette>, Error> {
         let (cassette, verb, file) = match self {
             Self::Nothing | Self::Real => return Ok(None),

@@ -50,6 +50,7 @@ impl Loader {
     }
 }
 
+/// Whether the root accepts `tag`. Every Terraform project accepts the tag `workspace`.
 fn takes(root: &Root, tag: &str) -> bool {
     root.tag_usage().is_known(tag) || tag == TAG && root.project().is_some()
 }

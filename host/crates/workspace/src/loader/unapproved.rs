@@ -1,6 +1,7 @@
 //! The list of the providers that `init -backend=false` has installed without an approval.
 //!
-//! It is in the root's cache. Pipelines pass on only Terraform's data directory, so the link keeps a copy there.
+//! It is in the root's cache. Pipelines pass on only Terraform's data directory, so the link keeps
+//! a copy there.
 
 use std::path::PathBuf;
 
@@ -11,7 +12,8 @@ use crate::{Error, Loader};
 const COPY: &str = "pravo-unapproved.lock";
 
 impl Loader {
-    /// The list, or else its copy. Neither need exist.
+    /// The path of the list of unapproved providers, or of its copy if only the copy exists. The
+    /// file need not exist.
     pub(super) fn unapproved_path(&self) -> PathBuf {
         let own = LockFile::unapproved_path(self.directory());
         let copy = self.copy_path();
@@ -22,6 +24,7 @@ impl Loader {
         }
     }
 
+    /// Copies the list of unapproved providers, if there is one, to Terraform's data directory.
     pub(crate) fn copy_unapproved(&self) -> Result<(), Error> {
         let list = LockFile::read_file(&LockFile::unapproved_path(self.directory()))?;
         list.map_or(Ok(()), |list| self.write_data_file(COPY, &list.text()))

@@ -13,6 +13,7 @@ use crate::tfstate::format::Tfstate;
 use crate::tfstate::format::origin::Origin;
 use crate::{Error, Workspace};
 
+/// How an import that is allowed has to be carried out.
 #[derive(Default)]
 pub(crate) struct Admission {
     pub(crate) kind: ImportKind,
@@ -22,7 +23,8 @@ pub(crate) struct Admission {
 }
 
 impl Workspace {
-    /// `fetched` is `None` for a state from a file.
+    /// Decides whether `tfstate` may be imported into the state `view`, and how. `fetched` says
+    /// which backend it came from, and is `None` for a state from a file.
     pub(crate) fn admit_import(
         &self,
         tfstate: &Tfstate,
@@ -34,6 +36,7 @@ impl Workspace {
         if root.project().is_none() {
             return Ok(Admission::default());
         }
+
         // Terraform's state does not show whether two aliases had the same login.
         let mut inherited = root.warnings();
         inherited
@@ -44,6 +47,7 @@ impl Workspace {
                 .for_each(|error| error.severity = pravo_diag::Severity::Error);
             return Err(Error::new(inherited, root.sources().clone()));
         }
+
         let (backend, status, terraform) = self.find_in_backend(tfstate, fetched, view)?;
         let other_backend = match (Binding::read(view)?, fetched) {
             _ if !has_records => None,
@@ -70,6 +74,7 @@ impl Workspace {
                 None => None,
             },
         };
+
         let decision = decide(&facts, Purpose::Import(&candidate));
         conclude(&decision.findings, &self.store, Some(root))?;
         let Some(kind) = decision.import else {
@@ -86,7 +91,8 @@ impl Workspace {
         })
     }
 
-    /// Finds the backend of the state that is being imported, and its owner there.
+    /// Finds the backend of the state that is being imported. Returns the backend, the status to
+    /// bind it with, and what is known about the state there, including its owner.
     fn find_in_backend(
         &self,
         tfstate: &Tfstate,

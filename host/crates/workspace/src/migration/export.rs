@@ -1,7 +1,7 @@
 //! Writes the records of a project as a state on which Terraform plans the same changes as pravo.
 //!
-//! The records are enough for that. If the project can be evaluated, its code also says which values
-//! are sensitive, and which types dynamic attributes have.
+//! The records are enough for that. If the project can be evaluated, its code also says which
+//! values are sensitive, and which types dynamic attributes have.
 
 use std::sync::Arc;
 
@@ -39,6 +39,7 @@ pub struct Export {
 }
 
 impl Export {
+    /// Uses the text of an existing Terraform state as the export. `None` if it is malformed.
     fn of_text(text: &str) -> Option<Self> {
         let document = Document::parse(text).ok()?;
         let Origin { lineage, serial } = document.origin()?;
@@ -51,7 +52,8 @@ impl Export {
         })
     }
 
-    /// Why the export must not replace a state: that may have objects which the export lacks.
+    /// The reason, if any, why the export must not replace the `existing` state, which may have
+    /// objects that the export lacks.
     pub fn conflict_with(&self, existing: &Tfstate) -> Option<&'static str> {
         if existing.records.is_empty() {
             return None;
@@ -84,6 +86,8 @@ impl Loader {
         let state = &project.state;
         let view = current_view(&project.state)?;
         project.check().report(&*view)?;
+
+        // A synced Terraform state that has all changes already is the export.
         let syncer = Syncer::active(state);
         if let Some(syncer) = &syncer
             && let Some(export) = syncer.text().and_then(|text| Export::of_text(&text))
@@ -92,6 +96,7 @@ impl Loader {
         {
             return Ok(export);
         }
+
         if view.last_transaction()?.is_none() {
             return Err(Error::message(
                 "tfstate.empty",
@@ -108,6 +113,7 @@ impl Loader {
             ));
         }
         require_certain(&*view)?;
+
         let (export, has_outputs) = render(&project, &*view, excluded).await?;
         if has_outputs && syncer.is_none() {
             self.reporter.note(
@@ -120,7 +126,8 @@ impl Loader {
         Ok(export)
     }
 
-    /// `None` if a variable has no value, or the code has errors.
+    /// Evaluates the project to pair the records with their resources. `None` if a variable has no
+    /// value, or the code has errors.
     async fn evaluate_for_export(&self, view: &dyn StateView) -> Option<Evaluated> {
         let workspace = self
             .clone()
@@ -140,7 +147,8 @@ impl Loader {
     }
 }
 
-/// Returns the export, and whether it has outputs.
+/// Builds a Terraform state from the records that are not at or below `excluded`. Returns the
+/// export, and whether it has outputs.
 async fn render(
     project: &RootWithState,
     view: &dyn StateView,
@@ -156,6 +164,8 @@ async fn render(
         }) => (Some(workspace.providers()), records, Some(inventory)),
         None => (None, Exported::without_bodies(view)?, None),
     };
+
+    // Find Terraform's address for each record.
     let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(view)?;
     let naming = Naming {
         tree,
@@ -190,6 +200,7 @@ async fn render(
         Some(providers) => providers.schema(package).ok(),
         None => cached.get(package),
     };
+
     let has_outputs = !outputs.is_empty();
     let document = json!({
         "version": VERSION,
@@ -223,6 +234,7 @@ pub(crate) fn not_a_project() -> Error {
     ))
 }
 
+/// Fails if the outcome of any change in the state is not known.
 fn require_certain(view: &dyn StateView) -> Result<(), Error> {
     let error = |address| {
         let summary = format!(
@@ -240,7 +252,8 @@ fn require_certain(view: &dyn StateView) -> Result<(), Error> {
     }
 }
 
-/// For a state without stored outputs.
+/// The outputs for the export of a state that has none stored, taken from the evaluation. An output
+/// whose value is not known is left out, with a warning in `warnings`.
 fn outputs(
     inventory: Option<&Inventory>,
     tree: &Tree,

@@ -38,7 +38,8 @@ pub struct Imported {
 }
 
 impl Workspace {
-    /// `fetched` is where the state comes from, unless that is a file.
+    /// Imports the objects of `tfstate` into pravo's state, in one transaction. `fetched` says
+    /// which backend it came from, and is `None` for a state from a file.
     #[doc(hidden)]
     pub async fn import_tfstate(
         &self,
@@ -47,6 +48,8 @@ impl Workspace {
     ) -> Result<Imported, Error> {
         self.loader.trust().allow_state_changes()?;
         self.loaded.verify_providers()?;
+
+        // If this is the very state that pravo syncs with, the import is just a catch-up.
         let synced = self
             .store
             .view()
@@ -56,6 +59,7 @@ impl Workspace {
         {
             return Ok(imported);
         }
+
         let check = self.state_check().importing(true);
         self.loader
             .warn(&check.check_for_any_backend(&*self.view()?)?);
@@ -65,6 +69,7 @@ impl Workspace {
             &self.store,
             &*self.view()?,
         )?;
+
         let lock = self.store.lock(COMMAND)?;
         let Admission {
             kind,
@@ -75,6 +80,8 @@ impl Workspace {
             commit_annotated(&*lock.write()?, Vec::new(), annotations, entry(COMMAND)).await?;
             return Ok(Imported::default());
         }
+
+        // The engine matches Terraform's objects with the resources in the specification.
         let records = &tfstate.records;
         let providers = self.root().project().map(|tree| tfstate.providers(tree));
         let (front_end, inventory) = self.loaded.code().with_inventory();
@@ -137,6 +144,7 @@ impl Workspace {
                 .filter_map(left_out),
         );
 
+        // A Terraform project is imported as a whole or not at all.
         if providers.is_some() {
             match kind {
                 ImportKind::Add if !result.imported.is_empty() => {
@@ -159,6 +167,7 @@ impl Workspace {
                 || !result.imported.is_empty();
             annotations.extend(tfstate.outputs_to_store(&*self.view()?, is_newer)?);
         }
+
         if !changes.is_empty() || !annotations.is_empty() {
             annotations.extend(locations);
             annotations.extend(self.memory_of_import(tfstate)?);
@@ -215,8 +224,9 @@ fn is_as_synced(fetched: Option<&Fetched>, state: &dyn StateView) -> Result<bool
         == Some(true))
 }
 
-/// An object that pravo has since moved or forgotten would get a second record, and the next apply
-/// would destroy it.
+/// Refuses to add objects from a Terraform state that pravo has already taken over and gone on
+/// from. An object that pravo has since moved or forgotten would get a second record, and the next
+/// apply would destroy it.
 fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error> {
     let has_moved_on = state
         .transactions()?
@@ -239,8 +249,9 @@ fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error
     )))
 }
 
-/// A stage that began as a copy of another one has the same lineage, so that alone does not prove
-/// that a state has moved.
+/// Fails if a state that seems to have moved to another backend has other objects. A stage that
+/// began as a copy of another stage has the same lineage, so the lineage alone does not prove a
+/// move.
 fn require_unchanged(result: &Imported) -> Result<(), Error> {
     if result.imported.is_empty() && result.forgotten.is_empty() {
         return Ok(());
@@ -256,7 +267,8 @@ fn require_unchanged(result: &Imported) -> Result<(), Error> {
     )))
 }
 
-/// With a part of its state, a project would create the other objects a second time.
+/// Fails if any object was left out. With only a part of its state, a project would create the
+/// other objects a second time.
 fn require_complete(result: &Imported) -> Result<(), Error> {
     if result.remaining == 0 {
         return Ok(());

@@ -54,6 +54,7 @@ impl Loader {
         if change == BackendChange::Migrate {
             self.in_workspace(None)?.reader()?.backend()?;
         }
+
         let block = backend_block(self)?;
         let last = InitFile::read(self)?;
         let backend = match change {
@@ -63,6 +64,7 @@ impl Loader {
                 .or_else(|| block.clone())
                 .unwrap_or_default(),
         };
+
         let old = place_of(self, &last.backend().unwrap_or_default());
         let new = place_of(self, &backend)?;
         let is_same = old.as_ref().is_ok_and(|old| *old == new);
@@ -76,6 +78,7 @@ impl Loader {
             );
             return Err(Error::of(error.with_help("init -migrate-state moves the state there, and init -reconfigure uses the state that is already there")));
         }
+
         create_local_directory(self, &backend)?;
         let requested = sync::is_requested(self)?;
         let mut syncs = requested.unwrap_or(last.syncs());
@@ -88,6 +91,7 @@ impl Loader {
                 sync::record_choice(self, true)?;
             }
         }
+
         if change != BackendChange::Refuse && !is_same {
             state_check::forget_states(self);
         }
@@ -103,20 +107,25 @@ impl Loader {
         Ok(blocking(|| inventory.copy_to_data_directory())?)
     }
 
-    /// Whether the directory has a backend or a state, and so is not just a module for others to call.
+    /// Whether the directory has a backend or a state, and so is not just a module for others to
+    /// call.
     #[doc(hidden)]
     pub fn is_known_root(&self) -> Result<bool, Error> {
         Ok(backend_block(self)?.is_some() || has_local_state(self)?)
     }
 
+    /// Compares the selected state with Terraform's.
+    ///
     /// # Errors
+    ///
     /// If the backend is not initialised, or cannot be read.
     #[doc(hidden)]
     pub fn tfstate_status(&self) -> Result<TfstateStatus, Error> {
         self.check_tfstate(true)
     }
 
-    /// Like [`Loader::tfstate_status`], but leaves the import of a synced state's entries to the plan.
+    /// Like [`Loader::tfstate_status`], but leaves the import of a synced state's entries to the
+    /// plan.
     ///
     /// # Errors
     /// If there is a problem, or the backend is not initialised.
@@ -125,6 +134,8 @@ impl Loader {
         self.check_tfstate(false)?.problem.map_or(Ok(()), Err)
     }
 
+    /// Compares the selected state with Terraform's. Unless `imports` is set, a synced Terraform
+    /// state is only checked, and its changes are not read into the view.
     fn check_tfstate(&self, imports: bool) -> Result<TfstateStatus, Error> {
         let backend = initialised_backend(self)?;
         let (settings, workspace) = self.state_settings()?;
@@ -143,6 +154,7 @@ impl Loader {
             }
             view => view?,
         };
+
         let is_synced = Syncer::active(&state).is_some();
         let problem = match Syncer::of(&state).and_then(|syncer| syncer.problem()) {
             problem if is_synced => problem,
@@ -180,7 +192,7 @@ pub(super) fn initialised_backend(loader: &Loader) -> Result<Backend, Error> {
     }
 }
 
-/// The rest of the code may be such that pravo cannot plan it.
+/// Reads only the `backend` block, because pravo may be unable to plan the rest of the code.
 fn backend_block(loader: &Loader) -> Result<Option<Backend>, Error> {
     let reader = loader.in_workspace(None)?.reader()?;
     let block = reader
@@ -221,6 +233,7 @@ fn has_local_state(loader: &Loader) -> Result<bool, Error> {
     Ok(false)
 }
 
+/// Creates the directory for the state file of a `local` backend.
 fn create_local_directory(loader: &Loader, backend: &Backend) -> Result<(), Error> {
     if backend.kind != BackendKind::Local {
         return Ok(());

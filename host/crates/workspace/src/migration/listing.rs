@@ -63,7 +63,8 @@ pub struct StoredType {
 }
 
 impl Loader {
-    /// Fails if the root is not a project, or its objects are still in Terraform's state.
+    /// Opens a project's state in order to list it. Fails if the root is not a project, or if its
+    /// objects are still in Terraform's state.
     #[doc(hidden)]
     pub fn project_state(&self) -> Result<ProjectState, Error> {
         let root = self.parse_for_reading()?;
@@ -115,7 +116,8 @@ impl ProjectState {
 }
 
 impl Workspace {
-    /// Fails if the code has changed since the plan, which it would then not match. The state may have.
+    /// Gathers the prior state, the outputs and the variables that are shown with a saved plan.
+    /// Fails if the code has changed since the plan was made, but the state may have changed.
     #[doc(hidden)]
     pub async fn list_plan(&self, plan: &Plan) -> Result<PlanListing, Error> {
         let tree = project(self.root())?;
@@ -124,6 +126,7 @@ impl Workspace {
         if let Some(provenance) = plan.provenance() {
             provenance.check_state(&*view, &provenance::place(self))?;
         }
+
         let earlier = plan.earlier_state(&*view)?;
         let state = earlier
             .as_ref()
@@ -134,6 +137,7 @@ impl Workspace {
             .context_of(plan, state, &self.lock_file_hash)
             .await
             .map_err(|failure| self.loaded.with_sources(failure))?;
+
         // Terraform drops the last result of a data source whose read is deferred.
         let reads = plan
             .document
@@ -144,6 +148,7 @@ impl Workspace {
         context
             .records
             .retain(|record| !deferred.contains(&record.address));
+
         let mut prior_outputs = stored_outputs(state, &tree)?.unwrap_or_default();
         if earlier.is_some() {
             revert_outputs(&mut prior_outputs, plan);
@@ -165,6 +170,8 @@ impl Workspace {
 }
 
 impl Listing {
+    /// Gives each record its address in Terraform and its dependencies. Fails if the address of a
+    /// resource is not certain.
     fn new(tree: Arc<Tree>, state: &dyn StateView, records: Vec<Record>) -> Result<Self, Error> {
         let spelling = Spelling::new(tree.clone(), state)?;
         let mut paths = HashMap::new();
@@ -203,6 +210,8 @@ impl Listing {
     }
 }
 
+/// The provider and the type that the state has for each record that the plan moves or finds
+/// drifted.
 fn stored_types(plan: &Plan, state: &dyn StateView) -> Result<HashMap<Address, StoredType>, Error> {
     let document = &plan.document;
     let mut types = HashMap::new();
@@ -217,7 +226,8 @@ fn stored_types(plan: &Plan, state: &dyn StateView) -> Result<HashMap<Address, S
     Ok(types)
 }
 
-/// Gives the outputs that a plan changes the values that they had before it. They have no history.
+/// Gives the outputs that a plan changes the values that they had before the plan. The state keeps
+/// no history of outputs, so the values come from the plan.
 fn revert_outputs(StoredOutputs(outputs): &mut StoredOutputs, plan: &Plan) {
     for change in plan.outputs() {
         let name = change.name.as_str();

@@ -1,7 +1,7 @@
 //! Moves the states of all workspaces to another backend, as `terraform init -migrate-state` does.
 //!
-//! Terraform copies a state, and the old key stays usable. So a synced store is copied too, unless it has
-//! unwritten results.
+//! Terraform copies a state, and the old key stays usable. So a synced store is copied too, unless
+//! it has unwritten results.
 
 use pravo_diag::Diagnostic;
 use pravo_model::settings::StateSettings;
@@ -25,8 +25,11 @@ use crate::{Error, Loader};
 
 const MIGRATE: &str = "init -migrate-state";
 
-/// Checks all workspaces, and then moves their states. `syncs` applies to those that pravo has not stored
-/// yet. `old` is `None` if there was no backend block. Returns whether any is synced.
+/// Moves the states of all workspaces from the backend `old` to `new`. Nothing is moved until every
+/// workspace has been checked. Returns whether any workspace is synced.
+///
+/// `old` is `None` if there was no backend block. `syncs` says whether the workspaces that pravo
+/// has not stored yet count as synced.
 pub(super) async fn migrate(
     loader: &Loader,
     old: Option<Backend>,
@@ -37,6 +40,9 @@ pub(super) async fn migrate(
     let old = &old.unwrap_or_default();
     let state =
         |backend, name: &str| loader.adjacent_state(backend, name, StateSettings::default());
+
+    // First decide what has to be done for each workspace. `copies` are Terraform's states, and
+    // `moves` are pravo's.
     let mut moves = Vec::new();
     let mut copies = Vec::new();
     let mut is_any_synced = false;
@@ -47,6 +53,7 @@ pub(super) async fn migrate(
             moves.push((source, state(new, &name)?, name));
             continue;
         }
+
         let view = source.view()?;
         let mut must_move = view.last_transaction()?.is_some();
         let can_sync = old.kind.can_be_synced() && new.kind.can_be_synced();
@@ -89,6 +96,7 @@ pub(super) async fn migrate(
                     && (state(new, &name)?.has_moved()
                         || unimported(loader, new, &name, &source)?.is_some())
             };
+
         if is_occupied {
             let summary = format!(
                 "nothing was moved: the workspace {name} has, or has had, a state at {}",
@@ -103,6 +111,7 @@ pub(super) async fn migrate(
             moves.push((source, state(new, &name)?, name));
         }
     }
+
     for ends in &copies {
         loader.allow_plain_text(None)?;
         let copied = copy(ends, empties_old);
@@ -113,6 +122,7 @@ pub(super) async fn migrate(
         loader.warn(&still_locked);
         loader.reporter.note(&copied?);
     }
+
     for (source, target, name) in moves {
         source.move_to(&target).await?;
         unbind(loader, &target, new, &name).await?;
@@ -126,7 +136,8 @@ pub(super) async fn migrate(
     Ok(is_any_synced)
 }
 
-/// Unfreezes the store that a move has left next to a synced Terraform state, as release 0.4 always did.
+/// Unfreezes the store that a move has left next to a synced Terraform state, as release 0.4 always
+/// did.
 pub(super) async fn reopen(loader: &Loader, backend: &Backend) -> Result<(), Error> {
     let name = loader.current_workspace()?;
     if let Ok(state) = loader.adjacent_state(backend, &name, StateSettings::default())
@@ -148,11 +159,13 @@ struct MoveEnds {
 
 /// What the new backend has in the place of a synced Terraform state.
 enum Destination {
+    /// The new backend has no state, or an empty state. `found` is its text, and `wanted` is the
+    /// text in the old backend.
     Empty {
         found: Option<String>,
         wanted: String,
     },
-    /// A colleague has moved the state there.
+    /// A colleague has moved the state there. `outdated` is the text in the old backend.
     Current {
         outdated: String,
     },
@@ -161,6 +174,8 @@ enum Destination {
 }
 
 impl Destination {
+    /// Fetches the state from both backends and compares them. Fails if the owner file says that
+    /// the old state is out of date.
     fn of(ends: &MoveEnds) -> Result<Self, Error> {
         let MoveEnds { old, new } = ends;
         let wanted = blocking(|| old.source.find())?;
@@ -177,6 +192,7 @@ impl Destination {
                 format!("nothing was moved: {}", outdated.summary),
             ));
         }
+
         let Some(text) = found.as_ref().filter(|text| !Tfstate::is_empty(text)) else {
             return Ok(Self::Empty { found, wanted });
         };

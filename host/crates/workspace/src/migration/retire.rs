@@ -32,6 +32,7 @@ impl Workspace {
                 error.with_help("run pravo state sync-tfstate --off first"),
             ));
         }
+
         let lock = self.store.lock(RETIRE)?;
         let check = self.state_check();
         let annotation = {
@@ -58,6 +59,7 @@ impl Workspace {
             Binding::new(self.root(), &check.bound_backend(view)?.0, Status::Retired)
                 .annotation(view)?
         };
+
         commit_annotated(
             &*lock.write()?,
             Vec::new(),

@@ -50,8 +50,11 @@ const PORTABLE: &[&str] = &[
 ];
 
 impl Workspace {
-    /// Moves the states of all workspaces, and writes [`SETTINGS_FILE`]. Returns their new places.
-    /// If it is interrupted, running it again finishes the move.
+    /// Moves the states of all workspaces next to Terraform's, and writes [`SETTINGS_FILE`].
+    /// Returns their new places. If it is interrupted, running it again finishes the move.
+    ///
+    /// Unless `accepts_other_login` is set, a backend with a login of its own is also used to log
+    /// in to the new store.
     #[doc(hidden)]
     pub async fn share_state(&self, accepts_other_login: bool) -> Result<Vec<String>, Error> {
         let loader = &self.loader;
@@ -75,6 +78,7 @@ impl Workspace {
         if file.symlink_metadata().is_ok() {
             return Err(refusal(&format!("{SETTINGS_FILE} already exists")));
         }
+
         // An interrupted move has left the state frozen. It can only be resumed to the same place.
         let check = self.state_check();
         let backend = match self.view() {
@@ -108,6 +112,7 @@ impl Workspace {
                 })?;
             places.push(target.to_string());
         }
+
         let text = format!(
             "{}$terraform: {{}}\n$settings: state: {store}\n",
             package_clause(root)
@@ -133,13 +138,14 @@ impl Workspace {
             .collect()
     }
 
-    /// The store next to a backend's state, in the form of `$settings.state`.
+    /// The CUE text for `$settings.state` that names a store next to the backend's state.
     fn store_next_to(&self, backend: &Backend) -> Result<String, String> {
         let optional = |name: &str| setting(backend, name);
         let required =
             |name: &str| optional(name).ok_or_else(|| format!("the backend's {name} is not set"));
         let environment = self.loader.environment();
         let name = backend.adjacent_name(environment)?;
+
         let (store, fields) = match &backend.kind {
             BackendKind::Local => ("redb", json!({"path": name})),
             BackendKind::S3 => {
@@ -205,6 +211,7 @@ impl Workspace {
                 ));
             }
         };
+
         let fields: Vec<_> = fields
             .as_object()
             .into_iter()
@@ -233,6 +240,7 @@ fn has_own_login(backend: &Backend, environment: &Environment) -> bool {
         || names.any(|name| !PORTABLE.contains(&name.as_str()) && is_set(name))
 }
 
+/// A setting of the backend without any login in it, or `None` if it is not set.
 fn setting(backend: &Backend, name: &str) -> Option<Json> {
     without_logins(backend.settings.get(name)?)
 }

@@ -22,8 +22,9 @@ use crate::{Error, Loader, Workspace};
 
 #[doc(hidden)]
 impl Loader {
-    /// Whether the environment asks for syncing, which also applies to a state that is not synced yet. This
-    /// warns if the backend does not allow what the environment or the lock file asks for.
+    /// Whether the environment asks for syncing, which also applies to a state that is not synced
+    /// yet. This warns if the backend does not allow what the environment or the lock file asks
+    /// for.
     pub fn is_sync_requested(&self) -> Result<bool, Error> {
         if sync::is_requested(self)? != Some(true) {
             return Ok(false);
@@ -57,10 +58,13 @@ impl Loader {
         syncer.require_unencrypted()?;
         let view = state.view()?;
         self.warn(&check.check(&*view)?);
+
+        // The code says which values are sensitive, but syncing also has to work without it.
         if let Ok(workspace) = self.clone().with_reporter(Arc::new(LogReporter)).open() {
             workspace.recall(&*view)?;
             syncer.set_code(workspace.loaded.code());
         }
+
         let (lock, mut session) = begin(&syncer, state, COMMAND, Intent::Write)?;
         let view = session.state.view()?;
         let was_synced = SyncSetting::read(&*view)?.is_some();
@@ -82,14 +86,15 @@ impl Loader {
             check.judge(&facts, Purpose::Overwrite)?;
             session.turn_on(lock)?;
         }
+
         if !was_synced {
             sync::record_choice(self, true)?;
         }
         Ok((session.target.source.place(), session.serial()))
     }
 
-    /// Stores Terraform's changes, even if its state was restored or replaced. `None` unless the selected
-    /// state is synced.
+    /// Stores Terraform's changes, even if its state was restored or replaced. `None` unless the
+    /// selected state is synced.
     pub fn catch_up(&self) -> Result<Option<Imported>, Error> {
         let state = self.open_state()?;
         let command = StateCommand::ImportTfstate.name();
@@ -111,8 +116,9 @@ impl Loader {
         }))
     }
 
-    /// Releases the lock of a synced Terraform state if it has this ID, unless pravo holds it. Returns
-    /// whether pravo does, or `None` if there is no such lock.
+    /// Releases the lock of a synced Terraform state if the lock has this ID, unless pravo holds
+    /// it. Returns `Some(true)` if pravo holds it, `Some(false)` if it was released, and `None` if
+    /// there is no such lock.
     pub fn force_unlock_tfstate(&self, id: &str) -> Result<Option<bool>, Error> {
         self.trust().allow_state_changes()?;
         let project = RootWithState::open(self)?;
@@ -122,7 +128,8 @@ impl Loader {
             .force_unlock(id)
     }
 
-    /// Stops writing Terraform's state, and tells its readers. Returns whether that was being done.
+    /// Stops writing Terraform's state, and tells its readers. Returns whether the state was synced
+    /// before.
     pub async fn stop_syncing_tfstate(&self) -> Result<bool, Error> {
         let own = self.open_state()?;
         let state = own.writable()?;
@@ -159,7 +166,8 @@ impl Loader {
 }
 
 impl Workspace {
-    /// Whether the state came from a backend that pravo can keep current, and nobody has asked for that.
+    /// Whether the state came from a backend that pravo can keep current, and nobody has asked for
+    /// that.
     #[doc(hidden)]
     pub fn could_sync_tfstate(&self) -> Result<bool, Error> {
         let view = self.view()?;
@@ -178,6 +186,8 @@ pub(super) fn active(state: &State) -> Result<Option<Arc<Syncer>>, Error> {
     Ok(state.view().map(|_| Syncer::active(state))?)
 }
 
+/// Locks pravo's state and Terraform's. Fails if the root names another backend than the state
+/// belongs to.
 pub(super) fn begin(
     syncer: &Arc<Syncer>,
     state: &State,
@@ -189,7 +199,8 @@ pub(super) fn begin(
     Ok((lock, session.ok_or_else(other)?))
 }
 
-/// Lets the two states agree for a last time, if they can.
+/// Syncs the two states a last time, and marks Terraform's as no longer synced. Returns pravo's
+/// lock and the annotations to store under it. If the last sync fails, this warns and goes on.
 fn hand_back(
     syncer: &Arc<Syncer>,
     state: &State,

@@ -1,7 +1,8 @@
 //! Lists, creates, selects and deletes workspaces, as `terraform workspace` does.
 //!
-//! A synced workspace exists if it does for Terraform, and any other if either program has a state for
-//! it. pravo never deletes a state's history, so deleting a workspace is a transaction that hides it.
+//! A synced workspace exists if it does for Terraform, and any other if either program has a state
+//! for it. pravo never deletes a state's history, so deleting a workspace is a transaction that
+//! hides it.
 
 use std::collections::BTreeSet;
 
@@ -48,6 +49,8 @@ impl Loader {
         Ok(found)
     }
 
+    /// Whether a workspace exists. pravo's history decides if it has an unsynced state for the
+    /// workspace, and otherwise Terraform's backend does.
     pub fn has_workspace(&self, name: &str) -> Result<bool, Error> {
         let backend = initialised_backend(self)?;
         if name == DEFAULT {
@@ -163,8 +166,8 @@ pub(super) fn workspace_names(
     Ok(with_default(names))
 }
 
-/// Terraform's own list, if the project is synced. No store is opened, because that would take the right to
-/// read each workspace, and leave its secrets in the checkout's cache.
+/// Terraform's own list, if the project is synced. No store is opened, because that would take the
+/// right to read each workspace, and leave its secrets in the checkout's cache.
 fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<String>>, Error> {
     if !backend.kind.can_be_synced() {
         return Ok(None);
@@ -182,11 +185,15 @@ fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<St
     Ok(Some(with_default(names)))
 }
 
+/// Puts `default` in front of the other names, and drops those that are not valid names of
+/// workspaces.
 fn with_default(mut names: BTreeSet<String>) -> Vec<String> {
     names.retain(|name| name != DEFAULT && Selection::new(name, "").is_ok());
     [DEFAULT.to_owned()].into_iter().chain(names).collect()
 }
 
+/// The settings of pravo's state for the workspace `name`. Fails for a pull request, or if the name
+/// is not valid.
 fn settings_of(loader: &Loader, name: &str) -> Result<StateSettings, Error> {
     loader.trust().allow_state_changes()?;
     Selection::new(name, "the command line")?;

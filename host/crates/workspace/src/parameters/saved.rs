@@ -95,7 +95,8 @@ impl SavedVariables {
         }
     }
 
-    /// What comes before the present environment.
+    /// The saved values that came from the environment. The present environment takes precedence
+    /// over them.
     pub(crate) fn environment(&self) -> Source {
         as_file(
             self.sources
@@ -104,8 +105,9 @@ impl SavedVariables {
         )
     }
 
-    /// What comes before the present options. The saved values come last, because they have won
-    /// over all files.
+    /// The sources that repeat the plan's `-var` and `-var-file` options, from the lowest
+    /// precedence to the highest. A named file that still exists is read again. The saved values of
+    /// all sources that are gone come last, because they had won over all files.
     pub(crate) fn options(
         &self,
         root: &Path,
@@ -129,7 +131,7 @@ impl SavedVariables {
         Ok(sources)
     }
 
-    /// The variables whose saved values have been overridden.
+    /// The names of the variables that have another value in `now` than in the saved plan.
     pub(crate) fn changed_in(&self, now: &Self) -> Vec<String> {
         let now = values(&now.sources).collect::<BTreeMap<_, _>>();
         values(&self.sources)
@@ -169,7 +171,8 @@ impl SavedVariables {
     }
 }
 
-/// Standard input, or a descriptor from the shell's `<(…)`, is something else in this process.
+/// Whether a file of variables can be read again. A path in `/dev`, such as standard input or the
+/// shell's `<(…)`, means something else in this process.
 fn still_exists(directory: &Path, file: &str) -> bool {
     !file.starts_with("/dev/") && directory.join(file).is_file()
 }

@@ -41,7 +41,7 @@ impl TagFile {
         self.tags.get_or_init(|| self.read(environment)).clone()
     }
 
-    /// Errors never quote the file, because it may hold secrets.
+    /// Reads and parses the file. Errors never quote it, because it may hold secrets.
     fn read(&self, environment: &Environment) -> Result<Tags, Error> {
         let text = pravo_files::read_text(
             &environment.working_directory().join(&self.path),
@@ -86,6 +86,7 @@ fn data_format(text: &str) -> Option<Format> {
     is_yaml.then_some(Format::Yaml)
 }
 
+/// Parses a JSON, YAML or TOML mapping of names to strings, numbers and booleans.
 fn from_data(format: Format, text: &str) -> Result<Tags, String> {
     let documents = data::decode(format, text.as_bytes()).map_err(|error| {
         format!(
@@ -131,6 +132,7 @@ fn is_written_so(yaml: &str, name: &str, value: &str) -> bool {
         .any(|pair| pair == (name, value))
 }
 
+/// Parses a file with `NAME=VALUE` or `NAME` on each line, like a `.env` file.
 fn from_lines(text: &str) -> Result<Tags, String> {
     let mut tags = BTreeMap::new();
     let text = text.replace("\r\n", "\n");
@@ -166,7 +168,8 @@ fn from_lines(text: &str) -> Result<Tags, String> {
     })
 }
 
-/// Strips the quotes and any trailing comment from a value.
+/// Strips the quotes and any trailing comment from a value. `None` if a quote is not closed, an
+/// escape is unknown, or other text follows the closing quote.
 fn unquote(value: &str) -> Option<String> {
     let Some(quote) = value
         .trim_start()

@@ -94,8 +94,8 @@ pub(crate) struct ProjectVariables {
     pub(crate) values: BTreeMap<Name, Value>,
 }
 
-/// Reads the variables from all sources, and sets them in the project of the root in `directory`. The
-/// values of those that are `marked` become ephemeral.
+/// Reads the variables from all sources, and sets them in the project of the root in `directory`.
+/// The values of those that are `marked` become ephemeral.
 pub(crate) fn set(
     parameters: &Parameters,
     environment: &Environment,
@@ -111,6 +111,7 @@ pub(crate) fn set(
             Err(not_a_project())
         };
     };
+
     let (origins, given): (Vec<Origin>, Vec<Source>) = VariableInputs::new(parameters, environment)
         .read(&module, directory, &scope())?
         .into_iter()
@@ -124,6 +125,7 @@ pub(crate) fn set(
         origins.iter().copied().zip(&given),
         &variables,
     );
+
     let Variables {
         values,
         inputs,
@@ -153,6 +155,7 @@ pub(crate) fn set(
             Some((variable.name.clone(), value.clone()))
         })
         .collect();
+
     root.add_inputs(inputs);
     root.set_variables(
         values
@@ -202,7 +205,7 @@ impl VariableInputs {
         }
     }
 
-    /// From the lowest precedence to the highest.
+    /// Reads all sources of variables, from the lowest precedence to the highest.
     fn read(
         &self,
         module: &Module,
@@ -251,7 +254,8 @@ fn text_source(prefix: &str, name: &str, text: &str) -> Source {
     }
 }
 
-/// Only declared names are looked up, because one environment may serve many projects.
+/// The values of the `TF_VAR_` variables. Only declared names are looked up, because one
+/// environment may serve many projects.
 fn from_environment(module: &Module, environment: &Environment) -> Result<Vec<Source>, Error> {
     let set = module
         .variables
@@ -267,6 +271,8 @@ fn from_environment(module: &Module, environment: &Environment) -> Result<Vec<So
     .collect()
 }
 
+/// Reads `terraform.tfvars` and its JSON form, and then the `.auto.tfvars` files in the order of
+/// their names.
 fn automatic_files(root: &Path, scope: &Scope) -> Result<Vec<Source>, Error> {
     let entries = root.read_dir().and_then(|entries| {
         entries

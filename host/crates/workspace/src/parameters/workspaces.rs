@@ -19,14 +19,17 @@ pub(crate) const CODE: &str = "terraform.workspace";
 const HOW_TO_SELECT: &str = "select a workspace with -t workspace=NAME or TF_WORKSPACE";
 const LONGEST: usize = 90;
 
+/// A workspace that has been selected.
 pub(crate) struct Selection {
     pub(crate) name: String,
     /// What has selected it.
     pub(crate) by: String,
+    /// Whether a tag has selected it, given directly or through a `PRAVO_TAG_` variable.
     pub(crate) is_tag: bool,
 }
 
 impl Selection {
+    /// Checks that `name` is a valid name for a workspace. `by` describes what has selected it.
     pub(crate) fn new(name: &str, by: &str) -> Result<Self, Error> {
         if (1..=LONGEST).contains(&name.len())
             && name
@@ -94,7 +97,8 @@ pub(crate) fn state_of(mut state: StateSettings, workspace: &str) -> StateSettin
     state
 }
 
-/// Dots are escaped, or the state of `a.lock` would be the lock of `a`.
+/// The state file of a workspace, given the `path` of the default workspace's. Dots are escaped,
+/// because otherwise the state of `a.lock` would be the lock file of `a`.
 pub(crate) fn file_of(path: &str, workspace: &str) -> String {
     if workspace == DEFAULT {
         path.to_owned()

@@ -74,6 +74,7 @@ impl BinaryPackage {
             .clone()
     }
 
+    /// A hash that identifies the provider's code in fingerprints.
     pub(super) fn hash(&self) -> String {
         // A reattached provider has a new socket each time that it is started, and may have new
         // code.
@@ -91,6 +92,8 @@ impl BinaryPackage {
             .map_or_else(reattached, binary::Binary::fingerprint)
     }
 
+    /// The settings outside the configuration that select an instance's account and region. Empty
+    /// if pravo may not inspect them.
     pub(super) fn selectors(&self, allow: &str) -> Vec<(String, String)> {
         // An instance with an invalid `$allow` is never started.
         let allow = InstanceAllow::parse(allow)
@@ -181,7 +184,8 @@ impl BinaryPackage {
             && (self.is_reviewed() || (allow.gateway && is_approved() == Some(true)))
     }
 
-    /// A development override or a reattached provider may have any code, whatever its address.
+    /// Whether a data source is known to be pure. That is never so for a development override or a
+    /// reattached provider, which may have any code, whatever its address.
     pub(super) fn is_pure(&self, allow: &str, config: &Value, data_source: &str) -> bool {
         let Some(release) = self
             .installed
@@ -226,6 +230,8 @@ impl BinaryPackage {
         })
     }
 
+    /// Hashes the files that a resource's configuration names. For a pull request, the result is
+    /// `None` unless each file is in the checkout or is granted.
     pub(super) fn input_digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
         let inputs = self.inputs.get_or_init(|| {
             Some(
@@ -294,6 +300,7 @@ impl BinaryPackage {
         }
     }
 
+    /// The binary, ready to run with or without the gateway. Each of the two is verified only once.
     fn runnable(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
         let cached = if behind_gateway {
             &self.behind_gateway
@@ -355,8 +362,8 @@ impl BinaryPackage {
         }
     }
 
-    /// Takes the schema from the cache. It is requested from the provider itself if that is reattached,
-    /// was rebuilt, or has other variables now.
+    /// Takes the schema from the cache. It is requested from the provider itself if that is
+    /// reattached, was rebuilt, or has other variables now.
     fn load_schema(&self) -> Result<ProviderSchema, ProviderFailure> {
         let Some(installed) = &self.installed else {
             return wait_for(
@@ -364,6 +371,7 @@ impl BinaryPackage {
                     .schema(&Allow::default()),
             );
         };
+
         let request = SchemaRequest::of_binary(
             &installed.locked,
             self.sandbox.instances_of(&self.package),
@@ -373,8 +381,10 @@ impl BinaryPackage {
             let request = || wait_for(self.runnable(true)?.schema(&Allow::default()));
             return installed.schema_variant(None).map_or_else(request, Ok);
         }
+
         // The cache is not used for a pull request, which could have committed a schema that marks
-        // nothing as sensitive. Without any files, its checkout does not have to be copied for this.
+        // nothing as sensitive. Without any files, its checkout does not have to be copied for
+        // this.
         if !self.is_reviewed() {
             let mut allow = Allow {
                 fs: Some(BTreeSet::new()),
@@ -392,6 +402,7 @@ impl BinaryPackage {
                 .for_each(|env| env.retain(|name| approved.env.contains(name)));
             return wait_for(self.runnable(true)?.schema(&allow));
         }
+
         if let Some(cached) = installed.schema_variant(request.key()) {
             return Ok(cached);
         }
@@ -445,6 +456,7 @@ pub(crate) fn for_validation(
         })
 }
 
+/// Describes how to run a locked binary, with the input and output files that are approved for it.
 pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBuf) -> Binary {
     Binary::new_in(
         locked.package.short(),
@@ -456,7 +468,8 @@ pub(crate) fn program(loader: &Loader, locked: &LockedBinary, executable: PathBu
     .with_files(locked.inputs.clone(), locked.outputs.clone())
 }
 
-/// Binaries share the network and the limits of the components in `host`.
+/// The options for running a binary behind the gateway. It shares the network and the limits of the
+/// components in `host`.
 pub(crate) fn gateway_options(
     loader: &Loader,
     host: &WasmHost,

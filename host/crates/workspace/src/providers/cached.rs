@@ -60,7 +60,8 @@ impl CachedSchemas {
         })
     }
 
-    /// Nothing is cached for a pull request, so its mocks get a missing schema as its plans do.
+    /// Like [`CachedSchemas::load`], for the mocks of a test. Nothing is cached for a pull request,
+    /// so a missing schema is requested from the provider, as in its plans.
     pub fn for_mocks(loader: &Loader) -> Result<Self, Error> {
         let mut schemas = Self::load(loader)?;
         if !loader.trust().is_reviewed()

@@ -113,6 +113,7 @@ impl ComponentPackage {
         self.pinned.verify().map_err(Error::registry)
     }
 
+    /// The component's schema, from the cache if possible. It is loaded only once.
     pub(super) fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         if let Some(schema) = self.schema.get() {
             return Ok(schema.clone());
@@ -145,6 +146,7 @@ impl ComponentPackage {
         Ok(self.schema.get_or_init(|| schema).clone())
     }
 
+    /// Starts the component with the variables of `request`, and asks it for its schema.
     fn ask_schema(&self, request: &SchemaRequest) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         let allow = &request.allow.capabilities;
         let provider = self.compiled()?.provider_for_schema(
@@ -219,6 +221,8 @@ impl ComponentPackage {
         }
     }
 
+    /// Where an instance with this configuration keeps its objects. If the provider uses a
+    /// kubeconfig, the selected server takes the place of the settings that select it.
     pub(super) fn location(&self, allow: &Allow, config: &Value) -> Option<Location> {
         let schema = self.schema().ok()?;
         let locked = &self.pinned.locked;
@@ -236,6 +240,7 @@ impl ComponentPackage {
             );
             return self.with_servers(location, allow, &schema, config);
         }
+
         let mut others = schema.provider.clone();
         others
             .attributes
@@ -248,6 +253,7 @@ impl ComponentPackage {
             loader.environment(),
         )
         .unwrap_or_default();
+
         let context = ClusterSelector::of(config)
             .and_then(|selector| loader.select_cluster(&selector, &locked.approved).ok());
         if let Some(cluster) = context.as_ref().map(|context| context.cluster()) {
@@ -264,7 +270,8 @@ impl ComponentPackage {
         self.with_servers(Some(location), allow, &schema, config)
     }
 
-    /// The hosts that are granted to a bundled provider, such as `http`, say nothing about where
+    /// Adds the servers that an instance may connect to to its location. The hosts that are granted
+    /// to a bundled provider, such as `http`, are left out, because they say nothing about where
     /// its objects are.
     fn with_servers(
         &self,
@@ -289,7 +296,8 @@ impl ComponentPackage {
         }
     }
 
-    /// A variable that names a host. A plan can show it, so a pull request must not choose which.
+    /// Reads an environment variable that names a host. A plan can show the value, so for a pull
+    /// request, only the variables that the target branch's lock file names are read.
     fn host_variable(&self, name: &str) -> Option<String> {
         let loader = &self.sandbox.loader;
         if let Some(guard) = loader.guard() {
@@ -316,6 +324,7 @@ impl ComponentPackage {
         if sandbox.loader.purpose.is_unapproved() {
             return self.without_approval(&allow);
         }
+
         let beyond = locked.unapproved(&allow.requested(&locked.needs));
         if !beyond.is_empty() && !sandbox.loader.trust().is_reviewed() {
             return Err(unavailable(format!(
@@ -326,11 +335,13 @@ impl ComponentPackage {
         if !beyond.is_empty() {
             return Err(not_approved(name, &beyond));
         }
+
         let mut grants = allow
             .effective(&locked.needs, &locked.approved)
             .map_err(|beyond| not_approved(name, &beyond))?;
         let named = self.named_grants(&allow);
         grants.net.extend(named.net);
+
         // A reviewed specification may create a kubeconfig with the bundled `local` provider, which
         // only opens the files that it is asked to open.
         let may_manage_credentials =
@@ -352,6 +363,7 @@ impl ComponentPackage {
         } else {
             logins.as_slice()
         };
+
         let named_files: Vec<_> = named.fs.into_iter().collect();
         Ok(compiled.provider_beside_logins(
             name,
@@ -363,8 +375,8 @@ impl ComponentPackage {
         ))
     }
 
-    /// A provider that nobody has approved has no grants. Only a bundled one keeps the clock and random
-    /// numbers, with which it can run in a test.
+    /// Creates a provider that nobody has approved, and that therefore has no grants. A bundled
+    /// provider keeps the clock and random numbers, with which it can run in a test.
     fn without_approval(&self, allow: &Allow) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let locked = &self.pinned.locked;
         let is_bundled = locked.source == Origin::Bundled;
@@ -402,6 +414,7 @@ impl ComponentPackage {
         loader.trust().restrict(named)
     }
 
+    /// The compiled component. It is verified and compiled on first use.
     fn compiled(&self) -> Result<&LoadedComponent, ProviderFailure> {
         if let Some(compiled) = self.compiled.get() {
             return Ok(compiled);

@@ -66,6 +66,7 @@ impl LockedProviders {
                 .parse()
                 .is_ok_and(|package: Package| running.contains(&package))
         });
+
         let loaded = inventory(loader)?.load(&requirements)?;
         let binaries = loaded
             .iter()
@@ -108,6 +109,7 @@ impl LockedProviders {
             logins: Default::default(),
             private_files,
         });
+
         let binary = |package: &Package, installed| {
             ProviderPackage::Binary(Box::new(BinaryPackage::new(
                 package,
@@ -177,6 +179,7 @@ impl LockedProviders {
         )
     }
 
+    /// Looks up a provider by its import path, or explains why it is not available.
     fn package(&self, package: &str) -> Result<&ProviderPackage, ProviderFailure> {
         match self.packages.get(package) {
             Some(Ok(found)) => Ok(found),

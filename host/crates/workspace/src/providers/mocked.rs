@@ -29,6 +29,7 @@ pub(crate) fn check_unmocked(
         .trust()
         .require_review("run a test with providers that are not mocks")?;
     let lock = loader.read_lock()?.unwrap_or_default();
+
     for requirement in required {
         let Ok(package) = requirement.package.parse::<Package>() else {
             continue;
@@ -45,6 +46,7 @@ pub(crate) fn check_unmocked(
                     .with_help(help),
             ))
         };
+
         match access {
             Access::Nothing if component.is_none_or(|locked| !is_contained(&locked.approved)) => {
                 let help = "remove it from the list real, or give the test providers: \"real\"";
@@ -91,6 +93,7 @@ pub(crate) fn check_unmocked(
     Ok(())
 }
 
+/// Whether the grants allow nothing but the clock and random numbers.
 fn is_contained(grants: &Grants) -> bool {
     Grants {
         clock: false,
@@ -113,6 +116,8 @@ pub(crate) struct Mixed {
 }
 
 impl Mixed {
+    /// The providers that answer for `package`: the locked ones if the test does not mock it, and
+    /// otherwise the mocks.
     fn of(&self, package: &str) -> &dyn Providers {
         match &self.locked {
             Some(locked) if self.scratch.unmocked.contains(package) => &**locked,
@@ -120,7 +125,8 @@ impl Mixed {
         }
     }
 
-    /// A `.tftest.hcl` file can mock single configurations of a provider.
+    /// Like `of`, for one instance. A `.tftest.hcl` file can mock single configurations of a
+    /// provider.
     fn of_instance(&self, binding: &ProviderBinding) -> &dyn Providers {
         if binding.allow == MOCK_BINDING {
             &*self.scratch.mocks

@@ -112,6 +112,8 @@ pub fn wasm_host(loader: &Loader) -> Result<WasmHost, Error> {
     Ok(host)
 }
 
+/// Opens the recordings that [`REPLAY`] and [`RECORD`] name. If both name the same file, it is only
+/// replayed.
 fn cassette_from_environment(loader: &Loader) -> Result<Option<Cassette>, Error> {
     let [replay, record] = [REPLAY, RECORD].map(|variable| loader.environment().path(variable));
     let play = |path| {
@@ -163,7 +165,8 @@ pub fn required_by_state(
     Ok(required.into_values().collect())
 }
 
-/// The providers that a state uses. Records from a synced Terraform state come without their instances.
+/// The providers that a state uses. Records from a synced Terraform state come without their
+/// instances.
 pub(crate) fn bindings_in(state: &dyn StateView) -> Result<Vec<ProviderBinding>, StateError> {
     let mut bindings: Vec<_> = state
         .instances()?

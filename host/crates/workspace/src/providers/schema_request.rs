@@ -1,7 +1,8 @@
-//! The variables with which a provider is asked for its schema, and the key under which that is cached.
+//! The variables with which a provider is asked for its schema, and the key under which that is
+//! cached.
 //!
-//! Variables can decide what is sensitive, so a schema holds only for those that it was requested with.
-//! A package has one schema, so the request gets the variables of all its instances.
+//! Variables can decide what is sensitive, so a schema holds only for those that it was requested
+//! with. A package has one schema, so the request gets the variables of all its instances.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +24,8 @@ pub(crate) struct SchemaRequest {
 }
 
 impl SchemaRequest {
-    /// If no instances are known, the approvals stand in for them.
+    /// The request for a component. It has the approved variables that any of the `instances` asks
+    /// for, or all approved variables if no instances are known.
     pub(crate) fn of_component(
         locked: &LockedComponent,
         instances: &[InstanceAllow],
@@ -63,7 +65,8 @@ impl SchemaRequest {
         }
     }
 
-    /// If no instances are known, the approvals stand in for them.
+    /// The request for a binary. It has the approved variables that any of the `instances` asks
+    /// for, or all approved variables if no instances are known.
     pub(crate) fn of_binary(
         locked: &LockedBinary,
         instances: &[InstanceAllow],
@@ -86,6 +89,7 @@ impl SchemaRequest {
             .filter(is_requested)
             .cloned()
             .collect();
+
         // A variable that is approved only behind the gateway stays there.
         let gateway = locked.requires_gateway() || !env.is_subset(&locked.approved.env);
         // An empty list would also remove the provider's usual variables.
@@ -95,6 +99,7 @@ impl SchemaRequest {
             env: Some(env).filter(|env| is_revoked || !env.is_empty()),
             ..Allow::default()
         };
+
         let variables =
             pravo_legacy::schema_variables(environment, &locked.package.short(), &capabilities);
         Self {
@@ -109,8 +114,9 @@ impl SchemaRequest {
         }
     }
 
-    /// `None` if no variable is set. Of a possible secret, the key says only that it is set, so a
-    /// rotated token finds the same schema.
+    /// The key under which the schema is cached, or `None` if no variable is set. For a variable
+    /// that may be a secret, the key says only that it is set, so a rotated token finds the same
+    /// schema.
     pub(crate) fn key(&self) -> Option<ContentHash> {
         if self.variables.is_empty() {
             return None;
@@ -160,7 +166,8 @@ pub(crate) fn cached_for_binary(
     binary.schema_variant(key).or_else(|| binary.schema())
 }
 
-/// A name does not always give a secret away, so the value has to look like a setting too.
+/// Whether a variable is a plain setting rather than a possible secret. A name does not always give
+/// a secret away, so the value has to look like a setting too.
 fn is_setting(name: &str, value: &str) -> bool {
     let is_words =
         value.len() <= MAX_SETTING && value.chars().filter(char::is_ascii_digit).count() <= 2;

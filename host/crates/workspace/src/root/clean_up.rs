@@ -32,6 +32,8 @@ impl Conversation for WithoutResources {
         self.conversation.sources()
     }
 
+    /// The next batch of events, without the resources and without the events that only concern
+    /// resources.
     fn advance(&mut self) -> Result<Batch, Vec<Diagnostic>> {
         let mut batch = self.conversation.advance()?;
         for event in std::mem::take(&mut batch.events) {

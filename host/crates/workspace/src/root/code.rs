@@ -31,7 +31,8 @@ impl LoadedRoot {
 }
 
 impl LoadedCode {
-    /// A front end, and the inventory of the project in its latest conversation.
+    /// Returns a front end, and a handle that receives the project's inventory from the front end's
+    /// latest evaluation.
     pub(crate) fn with_inventory(self) -> (impl FrontEnd + use<>, SharedInventory) {
         let Self { root, providers } = self;
         let inventory = SharedInventory::default();

@@ -95,6 +95,8 @@ impl UnlinkedRoot {
             .sensitive_tags(&|package| self.providers.schema(package))
     }
 
+    /// Sets the variables of a parsed root, loads its providers, and evaluates and checks its
+    /// settings.
     pub(crate) fn of(loader: &Loader, mut root: Root) -> Result<Self, Error> {
         if let Some((addresses, tree)) = loader.terraform_addresses.zip(root.project()) {
             addresses.add_project(tree);
@@ -127,6 +129,7 @@ impl UnlinkedRoot {
             variables,
         } = self;
         let directory = loader.source();
+
         roots.fill_in(&mut root)?;
         root.set_parallelism(loader.parallelism);
         if let Some(directory) = &loader.started_in {
@@ -135,6 +138,7 @@ impl UnlinkedRoot {
         protected::hide_from_modules(loader, &mut root, &root_settings);
         root.evaluate_test_variables()
             .map_err(|error| Error::new(vec![error], root.sources().clone()))?;
+
         providers.protect(protected::sources(directory, root.sources()));
         providers.protect(protected::states(loader, &root_settings));
         providers.withhold(protected::private_files(loader, &root_settings));
@@ -152,6 +156,7 @@ impl UnlinkedRoot {
     }
 }
 
+/// Converts the errors of a specification to the engine's error type.
 pub(crate) fn failure(
     Rejected {
         diagnostics,
@@ -221,7 +226,8 @@ impl LoadedRoot {
             .terraform_mistakes(&|package| self.providers.schema(package))
     }
 
-    /// The warnings for a plan that has succeeded, which therefore has not run into these mistakes.
+    /// Turns the first few mistakes in Terraform's code for which `is_wanted` holds into warnings.
+    /// This is for a plan that has succeeded, and so has not run into them.
     pub(crate) fn mistakes_as_warnings(
         &self,
         is_wanted: impl FnMut(&Diagnostic) -> bool,
@@ -310,6 +316,7 @@ impl LoadedRoot {
             .validate()
             .await
             .map_err(|failure| self.with_sources(failure))?;
+
         let incomplete = match conversation.outputs() {
             Some(outputs) if must_be_concrete => outputs.not_concrete(),
             _ => Vec::new(),

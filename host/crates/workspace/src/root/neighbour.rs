@@ -1,7 +1,8 @@
 //! Tells the readers of a project's outputs if it has gone back to Terraform.
 //!
-//! A remote backend that a state names is not used for this, because another team's state must not choose
-//! a server for the reader's credentials. Terraform's state is looked for next to pravo's instead.
+//! A remote backend that a state names is not used for this, because another team's state must not
+//! choose a server for the reader's credentials. Terraform's state is looked for next to pravo's
+//! instead.
 
 use std::path::Path;
 
@@ -18,8 +19,8 @@ use crate::parameters::workspaces;
 use crate::tfstate::backend::{Backend, BackendKind};
 use crate::tfstate::format::origin::Origin;
 
-/// A warning if Terraform has applied the root `name` since pravo imported it. A reader's credentials
-/// often cover only pravo's state, so it is no failure if Terraform's cannot be read.
+/// A warning if Terraform has applied the root `name` since pravo imported it. A reader's
+/// credentials often cover only pravo's state, so it is no failure if Terraform's cannot be read.
 pub(crate) fn outdated_outputs(
     loader: &Loader,
     name: &str,
@@ -48,7 +49,9 @@ pub(crate) fn outdated_outputs(
     })
 }
 
-/// The backend and the workspace for which `state share` or the default would choose this store.
+/// Derives Terraform's backend and workspace from the settings of pravo's store, assuming that
+/// `state share` or the default has put the store next to Terraform's state. `None` if the settings
+/// do not fit that assumption.
 fn backend_next_to<'s>(
     settings: &'s StateSettings,
     binding: Option<&Binding>,
@@ -66,6 +69,7 @@ fn backend_next_to<'s>(
         let bound = binding.and_then(|binding| binding.backend.settings.get(setting)?.as_str());
         Path::new(name).with_file_name(bound.unwrap_or(default))
     };
+
     let (kind, fields) = match &settings.location {
         Location::File(_) => (
             BackendKind::Local,
@@ -105,6 +109,7 @@ fn backend_next_to<'s>(
             json!({"conn_str": url, "schema_name": settings.schema, "table_name": name}),
         ),
     };
+
     let backend = Backend {
         kind,
         settings: fields.as_object()?.clone(),

@@ -89,6 +89,8 @@ impl Policies {
         Ok(policies)
     }
 
+    /// Loads the policies at `paths` with the root's tags. `sensitive` has the tags that are
+    /// already known to be sensitive.
     fn read(
         loader: &Loader,
         root: &Root,
@@ -103,6 +105,7 @@ impl Policies {
                 .by_name
                 .insert(workspaces::TAG.to_owned(), root.workspace().to_owned());
         }
+
         for (name, value) in &root.tags().values {
             // A provider's credentials are hidden without a mark.
             let is_credential = value
@@ -112,6 +115,7 @@ impl Policies {
                 sensitive.insert(name.clone());
             }
         }
+
         let load = |path: &PathBuf| {
             let file = loader.directory().join(path);
             let shown = if file.is_dir() {
@@ -205,8 +209,9 @@ fn published_value(changes: &[PublishedChange]) -> Option<Output> {
     })
 }
 
-/// A policy may use the modules of the root, or have a lock file of its own. A pull request
-/// does not get to pin the modules of a policy that is outside its checkout.
+/// The CUE modules that a policy may import: those of the root, or those in a lock file of its own.
+/// For a policy outside a pull request's checkout, the target branch's pins are used instead of the
+/// root's.
 fn modules_of_policy(loader: &Loader, policy: &Path) -> Installed {
     let of_root = loader
         .guard()

@@ -28,6 +28,7 @@ pub struct ProviderSet {
 }
 
 impl ProviderSet {
+    /// Loads the providers that a root requires, after checking them against `.terraform.lock.hcl`.
     pub fn of(loader: &Loader, root: &Root) -> Result<Self, Error> {
         let required = required_by(root);
         if loader.custom_providers.is_none() {
@@ -42,8 +43,8 @@ impl ProviderSet {
         Ok(set)
     }
 
-    /// For evaluating a package as plain CUE. It cannot know whether the root that imports it turns
-    /// on the gateway, so the lock file decides.
+    /// Loads the providers for evaluating a package as plain CUE. A package cannot know whether the
+    /// root that imports it turns on the gateway, so the lock file decides.
     #[doc(hidden)]
     pub fn for_schemas(loader: &Loader, package: &Root) -> Result<Self, Error> {
         loader.check_lock_file()?;
@@ -94,7 +95,8 @@ impl ProviderSet {
         })
     }
 
-    /// Does not even load the locked providers if all are mocked.
+    /// Combines a test's mocks with the locked providers that it does not mock. If all are mocked,
+    /// the locked providers are not even loaded.
     fn of_test(
         loader: &Loader,
         scratch: &Arc<Scratch>,
@@ -135,8 +137,8 @@ impl ProviderSet {
         }
     }
 
-    /// Takes these files out of the binaries' directories of inputs, and of the directories that are granted
-    /// to the components of third parties.
+    /// Takes these files out of the binaries' directories of inputs, and of the directories that
+    /// are granted to the components of third parties.
     pub(crate) fn withhold(&self, files: Vec<(PathBuf, pravo_protected::Kind)>) {
         if let Some(locked) = &self.locked {
             locked.withhold(files);

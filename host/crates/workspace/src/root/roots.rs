@@ -87,6 +87,7 @@ impl Roots {
                 ),
             ));
         }
+
         let values = given.iter().map(|(name, value)| {
             (
                 name.clone(),
@@ -130,6 +131,7 @@ impl Roots {
         } else {
             remembered(&*own.view()?)?
         };
+
         for (name, settings) in &settings.roots {
             let earlier = remembered.remove(name).map(Remembered::into_entries);
             let state = loader.store(settings)?.without_warnings();
@@ -149,6 +151,7 @@ impl Roots {
                         sensitive,
                     }
                 }
+
                 Err(failure) => {
                     let what = if earlier.is_some() {
                         "the destroy uses the values that the last apply read, except for \
@@ -273,6 +276,8 @@ impl Roots {
 }
 
 impl Remembered {
+    /// What to remember of a root's values. A value that is sensitive, even in part, is remembered
+    /// only by its name.
     fn of(values: &Output) -> Self {
         let mut remembered = Self {
             values: BTreeMap::new(),
@@ -296,6 +301,7 @@ impl Remembered {
         remembered
     }
 
+    /// The remembered values by name. The withheld values are unknown.
     fn into_entries(self) -> BTreeMap<String, Value> {
         let known = self
             .values

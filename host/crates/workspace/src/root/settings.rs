@@ -97,6 +97,9 @@ pub(crate) fn check_former_workspace(
     let Ok(Some(Selection { name, by, is_tag })) = loader.selected_workspace() else {
         return Ok(());
     };
+
+    // The root may have replaced its workspaces by the tag `workspace`. The tag then has to name
+    // the selected workspace.
     if root.state_tags().iter().any(|tags| tags.contains(TAG)) {
         let named = own_name(state).and_then(|own| Some(own.rsplit_once('@')?.1));
         if is_tag || named.is_none_or(|named| named == name) {
@@ -113,6 +116,7 @@ pub(crate) fn check_former_workspace(
             error.with_help(format!("pass -t workspace={name}")),
         ));
     }
+
     if name == DEFAULT {
         return Ok(());
     }
@@ -126,6 +130,7 @@ pub(crate) fn check_former_workspace(
     {
         return Ok(());
     }
+
     let error = Diagnostic::error(
         CODE,
         format!("{by} selects the workspace {name}, but this root does not use its state {former}"),
@@ -138,6 +143,9 @@ pub(crate) fn check_former_workspace(
     Err(Error::of(error))
 }
 
+/// Falls back to the default state file when the settings cannot be evaluated because of `error`.
+/// Returns the state's settings and the workspace, or `error` unless it is certain that the root
+/// uses that file.
 fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, String), Error> {
     let is_project = is_project(loader.directory());
     let selected = if is_project {
@@ -149,6 +157,7 @@ fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, St
     let workspace =
         selected.map_or_else(|| workspaces::DEFAULT.to_owned(), |selected| selected.name);
     let file = loader.directory().join(file_of(DEFAULT_STATE, &workspace));
+
     let is_final = |diagnostic: &Diagnostic| NO_FALLBACK.contains(&diagnostic.code.as_str());
     if error.diagnostics.iter().any(is_final)
         || !file.exists()
@@ -169,6 +178,7 @@ fn default_state(loader: &Loader, mut error: Error) -> Result<(StateSettings, St
             .extend(workspaces::error(summary.to_owned()).diagnostics);
         return Err(error);
     }
+
     loader.guarded(|guard| guard.check_settings(&RootSettings::default(), &loader.parameters))?;
     Ok((state_of(StateSettings::default(), &workspace), workspace))
 }

@@ -37,8 +37,8 @@ impl Step {
     }
 }
 
-/// Fails if a list would stop a replacement after its old object has been destroyed. Returns warnings
-/// for the steps that cannot be checked.
+/// Fails if a list would stop a replacement after its old object has been destroyed. Returns
+/// warnings for the steps that cannot be checked.
 pub(super) fn check_replacements(
     workspace: &Workspace,
     plan: &Plan,
@@ -53,6 +53,8 @@ pub(super) fn check_replacements(
     if steps.is_empty() {
         return Ok(Vec::new());
     }
+
+    // Forecast whether each step would be allowed, and group the addresses with the same result.
     let grants = workspace.used_grants()?;
     let current = plan
         .document
@@ -81,6 +83,7 @@ pub(super) fn check_replacements(
             .or_default()
             .push(address.clone());
     }
+
     let advice = |rules: &BTreeSet<String>| {
         let rules: Vec<_> = rules
             .iter()
@@ -122,6 +125,7 @@ pub(super) fn check_replacements(
             ),
         }
     }
+
     if errors.is_empty() {
         Ok(warnings)
     } else {

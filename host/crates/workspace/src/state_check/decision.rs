@@ -115,6 +115,7 @@ pub(crate) enum Finding {
     Switched(String),
 }
 
+/// Decides from the facts whether a state may be used for `purpose`. This is a pure function.
 pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
     let other_backend = facts.other_backend.clone().map(Finding::OtherBackend);
     let findings = match purpose {
@@ -151,7 +152,7 @@ pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
     }
 }
 
-/// Whether Terraform's state has something that pravo's lacks.
+/// A finding if Terraform's state has something that pravo's state lacks.
 fn unimported(facts: &Facts) -> Option<Finding> {
     match &facts.terraform {
         _ if facts.own.status == Status::Retired => None,
@@ -167,6 +168,7 @@ fn unimported(facts: &Facts) -> Option<Finding> {
     }
 }
 
+/// A finding if Terraform's state has a higher serial `now` than the version that was `imported`.
 fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
     (now.serial > imported.serial).then(|| Finding::Advanced {
         place: found.place.clone(),
@@ -175,7 +177,8 @@ fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
     })
 }
 
-/// Whether Terraform, or another checkout, has gone on from the state that was imported.
+/// A finding if Terraform, or another checkout, has gone on from the state that was imported, or if
+/// that cannot be checked. `destroys` says whether the command is about to destroy objects.
 fn overtaken(facts: &Facts, destroys: bool) -> Option<Finding> {
     let own = &facts.own;
     if own.status == Status::Retired {
@@ -210,6 +213,8 @@ fn other_lineage(place: &str, found: &Origin, imported: &Origin) -> Finding {
     }
 }
 
+/// A finding if the owner file names another of pravo's states, which has not handed the project
+/// back by the version `origin`.
 fn other_owner(facts: &Facts, origin: &Origin) -> Option<Finding> {
     let Terraform::Found(found) = &facts.terraform else {
         return None;
@@ -222,6 +227,8 @@ fn other_owner(facts: &Facts, origin: &Origin) -> Option<Finding> {
     })
 }
 
+/// Decides how to import `candidate`, or returns the finding that forbids it. `Ok(None)` means that
+/// the import would add nothing.
 fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Finding> {
     let own = &facts.own;
     let new = candidate.origin.as_ref();
@@ -237,6 +244,7 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
             file: file.clone(),
         });
     }
+
     // A state that began in pravo is exported with its ID as the lineage.
     let lineage = own.imported.as_ref().map_or(&own.id, |old| &old.lineage);
     let is_continued = new.is_some_and(|new| new.lineage == *lineage);
@@ -250,6 +258,7 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
         None => Ok(kind),
     };
     let catch_up = |was_exported| Ok(Some(ImportKind::CatchUp { was_exported }));
+
     match (new, old) {
         // An empty state adds nothing, and does not take the place of the imported one.
         (_, Some(_)) if !is_continued && !candidate.has_objects => unless_other_backend(None),
@@ -280,6 +289,7 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
     }
 }
 
+/// What this checkout has last seen at the place of the selected state.
 fn seen_here(facts: &Facts) -> Option<&Seen> {
     facts
         .seen
@@ -293,14 +303,16 @@ fn with_records(facts: &Facts) -> impl Iterator<Item = &Seen> {
     facts.seen.iter().filter(is_relevant)
 }
 
-/// What this checkout has last seen of a state. A restored database often has another address.
+/// What this checkout has last seen of the selected state. If nothing was seen at its place, the
+/// state is looked up by its ID, because a restored database often has another address.
 pub(super) fn last_seen(facts: &Facts) -> Option<&Seen> {
     seen_here(facts).or_else(|| {
         with_records(facts).find(|seen| seen.id == facts.own.id && seen.stage == StageMatch::Same)
     })
 }
 
-/// Whether a state with transactions is the one that this checkout has seen.
+/// Checks a state that has transactions, of which `last` is the newest. Returns a finding unless it
+/// continues the state that this checkout has seen.
 fn used(facts: &Facts, last: u64) -> Option<Finding> {
     let id = &facts.own.id;
     match last_seen(facts) {
@@ -318,7 +330,8 @@ fn used(facts: &Facts, last: u64) -> Option<Finding> {
     }
 }
 
-/// Whether a state without transactions is a new one.
+/// Checks a state that has no transactions. Returns the signs that it is not really new, but that
+/// its objects are recorded somewhere else or were lost.
 fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
     if !is_importing && let Some(finding) = unimported(facts) {
         return vec![finding];
@@ -330,6 +343,7 @@ fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
             Vec::new()
         };
     }
+
     let around = &facts.surroundings;
     let suspects_terraform = !is_importing && !around.has_asked_backend;
     let terraform = |name: &String, is_certain| Finding::TerraformTrace {
@@ -349,8 +363,8 @@ fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
     findings.extend(around.traces.iter().filter_map(|trace| {
         match trace {
             Trace::Snapshot(name) => Some(Finding::Remains(name.clone())),
-            // A cache counts only if no states are known, as with earlier versions, which did not record
-            // them. Other stages and other roots keep theirs in the same directory.
+            // A cache counts only if no states are known, as with earlier versions, which did not
+            // record them. Other stages and other roots keep theirs in the same directory.
             Trace::Cache => {
                 (facts.seen.is_empty() && !around.has_stages && !around.reads_other_roots)
                     .then_some(Finding::Cached)
@@ -368,7 +382,9 @@ fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
                 .map(|name| terraform(name, false)),
         );
     }
-    // The selection is easily lost, for example by deleting `.terraform`, and a name is easily mistyped.
+
+    // The selection is easily lost, for example by deleting `.terraform`, and a name is easily
+    // mistyped.
     let used = facts.seen.iter().filter(|seen| seen.had_records);
     let others: BTreeSet<_> = used
         .filter_map(|seen| seen.other_workspace.clone())

@@ -18,7 +18,7 @@ pub(crate) struct Facts {
     pub(crate) surroundings: Surroundings,
 }
 
-/// pravo's state.
+/// What pravo's state says about itself.
 #[derive(Debug, Default)]
 pub(crate) struct Own {
     pub(crate) id: String,
@@ -43,6 +43,7 @@ pub(crate) enum Terraform {
     Found(Found),
 }
 
+/// A Terraform state that has been read.
 #[derive(Debug, Default)]
 pub(crate) struct Found {
     pub(crate) place: String,
@@ -50,12 +51,12 @@ pub(crate) struct Found {
     pub(crate) origin: Option<Origin>,
     /// Whether it has neither resources nor outputs.
     pub(crate) is_empty: bool,
-    /// Its owner file, and the name of that.
+    /// Its owner file, and the name of that file.
     pub(crate) owner: Option<(Owner, String)>,
 }
 
-/// A Terraform state that is about to be imported. If it is in the backend, [`Facts::terraform`] has
-/// its owner.
+/// A Terraform state that is about to be imported. If it is in the backend, [`Facts::terraform`]
+/// has its owner.
 #[derive(Debug, Default)]
 pub(crate) struct Candidate {
     pub(crate) place: String,
@@ -124,7 +125,8 @@ pub(crate) struct Surroundings {
     pub(crate) terraform_files: Option<String>,
     /// The default state file, if another state is selected and that file may have records.
     pub(crate) default_file: Option<String>,
-    /// Whether the backend was asked, so that there is no need to guess whether Terraform has a state.
+    /// Whether the backend was asked, so that there is no need to guess whether Terraform has a
+    /// state.
     pub(crate) has_asked_backend: bool,
     /// Whether tags can select other states.
     pub(crate) has_stages: bool,

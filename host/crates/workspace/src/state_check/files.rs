@@ -86,6 +86,7 @@ pub(super) fn ways_to_start(root: &Root) -> String {
     )
 }
 
+/// Whether a state file has resources. An encrypted file is assumed to have some.
 fn has_resources(file: File) -> bool {
     file.encrypted_data.is_some()
         || file

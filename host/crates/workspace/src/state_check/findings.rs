@@ -18,8 +18,8 @@ const MIGRATE: &str = "to work on Terraform's state itself, set PRAVO_SYNC_TFSTA
                        needs the backend local, s3 or pg\nto replace Terraform, import it with init -migrate-state";
 
 impl Finding {
-    /// `state` is the place of pravo's state. There is no `root` if the command runs in Terraform's place
-    /// and has not read one.
+    /// The error or warning that is shown for this finding. `state` is the place of pravo's state.
+    /// `root` is `None` if the command runs in Terraform's place and has not read the root.
     pub(crate) fn diagnostic(&self, state: &str, root: Option<&Root>) -> Diagnostic {
         match self {
             Self::OtherBackend(other) => other_backend(state, other),
@@ -57,6 +57,8 @@ impl Finding {
             )
             .with_help("import the current version of the state"),
             Self::Unchecked { reason, is_refused } => unchecked(reason, *is_refused),
+
+            // The state is empty, but may not be new.
             Self::Vanished(place) => Diagnostic::warning(
                 "state.missing",
                 format!("the state {place} is gone, and it had records when this checkout last saw it"),
@@ -95,6 +97,8 @@ impl Finding {
                 ),
             )
             .with_help("if you mean another one, select it with -t workspace=NAME or TF_WORKSPACE"),
+
+            // The state has transactions, but not those that this checkout has seen.
             Self::Replaced => replaced(
                 format!("the state {state} is not the one that this checkout saw there: it has been replaced"),
                 "if nobody has started over on purpose, restore the earlier state before you apply",
@@ -128,7 +132,8 @@ fn replaced(summary: String, help: &str) -> Diagnostic {
     Diagnostic::warning("state.replaced", summary).with_help(help)
 }
 
-/// Turns a warning about an empty state into an error if it is certain.
+/// Adds `advice` to a warning about an empty state. If `is_certain`, the warning becomes an error
+/// that also says how to start with an empty state.
 fn advised(warning: Diagnostic, is_certain: bool, advice: &str) -> Diagnostic {
     if !is_certain {
         return warning.with_help(advice);

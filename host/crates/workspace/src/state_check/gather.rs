@@ -1,4 +1,5 @@
-//! Collects the facts about a state. If it has transactions, opening it only has to read one small file.
+//! Collects the facts about a state. If it has transactions, opening it only has to read one small
+//! file.
 
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{StateError, StateStore as _, StateView};
@@ -20,7 +21,7 @@ use crate::tfstate::format::origin::Origin;
 use crate::{Error, Loader};
 
 impl Facts {
-    /// Only what the state says about itself.
+    /// The facts that the state has about itself. All other facts keep their defaults.
     pub(crate) fn of(view: &dyn StateView) -> Result<Self, StateError> {
         let own = Own {
             id: view.project_id(),
@@ -49,6 +50,7 @@ impl Terraform {
 }
 
 impl Found {
+    /// Summarises the Terraform state `text` at `place`. Its owner file is not read.
     pub(crate) fn new(place: String, text: &str, view: &dyn StateView) -> Result<Self, StateError> {
         let origin = Origin::of_text(text);
         let is_continued = |old: &Origin| {
@@ -67,6 +69,8 @@ impl Found {
     }
 }
 
+/// Describes the mismatch if the state has records, and the project names another backend than the
+/// state is bound to.
 pub(super) fn other_backend(
     loader: &Loader,
     root: &Root,
@@ -80,6 +84,8 @@ pub(super) fn other_backend(
 }
 
 impl StateCheck<'_> {
+    /// Gathers the facts for basing a plan on the state. Terraform's state and the surroundings are
+    /// examined only if the state is empty.
     pub(super) fn facts_to_open(
         self,
         view: &dyn StateView,
@@ -109,6 +115,8 @@ impl StateCheck<'_> {
             .filter(Backend::is_supported))
     }
 
+    /// Finds out whether Terraform has a state for a project whose state in pravo is empty. The
+    /// backend is asked if possible, and otherwise the project's files decide.
     pub(super) fn terraform_of_empty_state(self, view: &dyn StateView) -> Result<Terraform, Error> {
         // A synced state is empty only if Terraform's is.
         if Syncer::active(self.state).is_some() {
@@ -122,6 +130,7 @@ impl StateCheck<'_> {
         Terraform::read(&source.map_err(Error::of)?, view)
     }
 
+    /// Relates a state that this checkout has used before to the selected state `view`.
     fn seen(self, known: &Known, view: &dyn StateView) -> Result<Seen, StateError> {
         let place = self.place();
         let last = view.last_transaction()?;
@@ -156,7 +165,8 @@ impl StateCheck<'_> {
         })
     }
 
-    /// A file that is encrypted or damaged may have records. Those of a cache are not left behind.
+    /// Finds out whether the state at `place` still has records. A state that is remote, encrypted
+    /// or damaged may have some. The records in a mere cache of a synced state do not count.
     fn contents(self, place: &KnownPlace) -> Contents {
         let Some(path) = place.file().map(|file| self.loader.directory().join(file)) else {
             return Contents::MayHaveRecords;
@@ -178,13 +188,15 @@ impl StateCheck<'_> {
         }
     }
 
+    /// Looks around an empty state for signs that the root has a state somewhere else.
     fn surroundings(self, known: &KnownStates) -> Result<Surroundings, Error> {
         let has_asked_backend =
             self.readable_backend()?.is_some() || Syncer::active(self.state).is_some();
         let mut traces = self.state.traces();
         traces.dedup_by_key(|trace| std::mem::discriminant(trace));
         let default = KnownPlace::default_file(self.root.workspace());
-        // Once that file has moved and `init` has selected the backend, each stage has its own state.
+        // Once that file has moved and `init` has selected the backend, each stage has its own
+        // state.
         let has_migrated = || {
             let settings = state_of(StateSettings::default(), self.root.workspace());
             has_asked_backend

@@ -94,6 +94,7 @@ impl Stage {
     }
 }
 
+/// A short hash of the values that the root has for `tag`.
 fn value_hash(root: &Root, tag: &str) -> String {
     let values: Vec<_> = root
         .tags()
@@ -196,6 +197,7 @@ impl KnownStates {
         if self.file.is_none() {
             return Ok(());
         }
+
         let id = view.project_id();
         let begun = Some(last.begun);
         // A transaction that is still running may add the first record, or remove the last.
@@ -208,6 +210,7 @@ impl KnownStates {
         }) {
             return Ok(());
         }
+
         let workspace =
             (root.workspace() != workspaces::DEFAULT).then(|| root.workspace().to_owned());
         let seen = Known {
@@ -260,6 +263,7 @@ impl KnownStates {
         self.forget_where(|known| known.stage == stage && known.workspace() == root.workspace());
     }
 
+    /// Marks the states for which `is_abandoned` holds as having no records, and writes the file.
     pub(super) fn forget_where(&mut self, is_abandoned: impl Fn(&Known) -> bool) {
         self.states
             .iter_mut()

@@ -1,8 +1,8 @@
 //! Decides whether a state is the right one for a command.
 //!
-//! A store returns an empty state whether that is new, missing, left behind or still Terraform's, and a
-//! state with records may have been replaced, or overtaken by Terraform. A plan on the wrong one would
-//! create everything a second time, or destroy what somebody else manages.
+//! A store returns an empty state whether that is new, missing, left behind or still Terraform's,
+//! and a state with records may have been replaced, or overtaken by Terraform. A plan on the wrong
+//! one would create everything a second time, or destroy what somebody else manages.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -71,7 +71,7 @@ pub(crate) fn check_backend(
     conclude(&decide(&facts, Purpose::Repair).findings, state, Some(root)).map(drop)
 }
 
-/// The errors among the findings, or else the warnings.
+/// Converts findings to diagnostics. Fails if any is an error, and otherwise returns the warnings.
 pub(crate) fn conclude(
     findings: &[Finding],
     state: &State,
@@ -187,8 +187,8 @@ impl StateCheck<'_> {
         self.judge(&facts, Purpose::Answer).map(drop)
     }
 
-    /// Remembers that this checkout has written to the state, unless that has gone back in time and still
-    /// has outdated records.
+    /// Remembers the state as this checkout has just written it. A state that has gone back in time
+    /// is not remembered while it still has outdated records, so that the warning is repeated.
     pub(crate) fn accept(self) {
         if self.loader.purpose.is_test() {
             return;
@@ -222,7 +222,8 @@ impl StateCheck<'_> {
     }
 }
 
-/// Warns about locally saved results that the state lacks. Only a command that takes the lock records them.
+/// Warns about locally saved results that the state lacks. Only a command that takes the lock
+/// records them.
 fn own_results(files: &KeptFiles) -> Option<Diagnostic> {
     (!files.own.is_empty()).then(|| {
         Diagnostic::warning(

@@ -1,5 +1,5 @@
-//! Reads the Terraform state that a project was imported from, and claims it, so that neither Terraform
-//! nor another checkout with a state of its own goes on from it unnoticed.
+//! Reads the Terraform state that a project was imported from, and claims it, so that neither
+//! Terraform nor another checkout with a state of its own goes on from it unnoticed.
 
 use pravo_diag::Diagnostic;
 use pravo_engine::Plan;
@@ -24,7 +24,8 @@ pub(crate) struct Predecessor {
     pub(crate) source: Source,
     text: String,
     pub(crate) origin: Origin,
-    /// The credentials may cover only the state itself, so a failure here stops nothing.
+    /// The owner file. A failure to read it stops nothing, because the credentials may cover only
+    /// the state itself.
     owner: Result<Option<Owner>, Error>,
 }
 
@@ -55,8 +56,8 @@ impl StateCheck<'_> {
             .warnings)
     }
 
-    /// Repeats that check just before an apply, and writes the owner file. Returns the binding for
-    /// the apply to store, if the state lacks it.
+    /// Repeats [`StateCheck::check_predecessor`] just before an apply, and writes the owner file.
+    /// Returns the binding for the apply to store, if the state lacks it.
     pub(crate) fn claim_predecessor(self, plan: &Plan) -> Result<Option<Annotation>, Error> {
         if !self.can_have_predecessor() {
             return Ok(None);
@@ -112,7 +113,8 @@ impl StateCheck<'_> {
         Ok(())
     }
 
-    /// A pull request must not choose a server for the credentials, and cannot be applied anyway.
+    /// Whether to look for a Terraform state that this root was imported from. A pull request must
+    /// not choose a server for the credentials, and cannot be applied anyway.
     fn can_have_predecessor(self) -> bool {
         self.root.project().is_some()
             && !self.loader.purpose.is_test()
@@ -126,7 +128,8 @@ impl StateCheck<'_> {
         Ok(
             match Binding::read(view)?.filter(|binding| binding.is_named(loader, root)) {
                 Some(binding) => (binding.current_backend(loader, root)?, binding.status),
-                // If the block and the last `terraform init` disagree, Terraform has used the latter.
+                // If the block and the last `terraform init` disagree, Terraform has used the
+                // latter.
                 None => match backend_of(loader, root, &[]) {
                     Ok(backend) => (backend, Status::Unconfirmed),
                     Err(_) => (
@@ -138,6 +141,9 @@ impl StateCheck<'_> {
         )
     }
 
+    /// Reads the Terraform state that was imported, and fails if somebody has gone on from it. If
+    /// it cannot be read, that is a warning, or an error if the command `destroys` objects and the
+    /// backend is confirmed.
     pub(crate) fn examine_predecessor(
         self,
         view: &dyn StateView,
@@ -151,6 +157,7 @@ impl StateCheck<'_> {
         if status == Status::Retired {
             return Ok(Checked::default());
         }
+
         let predecessor = self.read_predecessor(&backend, status);
         facts.own.status = status;
         facts.terraform = match &predecessor {
@@ -173,13 +180,15 @@ impl StateCheck<'_> {
             }
             Err(error) => Terraform::Unreadable(error.reason()),
         };
+
         Ok(Checked {
             warnings: self.judge(&facts, Purpose::Change { destroys })?,
             predecessor: predecessor.ok(),
         })
     }
 
-    /// A server is contacted only if pravo or Terraform is known to have used it.
+    /// Fetches Terraform's state and its owner file. A server is contacted only if pravo or
+    /// Terraform is known to have used it.
     pub(crate) fn read_predecessor(
         self,
         backend: &Backend,
@@ -213,6 +222,9 @@ impl StateCheck<'_> {
         })
     }
 
+    /// Writes the owner files, which say that pravo's state has taken over from Terraform's.
+    /// `exported` is the serial of an export that hands the project back. A failure to write them
+    /// is not an error.
     pub(crate) fn claim(
         self,
         Predecessor {
@@ -231,6 +243,7 @@ impl StateCheck<'_> {
             Ok(_) => blocking(|| claim.write(source)).map_err(|error| error.reason()),
             Err(error) => Err(error.reason()),
         };
+
         if let Err(reason) = written {
             let summary = format!(
                 "other users of {} cannot be told that it is out of date",

@@ -1,5 +1,6 @@
-//! A state that has gone back in time may lack changes to any object. Plans then read everything, and
-//! the next apply marks the records that it has not read, so that other checkouts read those too.
+//! A state that has gone back in time may lack changes to any object. Plans then read everything,
+//! and the next apply marks the records that it has not read, so that other checkouts read those
+//! too.
 
 use std::collections::HashSet;
 

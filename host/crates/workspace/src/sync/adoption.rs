@@ -1,7 +1,7 @@
 //! Decides whether a state that does not exist yet starts as a synced one.
 //!
-//! It does if the variable or the lock file says so, or if the team syncs this Terraform state or another
-//! workspace of it already. Nothing is stored until a command takes the lock.
+//! It does if the variable or the lock file says so, or if the team syncs this Terraform state or
+//! another workspace of it already. Nothing is stored until a command takes the lock.
 
 use pravo_registry::LockFile;
 use pravo_specification::Root;
@@ -35,6 +35,7 @@ pub(crate) fn with_choice(loader: &Loader, root: &Root, lock: LockFile) -> Resul
     Ok(lock.with_sync_tfstate(syncs))
 }
 
+/// Records in the lock file whether new states are synced, and reminds the user to commit a change.
 pub(crate) fn record_choice(loader: &Loader, syncs: bool) -> Result<(), Error> {
     let lock = LockFile::read(loader.directory())?.unwrap_or_default();
     if lock.syncs_tfstate() != syncs {
@@ -63,7 +64,8 @@ pub(crate) fn variable(loader: &Loader) -> Result<Option<bool>, Error> {
     }
 }
 
-/// The backend to follow, and the state in it.
+/// Decides whether a state that does not exist yet starts as a synced state. If so, returns the
+/// backend to follow, and the text of Terraform's state if there is one.
 pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>, Error> {
     let loader = &syncer.loader;
     let file = InitFile::read(&syncer.loader)?;
@@ -75,6 +77,7 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
     {
         return Ok(None);
     }
+
     let is_asked = is_requested(loader)?.unwrap_or(file.syncs());
     let fetched = syncer
         .source(&backend)
@@ -84,6 +87,7 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
         Err(_) if !is_asked => return Ok(None),
         fetched => fetched?,
     };
+
     let origin = text.as_deref().and_then(Origin::of_text);
     let is_wanted =
         match origin.and_then(|origin| Some((Owner::read(&source, &origin).ok()??, origin))) {
@@ -105,7 +109,9 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
     Ok((is_wanted && is_named()).then_some((backend, text)))
 }
 
-/// A role may be limited to its own workspace, so the others count only if they can be read.
+/// Whether the selected workspace is not the default, and another workspace of the backend is
+/// synced. A role may be limited to its own workspace, so the others count only if they can be
+/// read.
 fn has_synced_workspace(syncer: &Syncer, backend: &Backend) -> bool {
     let open = |name: &str| syncer.loader.open_backend(backend, name).ok();
     let is_synced = |source: Source| Owner::says_synced(&source);

@@ -27,7 +27,8 @@ impl Digest {
         Self::of_text(&value.to_string())
     }
 
-    /// Covers every field, except for the defaults that only some versions of Terraform write.
+    /// The digest of an entry in Terraform's state. It covers every field, except for the defaults
+    /// that only some versions of Terraform write.
     pub(super) fn of_entry(entry: &Instance) -> Self {
         let mut objects = entry.objects.clone();
         for object in &mut objects {
@@ -39,6 +40,8 @@ impl Digest {
         Self::of_objects(entry, objects)
     }
 
+    /// The digest of an entry's shared fields and of `objects`, without the fields that have
+    /// default values.
     fn of_objects(entry: &Instance, mut objects: Vec<Fields>) -> Self {
         let is_default = |value: &Json| is_empty(value) || *value == false || *value == 0;
         for object in &mut objects {
@@ -48,7 +51,8 @@ impl Digest {
         Self::of_json(objects.into())
     }
 
-    /// Covers what an entry says too. Dependencies are left out, because they change when others move.
+    /// The digest of the parts of a record that an entry has too. Dependencies are left out,
+    /// because they change when other records move.
     pub(super) fn of_record(record: &Record) -> Self {
         let is_tainted = record.head.status == Status::Tainted;
         let provider = (&record.binding.package, &record.instance);
@@ -57,7 +61,7 @@ impl Digest {
         Self::of_text(&serde_json::to_string(&all).unwrap_or_default())
     }
 
-    /// Covers only the attributes.
+    /// The digest of a record's type, its deposed keys and the attributes of its objects.
     pub(super) fn of_values(record: &Record) -> Self {
         let keys: Vec<_> = record.deposed.iter().map(|old| &old.key).collect();
         let values: Vec<_> = record
@@ -83,6 +87,7 @@ impl Digest {
         Self::of_identity(&entry.path.resource.type_name, attributes)
     }
 
+    /// The digest of an object's type and its `id`, or of all its attributes if it has no `id`.
     fn of_identity(type_name: &str, attributes: &Json) -> Self {
         // Types without an ID of their own, such as `random_password`, have a placeholder.
         let id = attributes["id"]
@@ -95,6 +100,7 @@ impl Digest {
     }
 }
 
+/// Digests of the entries, records and outputs from when the two states last agreed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 pub(super) struct Base {
     pub(super) entries: BTreeMap<Address, Agreed>,
@@ -121,7 +127,8 @@ impl Agreed {
         }
     }
 
-    /// For an entry that is older than whatever pravo has at its address.
+    /// The digests for an entry that is older than whatever pravo has at its address. They match no
+    /// record, so the record counts as changed.
     pub(super) fn outdated(entry: &Instance) -> Self {
         Self {
             entry: Some(Digest::of_entry(entry)),
@@ -143,11 +150,13 @@ impl Base {
         }
     }
 
+    /// Whether the record at `address`, or its absence, is the same as when the states last agreed.
     pub(super) fn has_record(&self, address: &Address, record: Option<&Record>) -> bool {
         self.entries.get(address).map(|agreed| &agreed.record)
             == record.map(Digest::of_record).as_ref()
     }
 
+    /// Whether the entry at `address`, or its absence, is the same as when the states last agreed.
     pub(super) fn has_entry(&self, address: &Address, entry: Option<&Instance>) -> bool {
         let agreed = self
             .entries
@@ -233,8 +242,9 @@ pub(super) fn is_empty(value: &Json) -> bool {
     }
 }
 
-/// A value without what the two programs spell differently: unset attributes, the types of dynamic values,
-/// and the order of sets, which only a schema could tell from lists.
+/// A text by which the two programs' values can be compared. It ignores what they spell
+/// differently: unset attributes, the types of dynamic values, and the order of sets, which only a
+/// schema could tell from lists.
 fn normalised(value: &Json) -> String {
     let mut parts: Vec<String> = match value {
         Json::Object(typed)

@@ -1,4 +1,5 @@
-//! Refuses the plans that Terraform's state could not follow, and warns if that is in use or out of date.
+//! Refuses the plans that Terraform's state could not follow, and warns if that is in use or out of
+//! date.
 
 use std::collections::HashSet;
 
@@ -23,7 +24,8 @@ use crate::tfstate::format::spelling::Spelling;
 const TURN_OFF: &str = "turn this off with pravo state sync-tfstate --off";
 
 impl Syncer {
-    /// Returns the warnings for a plan.
+    /// Refuses a plan that Terraform's state could not follow. Otherwise returns warnings, for
+    /// example if that state is locked or lacks earlier changes.
     pub(crate) fn check_plan(
         &self,
         root: &Root,
@@ -35,6 +37,7 @@ impl Syncer {
         require_blocks(root, view, plan)?;
         let reading = self.reading();
         require_unprotected(reading.text.as_deref(), plan)?;
+
         let mut warnings: Vec<_> = reading.warning.into_iter().collect();
         let lacks_changes = self.lacks_changes(view)?;
         // Without a position, this run holds the locks.
@@ -48,6 +51,7 @@ impl Syncer {
         if !lacks_changes && plan.is_empty() {
             return Ok(warnings);
         }
+
         // A run that holds pravo's lock holds Terraform's too, and is going to write that state.
         let status = state.lock_status()?;
         if lacks_changes && status.as_ref().is_none_or(|status| status.lapsed) {
@@ -78,6 +82,8 @@ impl Syncer {
         SyncSetting::read(view)?.map_or(Ok(false), |setting| setting.has_unwritten(view))
     }
 
+    /// Fails if pravo's state is encrypted, because Terraform's would hold the same secrets in
+    /// plain text.
     pub(crate) fn require_unencrypted(&self) -> Result<(), Error> {
         if self.settings.keys.is_empty() {
             return Ok(());
@@ -91,7 +97,9 @@ impl Syncer {
     }
 }
 
-/// A record cannot hold `skip_destroy`, nor a field that a later version of Terraform has added.
+/// Fails if the plan destroys an object whose entry in Terraform's state `text` has `skip_destroy`,
+/// or a field that pravo does not know. A record cannot hold such fields, so the engine has not
+/// seen them.
 fn require_unprotected(text: Option<&str>, plan: &Plan) -> Result<(), Error> {
     let changes = plan
         .document
@@ -127,6 +135,8 @@ fn require_unprotected(text: Option<&str>, plan: &Plan) -> Result<(), Error> {
     ))))
 }
 
+/// Fails if the plan would leave a resource in the state that no `.tf` file declares, because
+/// Terraform would destroy it.
 fn require_blocks(root: &Root, view: &dyn StateView, plan: &Plan) -> Result<(), Error> {
     let Some(tree) = root.project() else {
         return Err(refusal("this root has no .tf files in use", TURN_OFF));
@@ -154,7 +164,8 @@ fn require_blocks(root: &Root, view: &dyn StateView, plan: &Plan) -> Result<(), 
     Ok(())
 }
 
-/// A record that a plan of the whole root keeps although no `.tf` file declares it, so CUE does.
+/// Finds a record that a plan of the whole root keeps although no `.tf` file declares it, which
+/// means that CUE does. A plan with blocked addresses proves nothing, and gives `None`.
 fn kept_without_block(
     view: &dyn StateView,
     plan: &Plan,
@@ -184,6 +195,7 @@ fn kept_without_block(
     Ok(kept.map(|(address, _)| address))
 }
 
+/// A warning about the changes whose outcome is not known, which Terraform's state cannot express.
 pub(super) fn unsettled_warning(view: &dyn StateView) -> Result<Option<Diagnostic>, Error> {
     let addresses = unsettled(view)?;
     Ok((!addresses.is_empty()).then(|| {

@@ -1,6 +1,7 @@
 //! Tells whether a state that has no higher serial has other objects or outputs.
 //!
-//! Terraform may rewrite a file in its own spelling and keep the serial, so only the values are compared.
+//! Terraform may rewrite a file in its own spelling and keep the serial, so only the values are
+//! compared.
 
 use std::collections::BTreeMap;
 

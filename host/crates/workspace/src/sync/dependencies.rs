@@ -1,7 +1,7 @@
 //! Updates the `dependencies` of entries, in the same commands as Terraform.
 //!
-//! An apply records those of what it has compared with the code. `import` records none, and `state mv` clears
-//! the lists that it outdates, until the next apply.
+//! An apply records those of what it has compared with the code. `import` records none, and `state
+//! mv` clears the lists that it outdates, until the next apply.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -31,7 +31,8 @@ pub(super) struct Edits {
     pub(super) moved: HashSet<String>,
 }
 
-/// `tree` is the code that the command has applied, if any.
+/// Updates the `dependencies` of the managed entries in `document` as Terraform would after the
+/// state's last command. `tree` is the code that the command has applied, if any.
 pub(super) fn update(
     document: &mut Document,
     records: &Records,
@@ -46,6 +47,7 @@ pub(super) fn update(
         return Ok(());
     }
     let is_move = StateCommand::of(&current) == Some(StateCommand::Move);
+
     let entries = &mut document.entries;
     let graph = Dependencies::new(
         records.values(),
@@ -60,12 +62,14 @@ pub(super) fn update(
     let mut closures = HashMap::new();
     let mut written = HashMap::new();
     let places = tree.map(|tree| Places::new(tree));
+
     for (address, entry) in entries.iter_mut().filter(|(_, entry)| entry.is_managed()) {
         let head = tree.and(records.get(address)).map(|record| &record.head);
         let is_applied = edits.rewritten.contains(address)
             || head.is_some_and(|head| head.fingerprint.is_some());
         let is_read = edits.rewritten.contains(address)
             || head.is_some_and(|head| head.read_at.0 > previous.begun);
+
         for object in &mut entry.objects {
             let listed = field(object, FIELD).as_array().into_iter().flatten();
             let before: BTreeSet<_> = listed.filter_map(|name| name.as_str()).collect();
@@ -87,6 +91,7 @@ pub(super) fn update(
             {
                 after.clear();
             }
+
             // The records say nothing about a pending change, or about blocks without instances.
             if is_read
                 && is_current
@@ -104,6 +109,7 @@ pub(super) fn update(
                     });
                 after.extend(names.iter().map(String::as_str));
             }
+
             if after != before {
                 let list = if after.is_empty() {
                     serde_json::Value::Null
@@ -117,6 +123,7 @@ pub(super) fn update(
     Ok(())
 }
 
+/// Whether the project has the block with this Terraform address.
 fn declares(tree: &Arc<Tree>, block: &str) -> bool {
     block.parse().is_ok_and(|path: InstancePath| {
         let module = path

@@ -21,7 +21,8 @@ pub(super) enum Effects {
     Unknown,
 }
 
-/// `taken` are the addresses whose entries replace their `records`.
+/// Works out what a run of Terraform may have affected. `taken` are the addresses whose entries
+/// replace their `records`, and `has_other_outputs` says whether the run has changed outputs.
 pub(super) fn of_run(
     snapshot: &Snapshot,
     view: &dyn StateView,
@@ -38,6 +39,7 @@ pub(super) fn of_run(
     if snapshot.was_restored || taken.is_empty() && !has_other_outputs {
         return Ok(Effects::Unknown);
     }
+
     let mut changes = ForeignChanges {
         serial,
         after: view.last_transaction()?.map_or(0, |last| last.id),
@@ -64,6 +66,7 @@ pub(super) fn of_run(
         };
         list.insert(address.clone());
     }
+
     if changes.is_empty() {
         return Ok(Effects::Known(None));
     }

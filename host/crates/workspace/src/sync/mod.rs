@@ -1,8 +1,9 @@
 //! Makes Terraform's own state the source of truth, for the teams that have turned this on.
 //!
-//! pravo's store then adds what that file has no place for: fingerprints, history, and the results that
-//! have not been written yet. It remembers a `base`: a digest of each entry and of each record, from when
-//! the two last agreed. An entry that differs from the base is pulled, and a record that differs is pushed.
+//! pravo's store then adds what that file has no place for: fingerprints, history, and the results
+//! that have not been written yet. It remembers a `base`: a digest of each entry and of each
+//! record, from when the two last agreed. An entry that differs from the base is pulled, and a
+//! record that differs is pushed.
 //!
 //! | A command that | does this |
 //! |---|---|

@@ -1,7 +1,7 @@
 //! Takes the entries and outputs that Terraform has changed, each as a whole.
 //!
-//! This needs no variables and no providers. It is a merge only if pravo has results that it has not
-//! written, as after a kill.
+//! This needs no variables and no providers. It is a merge only if pravo has results that it has
+//! not written, as after a kill.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
@@ -60,7 +60,11 @@ fn compare(base: &Base, entry: Option<&Instance>, record: Option<&Record>) -> (T
     (theirs, ours)
 }
 
-/// Updates the snapshot's base, and returns the changes that go with that.
+/// Computes the changes that bring pravo's state `view` up to date with Terraform's, and updates
+/// the snapshot's base to match. Nothing is stored.
+///
+/// `tree` is the project's code, if it can be read. If `may_plan` is set, the records must be fit
+/// for a plan, and not only for reading.
 pub(super) fn pull(
     snapshot: &mut Snapshot,
     view: &dyn StateView,
@@ -73,6 +77,7 @@ pub(super) fn pull(
     let taken = merge(snapshot, &records, view)?;
     let outputs = snapshot.base.outputs.clone();
     pulled.annotations.extend(pull_outputs(snapshot, view)?);
+
     // Even if all entries are the same, Terraform may have replaced an object.
     let has_run = !snapshot.is_unrecorded_write(view)?
         && (!taken.is_empty() || snapshot.origin != Origin::read(view)?);
@@ -95,6 +100,8 @@ pub(super) fn pull(
     } else {
         Effects::Known(None)
     };
+
+    // Replace or remove the record at each address whose entry is taken.
     let tfstate = snapshot.tfstate()?;
     let foreign: HashMap<_, _> = tfstate
         .records
@@ -168,6 +175,7 @@ pub(super) fn pull(
                 .push(Change::Head(address.clone(), head.into()));
         }
     }
+
     // Terraform may have used other settings than those that pravo has stored.
     let outdated = view
         .instances()?
@@ -189,7 +197,9 @@ pub(super) fn pull(
     Ok(pulled)
 }
 
-/// The addresses at which Terraform's version is to be taken.
+/// Decides which side wins at each address whose entry has changed. Returns the addresses at which
+/// Terraform's version is taken, and updates the base where pravo's wins. Fails if there is a
+/// conflict.
 fn merge(
     snapshot: &mut Snapshot,
     records: &Records,
@@ -198,6 +208,7 @@ fn merge(
     let is_own_write = snapshot.is_unrecorded_write(view)?;
     let Snapshot { base, document, .. } = snapshot;
     let interrupted = rule::interruptions(view)?;
+
     let mut taken = BTreeSet::new();
     let mut conflicts = BTreeSet::new();
     let addresses: BTreeSet<_> = base
@@ -229,7 +240,9 @@ fn merge(
             (Winner::Conflict, _) => _ = conflicts.insert(address),
         }
     }
-    // If either program has moved an object, it would have two records, and a plan would destroy one.
+
+    // If either program has moved an object, it would have two records, and a plan would destroy
+    // one.
     let entries = taken
         .iter()
         .filter_map(|address| document.entries.get(address));
@@ -245,6 +258,7 @@ fn merge(
         record.head.kind == Kind::Resource && objects.contains(&Digest::of_object(record))
     });
     conflicts.extend(doubled.map(|record| record.address.clone()));
+
     if conflicts.is_empty() {
         return Ok(taken);
     }
@@ -259,6 +273,8 @@ fn merge(
     Err(Error::new(errors.collect(), SourceMap::new()))
 }
 
+/// The error for an address that both programs have changed. `interrupted` is what a killed run of
+/// pravo was doing there.
 fn conflict(
     address: &Address,
     document: &Document,
@@ -290,6 +306,7 @@ fn conflict(
     .with_help(help)
 }
 
+/// Converts an entry to a record. `foreign` is the same entry as the importer has decoded it.
 fn convert(
     mirror: &mut Mirror<'_>,
     address: &Address,
@@ -314,6 +331,8 @@ fn convert(
     ))
 }
 
+/// Takes the outputs that Terraform has added, changed or removed, and updates the base. Returns
+/// the annotation that stores them, unless nothing has changed.
 fn pull_outputs(
     snapshot: &mut Snapshot,
     view: &dyn StateView,
@@ -341,8 +360,8 @@ fn pull_outputs(
     stored.annotation().map(Some).map_err(Error::of)
 }
 
-/// What the evaluation of the code has to know about the writer, and about the new objects if there
-/// are any.
+/// The annotation that updates the evaluation's memory with the program that has written the
+/// snapshot, and with `objects` if entries were taken. `None` if nothing changes.
 fn memory(
     snapshot: &Snapshot,
     objects: Option<&Tfstate>,

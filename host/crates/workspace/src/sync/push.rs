@@ -31,17 +31,19 @@ use crate::tfstate::format::spelling::Spelling;
 use crate::tfstate::format::update::Update;
 use crate::tfstate::format::{TERRAFORM_VERSION, address, marker, minor_version, outputs};
 
-/// The code of a run, as that has read it. It says which values are sensitive, and which types dynamic
+/// The code of the current run. It says which values are sensitive, and which types dynamic
 /// attributes have.
 pub(crate) trait Code: Send + Sync {
     fn root(&self) -> &Root;
 
-    /// Pairs the records with their resources. `None` if a variable has no value, or the code has errors.
+    /// Pairs the records with their resources. `None` if a variable has no value, or the code has
+    /// errors.
     fn evaluate(&self, view: &dyn StateView) -> Option<(Vec<Exported>, Inventory)>;
 
     fn schema(&self, package: &str) -> Option<Arc<ProviderSchema>>;
 }
 
+/// A push in progress, which turns the snapshot `old` into `new`.
 struct Push<'a> {
     syncer: &'a Syncer,
     view: &'a dyn StateView,
@@ -50,7 +52,8 @@ struct Push<'a> {
     edits: Edits,
 }
 
-/// The snapshot with the changes in `view`. Its text and its header are still the old ones.
+/// Returns a copy of the snapshot `old` with the changes of pravo's state `view`. Nothing is
+/// written, and the copy's text and header are still the old ones.
 pub(super) fn push(
     syncer: &Syncer,
     old: &Snapshot,
@@ -64,6 +67,7 @@ pub(super) fn push(
         new: old.clone(),
         edits: Edits::default(),
     };
+
     let changed: BTreeSet<_> = old.base.unwritten(records).collect();
     push.new
         .document
@@ -79,6 +83,8 @@ pub(super) fn push(
     let tree = syncer.code().and_then(|code| code.root().project());
     dependencies::update(&mut push.new.document, records, &push.edits, tree, view)?;
     push.update_outputs()?;
+
+    // The two states agree again wherever a record or an entry has changed.
     let mut new = push.new;
     for (address, record) in records {
         let entry = new.document.entries.get(address);
@@ -91,7 +97,8 @@ pub(super) fn push(
     Ok(new)
 }
 
-/// The version that a write states. Some pipelines install that release, so the state keeps its own.
+/// The `terraform_version` to write. Some pipelines install the release that a state names, so a
+/// state keeps the version that it has.
 pub(super) fn version(
     syncer: &Syncer,
     document: &Document,
@@ -109,8 +116,9 @@ pub(super) fn version(
     Ok(peer.version.to_string())
 }
 
-/// Remembers the types in the `terraform_data` entries that were written. If the state is lost, it may be
-/// written again without variables, and Terraform replaces an object whose trigger has another type.
+/// Remembers the types in the `terraform_data` entries that were written. If the state is lost, it
+/// may be written again without variables, and Terraform replaces an object whose trigger has
+/// another type.
 pub(super) fn written_types(
     document: &Document,
     view: &dyn StateView,
@@ -137,6 +145,8 @@ fn is_opentofu(syncer: &Syncer, document: &Document) -> bool {
 }
 
 impl Push<'_> {
+    /// Rewrites the entries whose records are at the `changed` addresses, and notes in `edits`
+    /// which have moved or have other values.
     fn update_entries(&mut self, changed: &BTreeSet<&Address>) -> Result<(), Error> {
         let code = self.syncer.code();
         let old = &self.old.document;
@@ -179,6 +189,7 @@ impl Push<'_> {
         let earlier = Earlier::new(self.old, changed);
         let sources = Sources::new(self.syncer, old);
         let stores_schema_marks = minor_version(&version(self.syncer, old, self.view)?) >= 9;
+
         let mut blocks = HashMap::new();
         for new in &entries {
             let record = &new.exported.record;
@@ -214,7 +225,8 @@ impl Push<'_> {
         Ok(())
     }
 
-    /// The instances of a block have the same fields. Its provider is the last one that has applied it.
+    /// Gives all instances of each block in `providers` the same shared fields, with the block's
+    /// new provider. As in Terraform, that is the last provider that has applied the block.
     fn share_fields(&mut self, providers: &HashMap<InstancePath, String>) {
         let old = self
             .old
@@ -239,6 +251,8 @@ impl Push<'_> {
         }
     }
 
+    /// Writes the outputs that pravo has added, changed or removed since the base. The other
+    /// outputs keep Terraform's spelling.
     fn update_outputs(&mut self) -> Result<(), Error> {
         let Some(ours) = outputs::exported(self.view)? else {
             return Ok(());
@@ -280,7 +294,8 @@ impl<'a> Earlier<'a> {
         }
     }
 
-    /// The entry, and whether it is known to have the record's values.
+    /// The entry that `record` had before it changed, and whether that entry is known to have the
+    /// record's values.
     fn of(&self, record: &Record) -> (Option<&'a Instance>, bool) {
         let values = Digest::of_values(record);
         let object = Digest::of_object(record);
@@ -323,7 +338,9 @@ impl<'a> Sources<'a> {
         }
     }
 
-    /// The address of an entry's provider configuration.
+    /// The address of an entry's provider configuration. The `old` spelling is kept if it names the
+    /// same instance. Otherwise the registry is the one that the state already uses for the
+    /// provider, unless the code names one.
     fn provider(&self, new: &Entry<'_>, old: Option<&Instance>, tree: &Tree) -> String {
         let record = &new.exported.record;
         let is_same = |text: &&str| {

@@ -28,7 +28,7 @@ use crate::tfstate::format::{Tfstate, marker};
 /// Settling takes a round for the pull, one for the push, and one that finds nothing to do.
 const MAX_ROUNDS: usize = 10;
 
-/// Dropping it releases Terraform's lock.
+/// Terraform's state while this run holds its lock. Dropping the session releases the lock.
 pub(crate) struct Session {
     pub(super) syncer: Arc<Syncer>,
     /// pravo's state as it is stored.
@@ -40,7 +40,9 @@ pub(crate) struct Session {
 }
 
 impl Session {
-    /// Takes pravo's lock and, if the state is synced or is to be written, Terraform's.
+    /// Takes pravo's lock and, if the state is synced or is to be written, Terraform's. The session
+    /// is `None` if only pravo's lock is needed. While this waits for Terraform's lock, it does not
+    /// hold pravo's.
     pub(crate) fn begin(
         syncer: &Arc<Syncer>,
         state: &State,
@@ -79,6 +81,7 @@ impl Session {
         }
     }
 
+    /// Takes Terraform's lock. The session's snapshot is empty until [`Session::read`] is called.
     fn lock(
         syncer: &Arc<Syncer>,
         state: State,
@@ -119,17 +122,19 @@ impl Session {
         Ok((self.snapshot.text.as_deref(), owner))
     }
 
-    /// Makes the two states agree. Each round stores a pull, or writes what an earlier run has left, or
-    /// finds nothing to do and returns with both locks.
+    /// Makes the two states agree. Each round stores a pull, or writes what an earlier run has
+    /// left, or finds nothing to do and returns with both locks.
     ///
     /// A transaction ends pravo's lock, so another run of pravo can get in between two rounds:
     ///
-    /// - If it cannot get Terraform's lock, it gives up pravo's before it waits, so there is no deadlock.
-    /// - In a bucket it can, because a lock with this store's ID looks like that of a killed run. It may then
-    ///   change both states. So each round confirms Terraform's lock, and reads both states again.
+    /// - If it cannot get Terraform's lock, it gives up pravo's before it waits, so there is no
+    ///   deadlock.
+    /// - In a bucket it can, because a lock with this store's ID looks like that of a killed run.
+    ///   It may then change both states. So each round confirms Terraform's lock, and reads both
+    ///   states again.
     ///
-    /// Terraform itself gets in only after such a run, or if it takes no lock. The next round pulls its
-    /// changes, and a write fails if the state is no longer the one that was read.
+    /// Terraform itself gets in only after such a run, or if it takes no lock. The next round pulls
+    /// its changes, and a write fails if the state is no longer the one that was read.
     pub(crate) fn settle(
         &mut self,
         mut lock: Box<dyn StateLock>,
@@ -144,6 +149,7 @@ impl Session {
             let is_new = setting
                 .as_ref()
                 .is_none_or(|known| known.file != Some(self.snapshot.digest()));
+
             if !pulled.is_empty()
                 || (intent == Intent::CatchUp && is_new && self.snapshot.text.is_some())
             {
@@ -172,7 +178,8 @@ impl Session {
             } else if let Some(next) = self.leftovers(&*view, intent, is_new)? {
                 self.write_alone(lock, next)?;
             } else {
-                // Until a workspace has its row, its lock keeps Terraform out of the whole database.
+                // Until a workspace has its row, its lock keeps Terraform out of the whole
+                // database.
                 if self.target.backend.kind == BackendKind::Postgres
                     && self.snapshot.origin.is_none()
                 {
@@ -181,6 +188,8 @@ impl Session {
                 self.publish(None);
                 return Ok((lock, first.unwrap_or_default()));
             }
+
+            // The transaction has ended pravo's lock.
             lock = self.state.lock(command)?;
             self.target.lock()?;
         }
@@ -190,6 +199,8 @@ impl Session {
         ))
     }
 
+    /// Reads Terraform's state, checks that pravo may go on from it, and computes the changes to
+    /// take from it. Nothing is stored.
     fn pull(&mut self, view: &dyn StateView, intent: Intent) -> Result<Pulled, Error> {
         self.syncer.require_unencrypted()?;
         let (_, owner) = self.read()?;
@@ -213,8 +224,11 @@ impl Session {
         self.syncer.pull(&mut self.snapshot, view)
     }
 
-    /// What an earlier run has not written. If that cannot be written, the command may be meant to repair
-    /// it, and reports the failure when it ends.
+    /// The snapshot to write if an earlier run has left results unwritten, or if `intent` asks for
+    /// a write. `is_new` says that the file differs from the one that pravo has last seen.
+    ///
+    /// Unless a write was asked for, a failure to build the snapshot is ignored: the command may be
+    /// meant to repair the cause, and reports the failure when it ends.
     fn leftovers(
         &self,
         view: &dyn StateView,
@@ -292,8 +306,8 @@ impl Session {
             .annotations(&self.snapshot, &self.target.backend, view)?)
     }
 
-    /// Tells this run's views that they need not fetch Terraform's state: while the locks are held, or else
-    /// until another transaction follows this one.
+    /// Tells this run's views that they need not fetch Terraform's state: while the locks are held,
+    /// or else until another transaction follows this one.
     pub(super) fn publish(&self, transaction: Option<u64>) {
         *self.syncer.last_reading() = Some(Reading {
             position: transaction.map(|id| (Some(id), Some(self.snapshot.setting()))),
@@ -312,7 +326,8 @@ impl Session {
         Ok(())
     }
 
-    /// If the state is no longer synced, `handed_back` is the serial from which Terraform has taken over.
+    /// Writes the owner file. `handed_back` is `None` while the state is synced, and otherwise the
+    /// serial from which Terraform has taken over.
     fn set_owner(&self, view: &dyn StateView, handed_back: Option<u64>) -> Result<(), Error> {
         let Some(origin) = &self.snapshot.origin else {
             return Ok(());
@@ -323,6 +338,8 @@ impl Session {
         blocking(|| owner.write(&self.target.source))
     }
 
+    /// Saves a copy of Terraform's state next to it before pravo starts to sync it. Does nothing if
+    /// the owner file already says that it is synced.
     fn keep_copy(&self) -> Result<(), Error> {
         if self.is_announced {
             return Ok(());
@@ -366,6 +383,7 @@ impl Session {
         if let Some(origin) = &next.origin {
             next.document.set_header(origin, "");
         }
+
         self.keep_copy()?;
         let entries = self.snapshot.document.entries.iter();
         let dropped = entries.filter(|(address, entry)| {
@@ -395,6 +413,7 @@ impl Session {
         else {
             return Ok(Vec::new());
         };
+
         let settled = is_settled
             .then(|| Tfstate::with_any_fields(text))
             .transpose()
@@ -411,6 +430,7 @@ impl Session {
             };
             self.set_owner(&*view, Some(handed_back_at))?;
         }
+
         let Some(tfstate) = settled else {
             return Ok(Vec::new());
         };

@@ -15,7 +15,8 @@ pub(crate) struct SyncSetting {
     /// The digest of the objects and outputs that were last written or imported.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) contents: Option<String>,
-    /// The digest of that whole file. Release 0.3 drops this field, and so shows that the base is outdated.
+    /// The digest of that whole file. Release 0.3 drops this field, and so shows that the base is
+    /// outdated.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) file: Option<Digest>,
     /// Its `terraform_version`.
@@ -46,8 +47,8 @@ impl SyncSetting {
         Ok(base.unwritten(&records).next().is_some())
     }
 
-    /// Whether a Terraform state has the objects and outputs that were last written or imported, with
-    /// this serial. `None` if those are not known.
+    /// Whether a Terraform state has the objects and outputs that were last written or imported,
+    /// with this serial. `None` if those are not known.
     pub(crate) fn has_seen(&self, text: &str, serial: u64) -> Option<bool> {
         let seen = self.contents.as_ref()?;
         Some(contents::digest(text, serial).as_ref() == Some(seen))

@@ -55,7 +55,9 @@ impl Snapshot {
         Ok(snapshot)
     }
 
-    /// Finds the base, or fails if pravo must not go on from this version.
+    /// Compares this version with the one that pravo has last seen, and sets the snapshot's base
+    /// accordingly. Fails if pravo must not go on from this version. Does nothing unless the state
+    /// is synced.
     pub(super) fn compare(
         &mut self,
         source: &Source,
@@ -65,6 +67,7 @@ impl Snapshot {
         let Some(setting) = SyncSetting::read(view)? else {
             return Ok(());
         };
+
         let recorded = Origin::read(view)?;
         let is_default = self.workspace == workspaces::DEFAULT;
         let found = match (&recorded, &self.origin) {
@@ -84,6 +87,7 @@ impl Snapshot {
             }
             (Some(_), Some(_)) => Found::Later,
         };
+
         let heads = view.heads()?;
         let stored = if heads.iter().all(|(_, head)| head.kind != Kind::Resource) {
             Stored::NoObjects
@@ -94,6 +98,7 @@ impl Snapshot {
         };
         self.written = setting.transaction;
         self.was_restored = matches!(found, Found::Restored { .. });
+
         let verdict = succession::decide(found, intent, is_default, stored);
         self.warning =
             (verdict == Verdict::FollowAndWarn).then(|| succession::warning(&self.place));
@@ -129,6 +134,8 @@ impl Snapshot {
         Ok(())
     }
 
+    /// Whether this version, with the serial `is`, is an older or edited version of the state that
+    /// pravo has last seen with the serial `was`.
     fn is_restored(
         &self,
         setting: &SyncSetting,
@@ -151,6 +158,8 @@ impl Snapshot {
         Ok((is == was || is_earlier_write) && is_seen() == Some(false))
     }
 
+    /// Classifies a state with another lineage than the recorded one. It counts as a later version
+    /// if it has all recorded objects.
     fn other_lineage(&self, view: &dyn StateView) -> Result<Found, Error> {
         let objects: HashSet<_> = self
             .document
@@ -202,6 +211,7 @@ impl Snapshot {
         }
     }
 
+    /// The error for a Terraform state that cannot be synced because it is malformed or encrypted.
     pub(super) fn unusable(&self, why: &str) -> Error {
         let (why, help) = if why == ENCRYPTED {
             let help = "use OpenTofu itself for this root; pravo can go on once OpenTofu has \
@@ -218,6 +228,7 @@ impl Snapshot {
         Error::of(Diagnostic::error("tfstate.malformed", summary).with_help(help))
     }
 
+    /// What pravo's state stores in order to recognise this version later.
     pub(super) fn setting(&self) -> SyncSetting {
         let seen = self.text.as_ref().zip(self.origin.as_ref());
         SyncSetting {

@@ -1,8 +1,8 @@
 //! Decides whether the Terraform state in the backend is the one to go on from.
 //!
-//! A later version always is. Anything else may lack objects that exist, which an apply would create a
-//! second time. A missing state may have been lost, or moved, or left out of a copy of the project, and only
-//! the user knows whether its objects still belong here.
+//! A later version always is. Anything else may lack objects that exist, which an apply would
+//! create a second time. A missing state may have been lost, or moved, or left out of a copy of the
+//! project, and only the user knows whether its objects still belong here.
 
 use pravo_diag::Diagnostic;
 
@@ -61,7 +61,9 @@ pub(super) enum Verdict {
     Refuse,
 }
 
-/// Any workspace but the default can be deleted and created again, which gives it another lineage.
+/// Decides what to do with the state that was `found`. `is_default` says whether this is the
+/// default workspace. Any other workspace can be deleted and created again, which gives it another
+/// lineage.
 pub(super) fn decide(found: Found, intent: Intent, is_default: bool, stored: Stored) -> Verdict {
     use Found::{Empty, Later, NeverWritten, NoState, NoWorkspace, Restored, Unrelated};
     match (found, intent, stored) {

@@ -24,7 +24,8 @@ use crate::loader::backend::{backend_of, initialised};
 use crate::tfstate::backend::{Backend, BackendKind, Source};
 use crate::{Error, Loader};
 
-/// It does nothing unless the state is synced, or is about to be.
+/// Adds Terraform's changes to the views of a state, and Terraform's lock to its lock. It does
+/// nothing unless the state is synced, or is about to be.
 pub(crate) struct Syncer {
     pub(crate) loader: Loader,
     pub(super) workspace: String,
@@ -42,7 +43,8 @@ pub(crate) struct Syncer {
 /// What the last view has found.
 #[derive(Clone, Default)]
 pub(super) struct Reading {
-    /// It holds while pravo's state is here, or for as long as this run has the locks if that is `None`.
+    /// The last transaction and the sync setting of pravo's state for which this reading is valid.
+    /// `None` means that it is valid for as long as this run has the locks.
     pub(super) position: Option<(Option<u64>, Option<SyncSetting>)>,
     /// `None` if the state is not synced.
     pub(super) backend: Option<Backend>,
@@ -53,8 +55,8 @@ pub(super) struct Reading {
     pub(super) problem: Option<Error>,
 }
 
-/// A view of a state. Unlike [`State::view`], which also serves repairs, this fails if the state is synced
-/// and Terraform's changes cannot be taken.
+/// A view of a state. Unlike [`State::view`], which also serves repairs, this fails if the state is
+/// synced and Terraform's changes cannot be taken.
 pub(crate) fn current_view(state: &State) -> Result<Box<dyn StateView>, Error> {
     let view = state.view()?;
     Syncer::of(state)
@@ -63,7 +65,8 @@ pub(crate) fn current_view(state: &State) -> Result<Box<dyn StateView>, Error> {
 }
 
 impl Syncer {
-    /// A pull request must not choose a server for the credentials, so it sees only what is stored.
+    /// Connects `state` to Terraform's state of the same workspace. For a pull request, the state
+    /// is returned as it is, because a pull request must not choose a server for the credentials.
     pub(crate) fn attach(
         loader: &Loader,
         state: State,
@@ -87,6 +90,7 @@ impl Syncer {
         state.following(Arc::new(syncer))
     }
 
+    /// The syncer that is attached to a state, whether or not the state is synced.
     pub(crate) fn of(state: &State) -> Option<Arc<Self>> {
         let upstream: Arc<dyn Any + Send + Sync> = state.upstream()?;
         upstream.downcast().ok()
@@ -110,6 +114,7 @@ impl Syncer {
         self.code.get().map(|code| &**code)
     }
 
+    /// The root of this run, or else the root as it is parsed now. `None` if it cannot be parsed.
     pub(super) fn root(&self) -> Option<&Root> {
         let parse = || {
             let loader = self.loader.in_workspace(Some(&self.workspace)).ok()?;
@@ -123,6 +128,7 @@ impl Syncer {
             .or_else(|| self.root.get_or_init(parse).as_ref())
     }
 
+    /// The reason why the last view lacks Terraform's changes, if there is one.
     pub(crate) fn problem(&self) -> Option<Error> {
         self.reading().problem
     }
@@ -152,8 +158,8 @@ impl Syncer {
             .map_err(Error::of)
     }
 
-    /// The backend of a synced state. `None` if its objects belong to another one than the project names,
-    /// which the check of the state reports.
+    /// The backend of a synced state. `None` if its objects belong to another one than the project
+    /// names, which the check of the state reports.
     pub(super) fn backend(&self, view: &dyn StateView) -> Result<Option<Backend>, Error> {
         let loader = &self.loader;
         // A store next to a state is that state's, even if both have come from another key.
@@ -176,7 +182,11 @@ impl Syncer {
         }))
     }
 
-    /// Terraform's state is fetched after pravo's, so it is never older than what that remembers.
+    /// Reads Terraform's state for pravo's state `view`, unless the last reading is still valid. A
+    /// failure is kept in the reading's `problem`.
+    ///
+    /// Terraform's state is fetched after pravo's, so it is never older than the version that
+    /// pravo's remembers.
     pub(super) fn read(&self, view: &dyn StateView) -> Result<Reading, StateError> {
         let last = view.last_transaction()?.map(|last| last.id);
         let setting = SyncSetting::read(view)?;
@@ -199,6 +209,8 @@ impl Syncer {
         Ok(self.last_reading().insert(reading).clone())
     }
 
+    /// Fetches Terraform's state and fills in `reading`, including the provisional transaction with
+    /// Terraform's changes. `setting` is `None` for a new state, which may start as a synced state.
     fn fetch(
         &self,
         reading: &mut Reading,
@@ -213,6 +225,7 @@ impl Syncer {
         let Some(backend) = &reading.backend else {
             return Ok(());
         };
+
         let source = self.source(backend)?;
         let text = adopted.map_or_else(|| source.find(), Ok)?;
         reading.text = text.as_deref().map(Arc::from);
@@ -221,6 +234,7 @@ impl Syncer {
         {
             return Ok(());
         }
+
         let mut snapshot = Snapshot::parse(&source, &self.workspace, text)?;
         snapshot.compare(&source, view, Intent::Ordinary)?;
         reading.warning = snapshot.warning.take();
@@ -318,8 +332,11 @@ impl Syncer {
 }
 
 impl Upstream for Syncer {
-    /// Terraform's state has a random lineage, and holds the same secrets as pravo's. The ID of a state
-    /// follows from its key, and lets a run take over a remote lock, so two private stores must not share it.
+    /// The secret from which a new state derives its key, or `None` if the key must not be derived.
+    ///
+    /// Terraform's state has a random lineage, and holds the same secrets as pravo's. The ID of a
+    /// state follows from its key, and lets a run take over a remote lock, so two private stores
+    /// must not share it.
     fn key_material(&self, empty: &dyn StateView) -> Option<Vec<u8>> {
         let Reading { backend, text, .. } = self.read(empty).ok()?;
         let is_local = backend?.kind == BackendKind::Local;

@@ -11,6 +11,8 @@ use crate::tfstate::format::document::Document;
 use crate::tfstate::format::origin::Origin;
 use crate::tfstate::format::{marker, outputs};
 
+/// Reconstructs the base from pravo's history and from Terraform's state, which is given as `text`
+/// and as its parsed `document`.
 pub(super) fn base(
     setting: &SyncSetting,
     text: &str,
@@ -30,6 +32,7 @@ pub(super) fn base(
     if is_behind && (is_own || was_never_written) {
         return Ok(Base::outdated(document));
     }
+
     let then = if is_behind {
         &written_records(setting, &now, view)?
     } else {
@@ -39,8 +42,8 @@ pub(super) fn base(
     for (address, record) in then {
         let entry = document.entries.get(address);
         let mut agreed = Agreed::new(entry, record);
-        // That release overlooked some of Terraform's changes, so an entry is pulled unless that would
-        // undo a change of pravo's.
+        // That release overlooked some of Terraform's changes, so an entry is pulled unless that
+        // would undo a change of pravo's.
         let is_unwritten = now.get(address) != Some(record);
         let keeps_record =
             is_own || (is_unwritten && entry.is_some_and(|entry| are_equivalent(entry, record)));
@@ -49,6 +52,7 @@ pub(super) fn base(
         }
         base.entries.insert(address.clone(), agreed);
     }
+
     base.outputs = digests(&if is_behind && is_seen {
         outputs::normalised(&document.outputs)
     } else {

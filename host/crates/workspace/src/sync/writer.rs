@@ -1,7 +1,8 @@
-//! A transaction that also writes Terraform's state: before it ends, and from time to time until then.
+//! A transaction that also writes Terraform's state: before it ends, and from time to time until
+//! then.
 //!
-//! The lock of a file or a database ends with its holder. Without the writes in between, nothing would keep
-//! a colleague's Terraform from creating all objects of a killed run a second time.
+//! The lock of a file or a database ends with its holder. Without the writes in between, nothing
+//! would keep a colleague's Terraform from creating all objects of a killed run a second time.
 
 use std::sync::mpsc::{self, RecvTimeoutError};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -65,6 +66,8 @@ impl StateLock for SyncedLock {
     }
 }
 
+/// Writes Terraform's state at intervals whenever `writer` has new commits, until the sender of
+/// `stopped` is dropped.
 fn write_periodically(
     session: &mut Session,
     writer: &dyn StateWriter,
@@ -92,6 +95,7 @@ fn write_periodically(
     }
 }
 
+/// Writes the results so far to Terraform's state if they change it, and stores the new base.
 fn write_interim(session: &mut Session, writer: &dyn StateWriter) -> Result<(), Error> {
     let view = own_view(session, writer.transaction().0)?;
     let next = push(&session.syncer, &session.snapshot, &*view)?;
@@ -103,13 +107,15 @@ fn write_interim(session: &mut Session, writer: &dyn StateWriter) -> Result<(), 
     Ok(())
 }
 
+/// Writes all results to Terraform's state, and returns the annotations that record this.
 fn write_last(session: &mut Session, transaction: u64) -> Result<Vec<Annotation>, Error> {
     let view = own_view(session, transaction)?;
     session.write(push(&session.syncer, &session.snapshot, &*view)?, &*view)?;
     session.complete(transaction, &*view)
 }
 
-/// A run that has lost its lease must leave Terraform's state to the one that has taken over.
+/// A view of pravo's state. Fails if a later transaction has begun, because a run that has lost its
+/// lease must leave Terraform's state to the run that has taken over.
 fn own_view(session: &Session, transaction: u64) -> Result<Box<dyn StateView>, Error> {
     let view = session.state.view()?;
     if view
@@ -125,11 +131,13 @@ fn own_view(session: &Session, transaction: u64) -> Result<Box<dyn StateView>, E
 }
 
 impl SyncedWriter {
+    /// Takes the annotations for the first commit. Later calls return none.
     fn opening(&self) -> Vec<Annotation> {
         std::mem::take(&mut self.opening.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
-    /// Waits for a write that is in progress.
+    /// Stops the thread that writes periodically, and takes the session back from it. This waits
+    /// for a write that is in progress. `None` if the session has been taken already.
     fn take_session(&self) -> Option<Session> {
         let (stop, thread) = self
             .interim
@@ -217,6 +225,7 @@ impl StateWriter for SyncedWriter {
     }
 }
 
+/// The error for a failure to write Terraform's state, which is then out of date.
 fn outdated(session: &Session, cause: Error) -> StateError {
     let StateError {
         kind,

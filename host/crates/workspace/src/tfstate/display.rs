@@ -1,4 +1,5 @@
-//! Terraform's addresses for whatever a run prints. Whoever shows the run shares this with its loader.
+//! Terraform's addresses for whatever a run prints. Whoever shows the run shares this with its
+//! loader.
 
 use std::collections::HashMap;
 use std::fmt;
@@ -12,8 +13,9 @@ use pravo_terraform::tree::Tree;
 
 use super::format::spelling::Spelling;
 
-/// It knows the blocks of a project once that is loaded, and the records that have lost theirs once its
-/// state is read. An address that is declared in CUE has no other spelling.
+/// Translates pravo's addresses to Terraform's. It learns the blocks of a project when that is
+/// loaded, and the records without a block when its state is read. An address that is declared in
+/// CUE has no translation.
 #[derive(Default)]
 pub struct TerraformAddresses(RwLock<Known>);
 
@@ -35,6 +37,7 @@ impl TerraformAddresses {
             .get_or_insert_with(|| Spelling::without_state(tree.clone()));
     }
 
+    /// Learns Terraform's addresses of the records that no block declares any longer.
     pub(crate) fn add_state(
         &self,
         tree: &Arc<Tree>,
@@ -56,6 +59,8 @@ impl TerraformAddresses {
         Ok(())
     }
 
+    /// Terraform's address for `address`, if the project declares it or the state has a record of
+    /// it.
     pub fn of(&self, address: &Address) -> Option<InstancePath> {
         let known = self.known();
         let declared = || known.spelling.as_ref()?.of_declared(address);
@@ -124,6 +129,7 @@ fn segment_ends(text: &str) -> Vec<usize> {
     ends
 }
 
+/// The length of the identifier or quoted name at the start of `text`, if there is one.
 fn label_length(text: &str) -> Option<usize> {
     let Some(quoted) = text.strip_prefix('"') else {
         let is_part = |c: char| c.is_alphanumeric() || c == '_';
@@ -138,6 +144,7 @@ fn label_length(text: &str) -> Option<usize> {
     quoted.find(closes).map(|inner| inner + 2)
 }
 
+/// The length of an index such as `[3]` at the start of `text`, if there is one.
 fn index_length(text: &str) -> Option<usize> {
     let (digits, _) = text.strip_prefix('[')?.split_once(']')?;
     digits.parse::<u64>().ok().map(|_| digits.len() + 2)

@@ -1,4 +1,5 @@
-//! Terraform's state files and the backends that hold them. Nothing here knows how a root is loaded.
+//! Terraform's state files and the backends that hold them. Nothing here knows how a root is
+//! loaded.
 
 pub(crate) mod backend;
 pub(crate) mod display;

@@ -23,6 +23,7 @@ use crate::parameters::tofu_files;
 use crate::parameters::variables::{VariableFile, VariableOption};
 use crate::{Error, Parameters, TagFile};
 
+/// The error for something that the target branch does not approve.
 pub(super) fn needs_merge(summary: String) -> Diagnostic {
     Diagnostic::error("approvals.beyond", summary)
         .with_help("review and merge the change of pravo.lock first")
@@ -46,6 +47,7 @@ impl Guard {
         }
     }
 
+    /// Reads the target branch's lock file.
     pub(crate) fn trusted_lock(&self) -> Result<LockFile, Error> {
         let target = self.target();
         let name = self.lock_name();
@@ -88,11 +90,14 @@ impl Guard {
         Error::of(Diagnostic::error("file", summary).with_help(help))
     }
 
+    /// Checks that a pull request's lock file approves nothing beyond the target branch's, and that
+    /// the change controls none of the approved credential commands and files.
     pub(crate) fn check_lock(&self, lock: &LockFile) -> Result<(), Error> {
         let trusted = self.trusted_lock()?;
         self.check_binaries(lock, &trusted)?;
         self.check_sources(lock.components().map(|entry| entry.source.clone()))?;
         self.check_signers(lock, &trusted)?;
+
         for entry in lock.components() {
             let mut reviewed = entry.clone();
             reviewed.approved = approved_for(entry, &trusted);
@@ -127,6 +132,7 @@ impl Guard {
                 &self.environment,
             ))?;
         }
+
         let files = trusted
             .grants()
             .map(|grants| CredentialFiles::of(&grants, &self.root, &self.environment));
@@ -135,8 +141,9 @@ impl Guard {
             .try_for_each(|file| self.check_unchanged(&file))
     }
 
-    /// The code of a bundled provider is pravo's own, so only what reaches beyond the checkout has
-    /// to be approved.
+    /// Whether the target branch has to approve this capability of a component. The code of a
+    /// bundled provider is pravo's own, so it needs an approval only for what reaches beyond the
+    /// checkout.
     fn needs_approval(&self, entry: &LockedComponent, capability: &Capability) -> bool {
         match capability {
             _ if entry.source != Origin::Bundled => true,
@@ -173,6 +180,8 @@ impl Guard {
         Ok(())
     }
 
+    /// Checks that the change controls none of the scripts and directories that credential commands
+    /// use.
     pub(super) fn check_commands(&self, files: &CredentialFiles) -> Result<(), Error> {
         if let Some(directory) = files
             .directories
@@ -230,6 +239,7 @@ impl Guard {
                 || trusted_states()
                     .any(|known| is_same_place(known, state) && known.keys == state.keys)
         };
+
         let state = (!is_approved(&settings.state)).then(|| "state".to_owned());
         let other = settings
             .roots
@@ -241,6 +251,8 @@ impl Guard {
             .iter()
             .any(|policy| !is_inside(policy) && !trusted.policies.contains(policy))
             .then(|| "policies".to_owned());
+
+        // If every place is approved, the key files in the checkout still have to be unchanged.
         let Some(field) = state.or(other).or(policy) else {
             let mut key_files = trusted_keys().filter_map(|key| {
                 if let KeySource::File(file) = key {
@@ -251,6 +263,7 @@ impl Guard {
             });
             return key_files.try_for_each(|file| self.check_unchanged(&file));
         };
+
         let summary = format!(
             "$settings.{field} names a place outside the checkout that {} does not approve",
             self.approvals.display()
@@ -283,8 +296,8 @@ impl Guard {
     }
 
     /// Reads the target branch's root with this run's tags, some of which the target branch may not
-    /// declare. A file of tags or variables in the checkout would let the pull request influence its
-    /// settings or modules, so the target branch's copy is read instead, if there is one.
+    /// declare. A file of tags or variables in the checkout would let the pull request influence
+    /// its settings or modules, so the target branch's copy is read instead, if there is one.
     pub(crate) fn parse_target(
         &self,
         parameters: &Parameters,

@@ -38,6 +38,9 @@ impl Guard {
                 .filter(|gateway| approved.optional || !gateway.optional)
                 .ok_or_else(|| without_gateway(&name))?;
             self.check_pin(entry, reviewed)?;
+
+            // Collect everything that the change approves and the target branch does not. Files in
+            // the checkout need no approval.
             let grants = gateway.grants();
             let inputs = entry
                 .inputs
@@ -73,9 +76,11 @@ impl Guard {
                 );
                 return Err(Error::of(needs_merge(summary)));
             }
+
             check_read_only(&name, &grants)?;
             self.check_logins(&grants)?;
         }
+
         if lock.binaries().next().is_some() {
             self.check_installation()
         } else {
@@ -91,8 +96,8 @@ impl Guard {
             .unwrap_or_default()
     }
 
-    /// A provider's own login may run any program that the operator's files name, such as a
-    /// `credential_process`.
+    /// Checks that the change controls nothing that the logins in `grants` run. A provider's own
+    /// login may run any program that the operator's files name, such as a `credential_process`.
     fn check_logins(&self, grants: &Grants) -> Result<(), Error> {
         let files = CredentialFiles::of(grants, &self.root, &self.environment);
         self.check_commands(&files)?;
@@ -136,6 +141,8 @@ impl Guard {
         ))
     }
 
+    /// Checks that the change pins the same release of a binary as the target branch, and no other
+    /// package for this platform.
     fn check_pin(&self, entry: &LockedBinary, reviewed: &LockedBinary) -> Result<(), Error> {
         let name = entry.package.short();
         let target = self.lock_name();
@@ -266,6 +273,8 @@ impl Guard {
     }
 }
 
+/// Refuses a binary that has a TCP connection, on which the gateway cannot keep a plan from
+/// writing.
 fn check_read_only(name: &str, grants: &Grants) -> Result<(), Error> {
     grants
         .net

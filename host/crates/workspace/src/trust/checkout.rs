@@ -18,6 +18,7 @@ pub(super) struct Checkout {
 }
 
 impl Checkout {
+    /// Finds the checkout that contains `root`.
     pub(super) fn around(root: &Path) -> Self {
         let root = root.canonicalize().unwrap_or_else(|_| root.to_owned());
         let marked = |mark| {
@@ -130,6 +131,7 @@ fn is_submodule(tree: &Path) -> bool {
     })
 }
 
+/// Whether a path is, or is inside, pravo's cache or lock file.
 fn is_written_by_pravo(path: &Path) -> bool {
     path.iter().any(|name| {
         [pravo_registry::cache::DIRECTORY, pravo_registry::lock::FILE]

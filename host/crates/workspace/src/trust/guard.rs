@@ -54,6 +54,8 @@ pub(super) fn check_path_to_root(path: &Path, root: &Path) -> Result<(), Error> 
     }
 }
 
+/// The error for something that is forbidden for a pull request. `what` completes the sentence
+/// "pravo does not …".
 pub(super) fn refusal(what: &str, help: &str) -> Error {
     Error::of(
         Diagnostic::error(
@@ -64,6 +66,7 @@ pub(super) fn refusal(what: &str, help: &str) -> Error {
     )
 }
 
+/// Like [`refusal`], with the advice to review the change.
 pub(crate) fn needs_review(what: &str) -> Error {
     refusal(
         what,
@@ -152,7 +155,8 @@ impl Guard {
         }
     }
 
-    /// The checks that run before anything in the root is read.
+    /// Checks a checkout before anything in the root is read: its links, the place of the
+    /// approvals, and its login files.
     pub(crate) fn enter(&self) -> Result<(), Error> {
         let link = self
             .checkout
@@ -168,10 +172,12 @@ impl Guard {
                         checkout";
             return Err(refusal(&what, help));
         }
+
         let target = Checkout::around(&self.target_directory());
         if self.checkout.is_git && target.is_git {
             check_path_to_root(&self.checkout.top.join(target.path_to_root()), &self.root)?;
         }
+
         // The operator may point the approvals at the root itself, in order to run a read-only plan
         // with the root's own approvals.
         let is_own = [
@@ -194,6 +200,7 @@ impl Guard {
                  origin/main",
             ));
         }
+
         self.check_login_files()
     }
 

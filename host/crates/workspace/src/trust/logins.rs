@@ -189,6 +189,7 @@ impl Guard {
         Ok(())
     }
 
+    /// Checks that no program on `PATH` is a symbolic link into the checkout.
     fn check_links_on_path(&self) -> Result<(), Error> {
         let directories = self
             .variable("PATH")
@@ -323,6 +324,7 @@ fn has_file_suffix(name: &str) -> bool {
         .any(|suffix| name.to_ascii_uppercase().ends_with(suffix))
 }
 
+/// Whether a variable is listed in [`DESCRIPTIVE`].
 fn is_descriptive(name: &str) -> bool {
     DESCRIPTIVE.iter().any(|pattern| {
         pattern

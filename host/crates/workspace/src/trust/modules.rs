@@ -65,7 +65,8 @@ impl Guard {
             .for_target(self.lock_of_target().terraform_modules())
     }
 
-    /// Stamps in the checkout are no evidence that a module has been verified.
+    /// The stamps of verified modules. They are ignored if they are in the checkout, where they are
+    /// no evidence that a module has been verified.
     pub(crate) fn stamps(&self) -> Stamps {
         let stamps = Stamps::of(&self.environment);
         let is_outside_checkout = stamps

@@ -37,6 +37,7 @@ impl Guard {
             .try_for_each(|file| self.check_unchanged(file))
     }
 
+    /// Whether the change has deleted a file that the target branch has.
     fn is_deleted(&self, file: &Path) -> bool {
         let is_on_target = |relative| {
             Checkout::around(&self.target_directory())

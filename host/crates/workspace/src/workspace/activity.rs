@@ -60,7 +60,8 @@ impl Workspace {
             .is_some_and(Journal::has_unlisted)
     }
 
-    /// The grants of each instance that a plan has started, by address.
+    /// For each instance that a plan has started, by address: what it has used in the recorded
+    /// applies and in this run.
     pub fn used_grants(&self) -> Result<BTreeMap<String, InstanceGrants>, Error> {
         let instances = self
             .loaded
@@ -80,6 +81,7 @@ impl Workspace {
                 )
             })
             .collect();
+
         let mut add = |report: Report, transaction: Option<u64>| {
             for activity in report
                 .providers
@@ -91,7 +93,8 @@ impl Workspace {
                         && grants.instance.provider.package == activity.provider.package
                     {
                         if transaction.is_some_and(|id| grants.transactions.last() != Some(&id)) {
-                            // What an earlier apply lacked has since been listed, or was not wanted.
+                            // What an earlier apply lacked has since been listed, or was not
+                            // wanted.
                             grants.used.forget_refusals();
                             grants.transactions.extend(transaction);
                         }
@@ -100,6 +103,7 @@ impl Workspace {
                 }
             }
         };
+
         let view = self.view()?;
         for transaction in view.transactions()? {
             add(
@@ -119,7 +123,8 @@ impl Workspace {
         serde_json::to_string(&report).ok()
     }
 
-    /// `None` if there is nothing to record.
+    /// The annotation that records what the providers did during the plan and its apply. `None` if
+    /// there is nothing to record.
     pub(crate) fn activity_annotation(
         &self,
         transaction: TransactionId,

@@ -13,7 +13,9 @@ use crate::{Error, Workspace};
 const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
 
 impl Workspace {
-    /// Whatever is evaluated against a state needs its memory.
+    /// Loads the memory of Terraform's code from a state. This has to happen before anything is
+    /// evaluated against that state. It is skipped if the state is still as it was when the memory
+    /// was first loaded.
     pub(crate) fn recall(&self, state: &dyn StateView) -> Result<(), StateError> {
         let Some(memory) = self.root().memory() else {
             return Ok(());
@@ -44,6 +46,7 @@ impl Workspace {
         Ok(())
     }
 
+    /// The memory that a state has stored, or the memory to assume for a state without one.
     fn remembered(&self, state: &dyn StateView) -> Result<Remembered, StateError> {
         let mut remembered = match KEY.read_json(state)? {
             Some(stored) => stored,
@@ -99,7 +102,8 @@ impl Workspace {
     }
 }
 
-/// A history that has been pruned may have had an apply.
+/// Whether the state has records and pravo has applied it. A history that has been pruned may have
+/// had an apply.
 fn has_applied_objects(state: &dyn StateView) -> Result<bool, StateError> {
     let history = state.transactions()?;
     let has_applied = history

@@ -73,6 +73,8 @@ impl Loader {
         self.open_root(UnlinkedRoot::read(self)?, is_destroy)
     }
 
+    /// Opens the state of a root that has been read already, and fills in the values of other
+    /// roots.
     pub(crate) fn open_root(
         &self,
         unlinked: UnlinkedRoot,
@@ -107,6 +109,7 @@ impl Loader {
     }
 }
 
+/// The hash of the root's lock file, or an empty string if it cannot be read.
 fn lock_file_hash(directory: &Path) -> String {
     std::fs::read(directory.join(pravo_registry::lock::FILE)).map_or_else(
         |_| String::new(),

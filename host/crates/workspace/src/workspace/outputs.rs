@@ -56,8 +56,8 @@ impl Loader {
     }
 
     /// What the last apply has published at `path`, for a root whose evaluation has failed with
-    /// `error`. This needs nothing but the state. The path starts with `$publish`, or with a name that
-    /// is not a field of the root.
+    /// `error`. This needs nothing but the state. The path starts with `$publish`, or with a name
+    /// that is not a field of the root.
     #[doc(hidden)]
     pub fn published_output(&self, path: &str, error: &Error) -> Option<Output> {
         let cause = error
@@ -144,6 +144,7 @@ impl Workspace {
         Ok(output)
     }
 
+    /// Evaluates an output or a field, instead of reading the stored value.
     async fn evaluated_output(
         &self,
         state: &dyn StateView,
@@ -189,6 +190,7 @@ pub(crate) fn marked_outputs(
     Ok(stored)
 }
 
+/// Whether `name` is a CUE path that consists of a single field.
 fn is_field(name: &str) -> bool {
     name.parse::<Address>()
         .is_ok_and(|address| matches!(address.segments().as_slice(), [Segment::Field(_)]))
@@ -307,6 +309,8 @@ fn select(outputs: &Output, segments: &[Segment], written: Option<&str>) -> Resu
     })
 }
 
+/// Tells the user if the state's last command has not updated the stored outputs, or has not
+/// completed.
 fn note_outdated_outputs(loader: &Loader, state: &dyn StateView) -> Result<(), Error> {
     let Some(last) = crate::sync::last_command(state)? else {
         return Ok(());

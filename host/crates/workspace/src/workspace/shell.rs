@@ -14,6 +14,8 @@ use pravo_specification::Root;
 
 use crate::{Error, Loader};
 
+/// Decides how the root's provisioners are handled. They are refused without Terraform code,
+/// skipped in a test with mocked objects, and otherwise run if the lock file approves them.
 pub(crate) fn provisioning(loader: &Loader, root: &Root) -> Result<Provisioning, Error> {
     if !root.has_terraform() {
         return Ok(Provisioning::Refuse);

@@ -63,6 +63,7 @@ impl MainModule {
         Ok(outdated)
     }
 
+    /// Writes a generated package to its file in `cue.mod/gen`, and creates the directories for it.
     pub fn write_package(&self, package: &GeneratedPackage) -> Result<(), Error> {
         let path = self.directory.join(&package.file);
         let written = path
@@ -72,7 +73,8 @@ impl MainModule {
         written.map_err(|error| Error::file("write", &path, &error))
     }
 
-    /// An import path or a link in a repository must not send a write to another place.
+    /// Fails if the path of `file` goes through `..` or a symbolic link. Neither an import path nor
+    /// a link in a repository may redirect a write.
     fn check_destination(&self, file: &Path) -> Result<(), Error> {
         let is_detour =
             |part: &&Path| part.ends_with("..") || self.directory.join(part).is_symlink();

@@ -41,6 +41,7 @@ pub struct DependencyChange {
 }
 
 impl MainModule {
+    /// Finds the CUE module that contains the loader's directory, and fails if there is none.
     pub fn open(loader: &Loader) -> Result<Self, Error> {
         let fetcher = Arc::new(loader.new_fetcher());
         let reader = Reader::within(loader.directory(), Tags::default(), loader.scope())?
@@ -96,6 +97,8 @@ impl MainModule {
         blocking(|| publication.upload(&self.fetcher)).map_err(Error::of)
     }
 
+    /// Lets `choose` compute new dependencies, and returns them with the current dependencies.
+    /// Nothing is written.
     fn change(
         &self,
         choose: impl FnOnce(&mut Reader) -> Result<Dependencies, Errors>,

@@ -57,7 +57,8 @@ impl Preview {
             .collect())
     }
 
-    /// Evaluates the package. Returns `None` if it is not a root.
+    /// Evaluates the package and returns what it declares, or `None` if it is not a root. Tags that
+    /// turn out to be missing are treated as unknown in a further attempt.
     pub fn declarations(&self) -> Result<Option<Declarations>, Error> {
         let mut missing = BTreeSet::new();
         for _ in 1..MOST_ATTEMPTS {
@@ -73,6 +74,7 @@ impl Preview {
         self.declarations_without(&missing)
     }
 
+    /// One attempt of [`Preview::declarations`], in which the `missing` tags are unknown.
     fn declarations_without(
         &self,
         missing: &BTreeSet<String>,
@@ -82,10 +84,12 @@ impl Preview {
         if !is_root {
             return Ok(None);
         }
+
         self.assume_unknown_tags(&mut root, missing);
         let loader =
             loader.with_providers(Arc::new(SchemasOnly(self.installation.schemas.clone()?)));
         let loaded = UnlinkedRoot::of(&loader, root)?.link_unknown(&loader)?;
+
         let schemas = |package: &str| loaded.providers.schema(package);
         let purpose = Purpose::inspect(Demand::Nothing);
         let mut conversation =
@@ -94,6 +98,8 @@ impl Preview {
                 .preview_conversation(&schemas, &purpose, Arc::default())?;
         let declarations = collect(&mut *conversation)
             .map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
+
+        // A plan would refuse a `$forget` that names something which is still declared.
         let is_declared = |forgotten: &&Address| {
             declarations
                 .keys()
@@ -115,6 +121,8 @@ impl Preview {
     }
 }
 
+/// Runs an evaluation to its end and collects the bodies and provider instances that it emits.
+/// Every question to a provider is answered with an unknown value.
 fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diagnostic>> {
     let mut declarations = Declarations::new();
     let mut instances = HashMap::new();
@@ -127,6 +135,7 @@ fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diag
                 "the evaluation cannot finish",
             )]);
         }
+
         for event in batch.events {
             match event {
                 Event::Question(question) => conversation.answer(
@@ -184,6 +193,7 @@ fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diag
                 _ => {}
             }
         }
+
         if batch.done {
             // A missing tag shows as a value that might be a resource.
             let incomplete = conversation.locator().incomplete_resources();

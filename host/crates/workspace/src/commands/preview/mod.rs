@@ -78,7 +78,7 @@ pub struct Preview {
     pub loader: Loader,
     /// The name in its package clause, which may be empty.
     pub package: String,
-    /// That of the package itself, or of a root that may import it.
+    /// The installation of the package itself, or of a root that may import the package.
     pub installation: Arc<Installation>,
     /// The directories outside its module that it may read, besides its own.
     pub readable: Vec<PathBuf>,
@@ -87,7 +87,7 @@ pub struct Preview {
 /// The result of a check.
 #[derive(Default)]
 pub struct Checked {
-    /// With advice.
+    /// The errors and warnings, with advice added.
     pub diagnostics: Vec<Diagnostic>,
     pub sources: SourceMap,
     /// Present if the evaluation succeeded.
@@ -127,16 +127,20 @@ impl Preview {
             }
             checked = self.check_without(&missing).await;
         }
+
         checked.diagnostics = advise(&checked.diagnostics, &checked.sources);
         checked
     }
 
+    /// One attempt of [`Preview::check`], in which the `missing` tags are unknown. Each of those
+    /// tags gets a warning.
     async fn check_without(&self, missing: &BTreeSet<String>) -> Checked {
         let loader = self.without_secrets();
         let (mut root, is_root) = match self.read(&loader) {
             Ok(read) => read,
             Err(error) => return error.into(),
         };
+
         let assumed = self.assume_unknown_tags(&mut root, missing);
         let sources = root.sources().clone();
         let mut checked = self
@@ -146,6 +150,7 @@ impl Preview {
         if checked.sources.iter().next().is_none() {
             checked.sources = sources;
         }
+
         for (tag, at) in assumed.into_iter().filter(|(tag, _)| missing.contains(tag)) {
             let warning = Diagnostic::warning(
                 "lsp.tag",
@@ -160,7 +165,8 @@ impl Preview {
         checked
     }
 
-    /// Makes the missing tags unknown, and those that the environment sets.
+    /// Treats the `missing` tags, and the tags that the environment sets, as unknown. Returns the
+    /// affected tags with their places in the code.
     fn assume_unknown_tags(
         &self,
         root: &mut Root,
@@ -204,6 +210,8 @@ impl Preview {
         ))
     }
 
+    /// Evaluates a parsed package against the cached schemas: as a root if `is_root`, and otherwise
+    /// as a plain package. An outdated installation is fatal only if a needed schema is missing.
     async fn evaluate(&self, loader: Loader, root: Root, is_root: bool) -> Result<Checked, Error> {
         let schemas = self.installation.schemas.clone()?;
         let not_installed = self.installation.check(&root).err();
@@ -215,6 +223,7 @@ impl Preview {
         {
             return Err(error.clone());
         }
+
         let result = if is_root {
             validate(&loader.with_providers(Arc::new(SchemasOnly(schemas))), root).await
         } else {
@@ -236,6 +245,7 @@ impl Preview {
         Ok(checked)
     }
 
+    /// A copy of the loader whose environment lacks the values of tags and Terraform variables.
     fn without_secrets(&self) -> Loader {
         let is_value =
             |name: &[u8]| name.starts_with(tags::PREFIX.as_bytes()) || name.starts_with(b"TF_VAR_");
@@ -251,8 +261,9 @@ impl Preview {
             }))
     }
 
-    /// One set of tags serves all open packages, and stamps for verified modules would have to be
-    /// written.
+    /// Limits a reader to the files that the language server may read. The reader accepts tags that
+    /// the package lacks, because one set of tags serves all open packages. It uses no stamps for
+    /// verified modules, because those would have to be written.
     fn confine(&self, reader: Reader) -> Reader {
         let home = &self.installation.loader;
         let readable = self
@@ -274,6 +285,8 @@ impl Preview {
     }
 }
 
+/// Validates a root with the engine against an empty state, and keeps the evaluated values for the
+/// editor.
 async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
     let loaded = UnlinkedRoot::of(loader, root)?.link_unknown(loader)?;
     let state = pravo_state::empty()?;
@@ -290,6 +303,7 @@ async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
              }| Failure::new(diagnostics, sources),
         )
     };
+
     // Asking for every computed attribute takes three times as long, and all answers would be
     // unknown. The outputs of modules may be known.
     let wanted = if loaded.root.has_terraform() {
@@ -301,6 +315,7 @@ async fn validate(loader: &Loader, root: Root) -> Result<Checked, Error> {
         .evaluation(&*state, Known::Nothing, wanted)
         .validate()
         .await;
+
     let mut checked = match validation.map(|validation| {
         (
             validation.warnings,

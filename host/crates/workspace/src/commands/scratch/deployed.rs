@@ -83,6 +83,8 @@ impl Deployed {
         Ok(deployed)
     }
 
+    /// Adds the objects in one of pravo's states, including those whose change is still in
+    /// progress. `name` is the state's name in messages.
     fn add_state(
         &mut self,
         loader: &Loader,
@@ -108,6 +110,7 @@ impl Deployed {
         Ok(())
     }
 
+    /// Adds the managed objects in Terraform's state of one workspace.
     fn add_tfstate(
         &mut self,
         loader: &Loader,
@@ -128,6 +131,7 @@ impl Deployed {
         Ok(())
     }
 
+    /// Adds the current and the deposed objects of one record. `owner` describes the record.
     fn add(
         &mut self,
         owner: &str,
@@ -149,6 +153,8 @@ impl Deployed {
 }
 
 impl Places {
+    /// Collects every store, backend and workspace in which the root may have a state. `stages` are
+    /// parameters to try besides the loader's.
     fn find(loader: &Loader, stages: &[Parameters]) -> Result<Self, Error> {
         let mut places = Self::default();
         places.backends.push(Backend {
@@ -159,6 +165,7 @@ impl Places {
         places
             .workspaces
             .extend(names_in(&loader.directory().join("terraform.tfstate.d")));
+
         let own = places.add_stages(loader);
         for stage in stages {
             // The tags of a test may be meant for a fixture.
@@ -172,6 +179,7 @@ impl Places {
                 .unreadable
                 .push(unreadable("the state that $settings names", &error));
         }
+
         for used in state_check::used_states(loader) {
             places.workspaces.insert(used.workspace);
             if used.is_file {
@@ -217,6 +225,7 @@ impl Places {
         self.add_stage(loader, &root)
     }
 
+    /// Adds the state of the root's workspace and that of the default workspace.
     fn add_stage(&mut self, loader: &Loader, root: &Root) -> Result<(), Error> {
         let state = loader.written_settings(root)?.state;
         self.workspaces.insert(root.workspace().to_owned());
@@ -225,6 +234,7 @@ impl Places {
         Ok(())
     }
 
+    /// Adds a state, unless one in the same place is listed already.
     fn add(&mut self, state: StateSettings) {
         if !self.states.iter().any(|other| is_same_place(other, &state)) {
             self.states.push(state);
@@ -239,7 +249,8 @@ impl Places {
         self.add(state);
     }
 
-    /// Adds a remote state, with the settings of another one in the same store.
+    /// Adds the remote state called `name`, using the settings of a known state in the same store.
+    /// If no known state is in that store, it is listed as unreadable.
     fn add_remote(&mut self, name: &str) {
         let renamed = |mut state: StateSettings| {
             match &mut state.location {
@@ -288,6 +299,7 @@ impl Places {
     }
 }
 
+/// The names in a directory, except for hidden ones. Empty if the directory cannot be read.
 fn names_in(directory: &Path) -> BTreeSet<String> {
     let entries = directory.read_dir().into_iter().flatten().flatten();
     entries

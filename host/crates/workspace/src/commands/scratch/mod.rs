@@ -77,7 +77,8 @@ impl Workspace {
 }
 
 impl Loader {
-    /// Reports that a clean-up goes on without the code, if that may have had provisioners.
+    /// Warns that a clean-up which goes on without the test's code runs no destroy-time
+    /// provisioners. There is no warning if the lock file approves no provisioners.
     #[doc(hidden)]
     pub fn warn_of_lost_provisioners(&self) {
         let lock = LockFile::read(self.directory()).ok().flatten();

@@ -76,6 +76,7 @@ fn is_pinned(grants: &Grants, template: &Host) -> bool {
     grants.net.iter().any(|pin| pin.is_pin_of(template))
 }
 
+/// Fails if one of the `settings` is not a setting that the grants take a host from.
 fn check_names(grants: &Grants, settings: &[(String, String)]) -> Result<(), Error> {
     let known: Vec<_> = templates(grants)
         .filter_map(|template| template.terms().setting.as_ref())
@@ -106,6 +107,8 @@ fn config(settings: &[(String, String)]) -> Value {
     config
 }
 
+/// The attribute `name` of an object, which is created if it is missing. A value that is not an
+/// object is replaced by one first.
 fn attribute<'v>(object: &'v mut Value, name: &str) -> &'v mut Value {
     if object.as_map().is_none() {
         *object = Value::Map(Entries::new());

@@ -1,6 +1,7 @@
 //! Installs a component for a project that Terraform or OpenTofu runs.
 //!
-//! Of the project, this reads only the provider's addresses and version constraints. It leaves the other providers alone.
+//! Of the project, this reads only the provider's addresses and version constraints. It leaves the
+//! other providers alone.
 
 mod hosts;
 mod source;
@@ -91,6 +92,7 @@ impl ServedInstallation {
         Ok(installation)
     }
 
+    /// The new text of each `.terraform.lock.hcl` that has to change, with its directory.
     fn updated_terraform_locks(&self) -> Result<Vec<(PathBuf, String)>, Error> {
         let was_served = self.previous.served().contains_key(self.package());
         let mut updated = Vec::new();
@@ -130,6 +132,8 @@ impl ServedInstallation {
         installation.store(loader).await.map(drop)
     }
 
+    /// Resolves and verifies the component, and works out what approving it would grant. Fails if
+    /// Terraform cannot run it. Nothing is written.
     async fn of(
         loader: &Loader,
         previous: LockFile,
@@ -141,6 +145,7 @@ impl ServedInstallation {
         let locked = previous.served().get(package).cloned().unwrap_or_default();
         let allow = parse_allow(options.allow.as_deref())?.or(locked.allow);
         let found = resolve(loader, &previous, &source, &usage, &allow, options.upgrade).await?;
+
         let mut approved = found.clone();
         approved.approve();
         let (provider, mut component) = match approved.providers.first() {
@@ -157,6 +162,7 @@ impl ServedInstallation {
                 format!("its types rely on pravo to select and protect a cluster: {types}");
             return Err(not_served(package, &reason));
         }
+
         let connections = hosts::missing(loader, &component.locked, &allow, &options.settings)?;
         component.locked.approved = component.locked.approved.union(&connections);
         let launcher = Launcher::new(package, &component.locked.version)
@@ -181,7 +187,8 @@ impl ServedInstallation {
     }
 
     /// Approves everything, and writes the cache, the lock files and the launcher. Without a
-    /// `mirror`, that goes where the locked version's is, or else into the project's own.
+    /// `mirror`, the launcher goes to the shared mirror that has the locked version, or else to the
+    /// project's own mirror.
     pub async fn install(
         &self,
         loader: &Loader,
@@ -219,6 +226,7 @@ impl ServedInstallation {
         for (root, text) in &self.terraform_locks {
             launcher::write_terraform_lock(root, text)?;
         }
+
         let mut notes = hosts::unpinned(entry, &self.allow);
         notes.extend(launcher.missing_configuration(root, &directory, loader.environment()));
         if layout == Layout::Packed && !self.previous.served().contains_key(self.package()) {
@@ -251,7 +259,8 @@ impl ServedInstallation {
         })
     }
 
-    /// Starts the component first, so that nothing is written if it cannot run.
+    /// Stores the component and its schema in the cache, and returns the schema. The component is
+    /// started first, so that nothing is written if it cannot run.
     async fn store(&self, loader: &Loader) -> Result<ProviderSchema, Error> {
         let schema = component_schema(loader, &wasm_host(loader)?, &self.component).await?;
         let schema = ProviderSchema::clone(&schema);
@@ -260,6 +269,8 @@ impl ServedInstallation {
     }
 }
 
+/// Resolves the one provider that `source` names. It keeps its locked version unless `upgrade` is
+/// set, or `source` names a file or another version.
 async fn resolve(
     loader: &Loader,
     lock: &LockFile,
@@ -286,6 +297,7 @@ async fn resolve(
         versions,
         allows: vec![allow.canonical()],
     };
+
     // Naming a file, or another version, says which code is wanted.
     let is_chosen = matches!(source.origin, Some(Origin::File(_)))
         || (source.version.as_ref().zip(locked))
@@ -296,6 +308,7 @@ async fn resolve(
         options.upgraded = [package.clone()].into();
     }
     options.instances = [(package.clone(), vec![allow.clone()])].into();
+
     let resolver = Resolver::new(inventory(loader)?, options, &[requirement], lock.clone());
     resolution::run(loader, resolver.map_err(failed)?)
         .await?

@@ -11,8 +11,8 @@ use pravo_registry::{LockFile, Package};
 
 /// The directory whose `pravo.lock` applies when Terraform runs in `root`.
 ///
-/// Terragrunt's copy of a unit has a copy of its lock file, but not its cache, and relative paths lead
-/// elsewhere from there. So that lock file is used only if it has come with the module.
+/// Terragrunt's copy of a unit has a copy of its lock file, but not its cache, and relative paths
+/// lead elsewhere from there. So that lock file is used only if it has come with the module.
 pub(crate) fn installation_for<'a>(root: &'a Path, package: &Package) -> &'a Path {
     let Some(unit) = terragrunt::unit_of(root) else {
         return root;
@@ -56,8 +56,8 @@ pub(super) fn dependency_note(unit: &Path) -> Option<String> {
     })
 }
 
-/// The directories above a unit, up to the top of its repository. Like Git, this does not trust one that
-/// belongs to somebody else, nor a shared one such as `/tmp`.
+/// The directories above a unit, up to the top of its repository. Like Git, this stops at a
+/// directory that belongs to somebody else, or that is shared, such as `/tmp`.
 fn tree_above(unit: &Path) -> impl Iterator<Item = &Path> {
     const STICKY: u32 = 0o1000;
     let owner = unit.metadata().map(|found| found.uid()).ok();
@@ -70,7 +70,8 @@ fn tree_above(unit: &Path) -> impl Iterator<Item = &Path> {
         })
 }
 
-/// A lock file that cannot be read counts too, so that it is reported and no other takes its place.
+/// Whether the lock file in `directory` has `package` as a served provider. A lock file that cannot
+/// be read counts too, so that it is reported and no other lock file takes its place.
 fn serves(directory: &Path, package: &Package) -> bool {
     LockFile::read(directory).map_or(true, |lock| {
         lock.is_some_and(|lock| lock.served().contains_key(package))

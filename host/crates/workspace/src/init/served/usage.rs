@@ -53,8 +53,8 @@ impl Usage {
     }
 }
 
-/// The hosts in `source = "HOST/NAME"` and in a lock file's `provider "HOST/NAME"`. This searches the text,
-/// because Terragrunt generates `required_providers` from a string.
+/// The hosts in `source = "HOST/NAME"` and in a lock file's `provider "HOST/NAME"`. This searches
+/// the text, because Terragrunt generates `required_providers` from a string.
 fn hosts_in(text: &str, name: &str) -> Vec<String> {
     let text = text.to_lowercase();
     let host_before = |(end, _)| {

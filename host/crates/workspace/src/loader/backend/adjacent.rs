@@ -1,6 +1,7 @@
 //! pravo's state next to Terraform's: in the same backend and with its login, under another name.
 //!
-//! A project uses it once `init` has run in Terraform's place, unless `$settings.state` names a store.
+//! A project uses it once `init` has run in Terraform's place, unless `$settings.state` names a
+//! store.
 
 use pravo_diag::Diagnostic;
 use pravo_files::Environment;
@@ -20,6 +21,7 @@ use crate::{Error, Loader};
 pub(crate) const SUFFIX: &str = ".pravo";
 
 impl Backend {
+    /// A setting of the backend, if it is a string and not empty.
     fn text(&self, name: &str) -> Option<&str> {
         self.settings
             .get(name)
@@ -67,7 +69,8 @@ impl Backend {
             .unwrap_or("terraform_remote_state")
     }
 
-    /// Moves `state` next to the backend's. Its keys and timeouts stay.
+    /// Returns `state` with its location changed to the place next to the backend's own state. Its
+    /// keys and timeouts stay the same.
     fn locate(
         &self,
         mut state: StateSettings,
@@ -187,6 +190,7 @@ impl Loader {
     }
 }
 
+/// The error that tells the user to run `terraform init` in Terraform mode.
 pub(crate) fn needs_init(summary: &str) -> Error {
     Error::of(
         Diagnostic::error("init.needed", summary)
@@ -194,7 +198,8 @@ pub(crate) fn needs_init(summary: &str) -> Error {
     )
 }
 
-/// A pull request could have committed the file, and must not choose a server for the credentials.
+/// Reads what the last `init` has saved. The file is ignored outside a Terraform project, and for a
+/// pull request, which could have committed it and must not choose a server for the credentials.
 fn init_file(loader: &Loader) -> Result<InitFile, Error> {
     if loader.trust().is_reviewed() && pravo_terraform::tree::is_project(loader.directory()) {
         InitFile::read(loader)
@@ -203,6 +208,7 @@ fn init_file(loader: &Loader) -> Result<InitFile, Error> {
     }
 }
 
+/// Like `Backend::locate`, with an error for the user.
 fn next_to(
     loader: &Loader,
     backend: &Backend,

@@ -59,11 +59,13 @@ const ACCESS: [&str; 17] = [
 /// The URL of the backend `pg`, which is stored without its password.
 const CONNECTION: &str = "conn_str";
 
+/// The Terraform backend that a state stands for. It is stored in an annotation of the state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct Binding {
     /// The backend, with what `-backend-config` has added.
     pub(crate) backend: Backend,
-    /// The block at that time. It differs where `-backend-config` has overridden it.
+    /// The `backend` block when the state was bound. It differs from `backend` where
+    /// `-backend-config` has overridden it.
     block: Option<Backend>,
     pub(crate) status: Status,
 }
@@ -94,7 +96,7 @@ impl Binding {
         AnnotationKey::TerraformBackend.read_json(state)
     }
 
-    /// The annotation that stores this, unless the state already has it.
+    /// The annotation that stores this binding, unless the state already has it.
     pub(crate) fn annotation(
         &self,
         state: &dyn StateView,
@@ -132,6 +134,8 @@ impl Binding {
         matches!(self.mismatch(loader, root), Ok(None))
     }
 
+    /// Describes both backends if `other` selects another state than the bound backend. `named_by`
+    /// says where `other` comes from.
     pub(crate) fn difference(
         &self,
         other: &Backend,
@@ -145,7 +149,8 @@ impl Binding {
         })
     }
 
-    /// A setting that either side lacks may come from `-backend-config`, and so is no difference.
+    /// Whether `other` selects the same state as the bound backend. A setting that either side
+    /// lacks may come from `-backend-config`, so it is not a difference.
     fn matches(&self, other: &Backend, root: &Root) -> bool {
         let (kind, ours) = selection(&self.backend, root);
         let (other_kind, theirs) = selection(other, root);
@@ -208,6 +213,8 @@ fn describe(backend: &Backend, root: &Root) -> String {
     format!("{} {{{}}}", kind.name().escape_debug(), settings.join(", "))
 }
 
+/// A copy of a backend with only the settings that may be stored in a state, which excludes
+/// credentials.
 fn storable(backend: &Backend) -> Backend {
     let setting = |name: &str| {
         Some((
@@ -253,7 +260,8 @@ pub(crate) fn without_logins(value: &Json) -> Option<Json> {
     })
 }
 
-/// A connection URL that can be committed. Terraform's driver requires TLS by default.
+/// Parses a connection URL and removes its passwords, so that it can be committed. It gets
+/// `sslmode=require` unless it has a mode, because that is the default of Terraform's driver.
 pub(crate) fn without_password(text: &str) -> Result<url::Url, String> {
     let mut url = url::Url::parse(text).map_err(|_| "conn_str is not a URL")?;
     let mut query: Vec<_> = url
@@ -270,6 +278,8 @@ pub(crate) fn without_password(text: &str) -> Result<url::Url, String> {
     Ok(url)
 }
 
+/// Descriptions of the backend that a state is bound to, and of the different backend that is named
+/// now.
 #[derive(Clone, Debug, PartialEq)]
 pub(crate) struct OtherBackend {
     pub(crate) bound: String,

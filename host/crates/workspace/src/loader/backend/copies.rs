@@ -35,8 +35,9 @@ impl Loader {
             .map_err(Error::of)
     }
 
-    /// The second owner file of a state, and its name. A role that covers only the project's own folder
-    /// can neither read nor write it.
+    /// Reads the second owner file of the Terraform state `text`, and returns it with its name. A
+    /// file that cannot be read counts as missing, because a role for only the project's own folder
+    /// has no access to it.
     pub(crate) fn owner_by_content(&self, text: &str) -> Result<Option<(Owner, String)>, Error> {
         Ok(self.source_by_content(text)?.and_then(|source| {
             let owner = serde_json::from_slice(&source.owner().ok()??).ok()?;
@@ -45,7 +46,8 @@ impl Loader {
     }
 }
 
-/// `None` if the state manages nothing.
+/// Hashes the types, names and attributes of the managed objects in the Terraform state `text`.
+/// `None` if the state is malformed or manages nothing.
 fn hash_of_resources(text: &str) -> Option<ContentHash> {
     let mut state: Json = text.parse().ok()?;
     state.sort_all_objects();

@@ -1,8 +1,8 @@
 //! The file in which `terraform init` saves the backend, including the values of `-backend-config`.
 //!
-//! In Terraform's place, pravo writes that file only if it names another backend, and adds a field of its
-//! own. It always writes a copy with that field. The copy counts only while it names the same backend, so
-//! the two programs cannot disagree about the stage.
+//! In Terraform's place, pravo writes that file only if it names another backend, and adds a field
+//! of its own. It always writes a copy with that field. The copy counts only while it names the
+//! same backend, so the two programs cannot disagree about the stage.
 
 use std::io::ErrorKind;
 use std::path::PathBuf;
@@ -55,6 +55,8 @@ impl InitFile {
         }
     }
 
+    /// Reads what the last `init` has saved. If Terraform has written the file, pravo's copy is
+    /// used instead, provided that it names the same backend.
     pub(crate) fn read(loader: &Loader) -> Result<Self, Error> {
         let file = Self::read_from(loader, STATE_FILE)?;
         if file.pravo.is_some() {
@@ -69,6 +71,7 @@ impl InitFile {
         backend(self) == backend(other)
     }
 
+    /// Reads the file `name` in Terraform's data directory. A missing file counts as empty.
     fn read_from(loader: &Loader, name: &str) -> Result<Self, Error> {
         let path = loader.data_file(name);
         let text = match pravo_files::read_text(&loader.directory().join(&path), MAX_SETTINGS_BYTES)
@@ -85,6 +88,8 @@ impl InitFile {
         })
     }
 
+    /// Writes pravo's copy, and also Terraform's file unless Terraform has written that for the
+    /// same backend. Does nothing if the contents have not changed.
     pub(crate) fn write(&self, loader: &Loader) -> Result<(), Error> {
         let to_text = |file: &Self| format!("{:#}\n", serde_json::json!(file));
         let text = to_text(self);
@@ -93,7 +98,8 @@ impl InitFile {
         if text == to_text(&last) && !last.syncs() {
             return Ok(());
         }
-        // Terraform's own version has a hash of the backend block, which only Terraform can compute.
+        // Terraform's own version has a hash of the backend block, which only Terraform can
+        // compute.
         let found = Self::read_from(loader, STATE_FILE)?;
         if found.pravo.is_some() || !self.agrees_with(&found) {
             loader.write_data_file(STATE_FILE, &text)?;
@@ -141,7 +147,8 @@ impl Loader {
         directory.unwrap_or(".terraform".as_ref()).join(name)
     }
 
-    /// As in Terraform, a file keeps its mode, and the umask decides that of a new one.
+    /// Writes a file in Terraform's data directory. As in Terraform, an existing file keeps its
+    /// mode, and the umask decides the mode of a new file.
     pub(crate) fn write_data_file(&self, name: &str, text: &str) -> Result<(), Error> {
         let written = self.data_file(name);
         let root = self.directory();

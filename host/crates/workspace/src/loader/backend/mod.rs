@@ -44,6 +44,8 @@ const STRUCTURED: [&str; 6] = [
 ];
 
 impl Loader {
+    /// Prepares to read Terraform's state of a workspace. Relative paths in the login start at the
+    /// root.
     pub(crate) fn open_backend(
         &self,
         backend: &Backend,
@@ -84,7 +86,9 @@ impl Loader {
     }
 }
 
-/// As for `terraform init`, options replace those of the last run.
+/// The backend that Terraform would use for the root. `options` are values of `-backend-config`,
+/// and as in `terraform init`, they replace those of the last run. Without options, the `backend`
+/// block must agree with the last `init`.
 pub(crate) fn backend_of(
     loader: &Loader,
     root: &Root,
@@ -146,8 +150,9 @@ pub(crate) fn initialised(loader: &Loader) -> Result<Option<Backend>, Error> {
     Ok(InitFile::read(loader)?.backend())
 }
 
-/// If the two differ, either the block has been edited or an option has overridden it. Only the
-/// user knows which.
+/// Returns the `initialised` backend, or fails if it contradicts the `declared` block. In that
+/// case, either the block has been edited or an option has overridden it, and only the user knows
+/// which.
 pub(crate) fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend, Error> {
     if declared.kind != initialised.kind {
         return Err(disagreement(&format!(
@@ -172,8 +177,9 @@ pub(crate) fn agreed(declared: &Backend, initialised: Backend) -> Result<Backend
     }
 }
 
-/// A value without what Terraform's conversion adds or changes: unset parts, the types of
-/// primitives, and the order of sets.
+/// A text by which two settings can be compared, or `None` for a setting that is not set. It
+/// ignores what Terraform's conversion adds or changes: unset parts, the types of primitives, and
+/// the order of sets.
 pub(crate) fn comparable(value: &Json) -> Option<String> {
     let mut parts: Vec<String> = match value {
         Json::Null => Vec::new(),

@@ -53,7 +53,8 @@ fn object(id: Value, input: &Value, output: Value, triggers: &Value) -> Value {
     ])
 }
 
-/// Ignores the attributes that are null, since a later version of Terraform may have more of them.
+/// Decodes a stored `terraform_data`. Attributes that are null are ignored, since a later version
+/// of Terraform may have more attributes.
 pub(super) fn decode(stored: &StoredObject) -> Result<Value, String> {
     let mut attributes =
         json::parse(&stored.json).map_err(|error| format!("the record is not JSON: {error}"))?;
@@ -64,6 +65,8 @@ pub(super) fn decode(stored: &StoredObject) -> Result<Value, String> {
         .map_err(|error| format!("the record is not a terraform_data: {error}"))
 }
 
+/// Plans a `terraform_data`. A new `triggers_replace` replaces it, and a new `input` updates it in
+/// place.
 pub(super) fn plan(PlanRequest { prior, config, .. }: &PlanRequest) -> PlannedObject {
     let input = config.attribute("input");
     let triggers = config.attribute(TRIGGERS);
@@ -99,6 +102,7 @@ pub(super) fn plan(PlanRequest { prior, config, .. }: &PlanRequest) -> PlannedOb
     }
 }
 
+/// Fills in the unknown parts of a planned object: a new `id` if it needs one, and the `output`.
 pub(super) fn apply(planned: &Value) -> Result<Value, String> {
     if planned.is_null() {
         return Ok(Value::Null);

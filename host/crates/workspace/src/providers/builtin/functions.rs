@@ -28,6 +28,7 @@ pub(super) fn schemas() -> BTreeMap<String, FunctionSchema> {
             },
         )
     };
+
     BTreeMap::from([
         function(
             "decode_tfvars",

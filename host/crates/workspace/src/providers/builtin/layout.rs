@@ -79,6 +79,8 @@ impl Lines {
         }
     }
 
+    /// Appends `text` to the current line. `opens` is 1 for an opening bracket, and -1 for a
+    /// closing bracket.
     fn write(&mut self, text: &str, opens: isize) {
         self.current.text.push_str(text);
         self.current.opens += opens;
@@ -88,6 +90,8 @@ impl Lines {
         self.done.push(std::mem::take(&mut self.current));
     }
 
+    /// Joins the lines, with their indentation, and with the equals signs of consecutive one-line
+    /// attributes aligned.
     fn finish(mut self) -> String {
         self.end_line();
         let mut indentation = Indentation::default();
@@ -127,7 +131,8 @@ impl Lines {
 struct Indentation(Vec<isize>);
 
 impl Indentation {
-    /// The level of the next line.
+    /// Returns the indentation level of the next line, and records its brackets. `opens` is how
+    /// many more brackets the line opens than it closes.
     fn level(&mut self, opens: isize) -> usize {
         if opens > 0 {
             self.0.push(opens);
@@ -144,6 +149,7 @@ impl Indentation {
     }
 }
 
+/// A string literal in HCL, in which `${` and `%{` are escaped too.
 fn quoted(text: &str) -> String {
     let mut quoted = String::from('"');
     for character in text.replace("${", "$${").replace("%{", "%%{").chars() {
@@ -159,8 +165,9 @@ fn quoted(text: &str) -> String {
     quoted + "\""
 }
 
-/// The standard library has this table only behind `escape_debug`, which treats a combining mark at
-/// the start of a text differently.
+/// Whether a character can be written without an escape. The standard library has this table only
+/// behind `escape_debug`, which treats a combining mark at the start of a text differently, so a
+/// space is put in front.
 fn is_printable(character: char) -> bool {
     character == '\''
         || [' ', character]

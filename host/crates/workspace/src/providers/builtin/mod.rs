@@ -69,8 +69,8 @@ fn reply<T>(result: Result<T, String>) -> Called<T> {
     Ok(result.map_or_else(Reply::error, Reply::of))
 }
 
-/// It has one resource type and one data source, and the engine has checked their names against the
-/// schema.
+/// The built-in provider. It has one resource type and one data source, and ignores type names,
+/// because the engine has checked them against the schema.
 struct Builtin {
     read_state: Box<ReadState>,
 }

@@ -78,6 +78,7 @@ pub(crate) fn schema() -> ResourceSchema {
         .into_iter()
         .map(|(name, attribute)| (name.into(), attribute))
         .collect();
+
     let credentials = SensitiveRule {
         within: "config".to_owned(),
         paths: CREDENTIALS.map(str::to_owned).into(),

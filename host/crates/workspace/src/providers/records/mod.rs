@@ -1,7 +1,8 @@
 //! Prepares records for display by adding the sensitive marks from their schemas, which the state
 //! does not store.
 //!
-//! If a schema is not available, every attribute is hidden. So is an attribute that the schema lacks.
+//! If a schema is not available, every attribute is hidden. So is an attribute that the schema
+//! lacks.
 
 mod sensitive;
 mod undeclared;
@@ -54,6 +55,8 @@ impl Schemas {
             .clone()
     }
 
+    /// Reads a provider's schema from the cache. A bundled component is asked if its schema is not
+    /// cached.
     fn read(&self, package: &str) -> Option<Arc<ProviderSchema>> {
         if package == BUILTIN_PROVIDER {
             return Some(builtin::schema());
@@ -109,8 +112,8 @@ impl Schemas {
     }
 }
 
-/// Decodes a stored object. One that does not have the type, because its schema is older, keeps
-/// the attributes that it has.
+/// Decodes the attributes of a stored object as the type `ty`. If they do not fit, because the
+/// object has an older schema, they are decoded without a type.
 #[doc(hidden)]
 pub fn attributes_of_type(object: &Object, ty: &Type) -> Value {
     json::decode_bytes(&object.attributes, ty).unwrap_or_else(|_| {

@@ -13,6 +13,8 @@ pub fn marked(block: &Block, object: &Value) -> Vec<Path> {
     found
 }
 
+/// Adds the sensitive paths in `object`, which is at the path `at` and has the schema `block`, to
+/// `found`.
 fn in_block(block: &Block, object: &Value, at: &Path, found: &mut Vec<Path>) {
     in_attributes(&block.attributes, object, at, found);
     for (name, nested) in &block.blocks {
@@ -24,6 +26,7 @@ fn in_block(block: &Block, object: &Value, at: &Path, found: &mut Vec<Path>) {
     }
 }
 
+/// Like [`in_block`], for attributes. Write-only attributes count as sensitive.
 fn in_attributes(
     attributes: &BTreeMap<Name, Attribute>,
     object: &Value,

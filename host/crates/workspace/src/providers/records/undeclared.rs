@@ -11,6 +11,8 @@ pub fn undeclared(ty: &Type, object: &Value) -> Vec<Path> {
     found
 }
 
+/// Adds the paths in `value` that do not fit `ty` to `found`. `at` is the path of `value`, and `ty`
+/// is `None` if the schema has nothing there.
 fn search(ty: Option<&Type>, value: &Value, at: &mut Path, found: &mut Vec<Path>) {
     let mut below = |step, ty: Option<&Type>, value: &Value| {
         at.0.push(step);

@@ -29,6 +29,7 @@ const FILE_SETTINGS: [&str; 9] = [
     "web_identity_token_file",
 ];
 
+/// The name of the first setting in `value`, at any depth, that names a file.
 fn file_setting<'a>(name: &'a str, value: &'a Json) -> Option<&'a str> {
     match value {
         Json::Null => None,
@@ -58,6 +59,7 @@ pub(crate) fn admit_backend(
                 .with_working_directory(loader.directory()));
         }
     };
+
     if !has_applied(loader, guard, is_same)? {
         let summary = format!(
             "with {VARIABLE} set, a remote state is read only with settings that have been \
@@ -78,6 +80,7 @@ pub(crate) fn admit_backend(
             "log in with the setting {name}, whose file the change may have edited"
         )));
     }
+
     let url = backend
         .settings
         .get("conn_str")
@@ -96,6 +99,8 @@ pub(crate) fn admit_backend(
     loader.login_environment(&location.into())
 }
 
+/// Whether the root's state has a `terraform_remote_state` whose attributes satisfy `is_same`. A
+/// state file in the checkout does not count, because the pull request could have written it.
 fn has_applied(
     loader: &Loader,
     guard: &Guard,

@@ -37,6 +37,7 @@ const ROOT_BACKEND: &str = "pravo";
 /// The attributes that choose the state and the login.
 const SELECTORS: [&str; 3] = ["backend", "config", "workspace"];
 
+/// The outputs that were read from a state, by name.
 #[derive(Default)]
 struct Outputs {
     plain: Entries,
@@ -102,6 +103,7 @@ fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
     }
 }
 
+/// Reads the outputs of the state that the configuration of a `terraform_remote_state` selects.
 fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     if let Some(name) = ["config", "defaults"]
         .into_iter()
@@ -109,6 +111,7 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     {
         return Err(Error::message(CODE, format!("{name} must be an object")));
     }
+
     let settings = to_json(config.attribute("config"))
         .as_object()
         .cloned()
@@ -124,6 +127,7 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     if backend.kind.name() == ROOT_BACKEND {
         return of_root(loader, &backend, workspace);
     }
+
     let ty = schema().block.value_type();
     let is_same = |attributes: &[u8]| {
         json::decode_bytes(attributes, &ty).is_ok_and(|recorded| {
@@ -139,6 +143,8 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
         .open_backend_in(&environment, &backend, workspace)
         .map_err(|error| Error::of(error.with_help(help)))?;
     let text = source.find()?;
+
+    // Unless pravo keeps this state current, its owner file says whether pravo has taken over.
     let mut warning = None;
     let mut is_outdated = text.as_deref().is_none_or(Tfstate::is_empty);
     let unmarked = text.as_deref().filter(|text| !is_kept_current(text));
@@ -154,6 +160,7 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
             Err(_) => warning = unknown_owner(loader, &source),
         }
     }
+
     // A reader's credentials need not cover pravo's state until that has taken over.
     if is_outdated && let Some(outputs) = of_adjacent(loader, &backend, workspace, &source)? {
         return Ok(outputs);
@@ -163,7 +170,8 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     Ok(Outputs { warning, ..outputs })
 }
 
-/// A reader's credentials often cover nothing but the state itself.
+/// The warning for an owner file that cannot be read. It can be turned off, because a reader's
+/// credentials often cover nothing but the state itself.
 fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
     let is_off = matches!(loader.environment().text(WARN), Some("false" | "0"));
     let summary = format!(
@@ -178,7 +186,8 @@ fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
     (!is_off).then(|| Diagnostic::warning("tfstate.owner", summary).with_help(help))
 }
 
-/// In Terraform's place, the outputs come from pravo's state if that is the current one.
+/// In Terraform mode, reads the outputs from pravo's state next to the backend's. `None` if
+/// Terraform's state is the current one, or if pravo's has no outputs.
 fn of_adjacent(
     loader: &Loader,
     backend: &Backend,
@@ -224,6 +233,8 @@ fn of_tfstate(text: &str) -> Result<Outputs, String> {
     Ok(outputs)
 }
 
+/// Reads what a root in `$settings.roots` publishes, or else the stored outputs of its Terraform
+/// project.
 fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Outputs, Error> {
     let invalid =
         |summary: String, help: &str| Error::of(Diagnostic::error(CODE, summary).with_help(help));
@@ -241,6 +252,7 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
             ));
         }
     };
+
     let roots = loader.settings()?.roots;
     let settings = roots.get(name).ok_or_else(|| {
         invalid(
@@ -261,6 +273,7 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
             .map(of_project)
             .ok_or_else(unpublished);
     };
+
     let mut outputs = Outputs::default();
     for (name, value) in published.value.as_map().into_iter().flatten() {
         let covers = |mark: &Path| {
@@ -273,7 +286,8 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
     Ok(outputs)
 }
 
-/// As in Terraform, an output that is null does not exist.
+/// Converts the stored outputs of a project. As in Terraform, an output that is null does not
+/// exist.
 fn of_project(StoredOutputs(stored): StoredOutputs) -> Outputs {
     let mut outputs = Outputs::default();
     for (name, output) in stored

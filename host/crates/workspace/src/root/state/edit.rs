@@ -33,6 +33,7 @@ impl RootState {
             .into_iter()
             .filter_map(|old| Some((old.clone(), old.rebase(from, to)?)))
             .collect();
+
         let interrupted = with_abandoned_intent(&*view)?;
         for (old, new) in &moves {
             if view.record(new)?.is_some() {
@@ -54,6 +55,7 @@ impl RootState {
                 ))));
             }
         }
+
         let changes = moves
             .iter()
             .map(|(from, to)| Change::Move {
@@ -88,6 +90,7 @@ impl RootState {
                 format!("both roots have the state {state}: leave out --to-root"),
             ));
         }
+
         let has_modules = is_project(self.loader.directory());
         let is_selected = |record: &Record| {
             !(has_modules
@@ -96,6 +99,7 @@ impl RootState {
         let moves = state
             .transfer_selected(from, target, to, is_selected)
             .await?;
+
         let warning = (!state.keys().is_empty() && target.keys().is_empty()).then(|| {
             Diagnostic::warning(
                 "state.unencrypted",
@@ -126,6 +130,7 @@ impl RootState {
         if let Some(unknown) = wanted.iter().find(|wanted| !matched.has(wanted)) {
             return Err(no_record(unknown, " or of anything under it"));
         }
+
         let found: BTreeSet<Address> = known
             .into_iter()
             .filter(|address| prefixes.cover(address))
@@ -139,6 +144,7 @@ impl RootState {
             .chain(found.iter().cloned().map(Change::Remove))
             .collect();
         commit(&*lock.write()?, changes, entry(StateCommand::Remove.name())).await?;
+
         let removed = |address| {
             Ok(Removed {
                 had_deposed: view
@@ -151,6 +157,7 @@ impl RootState {
     }
 }
 
+/// The addresses of the records at or below `address`. Fails if there are none.
 fn at_and_below(
     state: &RootState,
     view: &dyn StateView,

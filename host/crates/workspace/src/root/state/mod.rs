@@ -49,8 +49,9 @@ impl Loader {
 
     /// Like [`Self::syncs_tfstate`], for the commands that also work without access to the state.
     ///
-    /// The lock file or the variable answers this, except for a project that an earlier release began to
-    /// sync. For that, only the state knows, and one that cannot be reached counts as not synced.
+    /// The lock file or the variable answers this, except for a project that an earlier release
+    /// began to sync. For that, only the state knows, and one that cannot be reached counts as not
+    /// synced.
     #[doc(hidden)]
     pub fn is_shared_with_terraform(&self) -> Result<bool, Error> {
         // `init` must be able to replace a damaged file, which every other command reports.
@@ -127,7 +128,7 @@ impl RootState {
         Ok(())
     }
 
-    /// A view of the state, unless it has the records of a synced Terraform state that is missing.
+    /// A view of the state. Fails if the state is synced and Terraform's state is missing.
     #[doc(hidden)]
     pub fn records(&self) -> Result<Box<dyn StateView>, Error> {
         let view = self.store.view()?;
@@ -147,6 +148,8 @@ impl RootState {
         self.with_notes(self.store.view()?)
     }
 
+    /// Returns `view`, after telling the user if it may lack Terraform's changes or if the state
+    /// does not exist.
     fn with_notes(&self, view: Box<dyn StateView>) -> Result<Box<dyn StateView>, Error> {
         if let Some(problem) = Syncer::of(&self.store).and_then(|syncer| syncer.problem()) {
             let warning = Diagnostic::warning(

@@ -55,6 +55,8 @@ impl RootState {
     }
 }
 
+/// Fails unless the `given` tags include at least one name from each of the `choices`, which are
+/// the sets of tags that select the state of the root in `directory`.
 fn check_chosen(
     mut choices: impl Iterator<Item = BTreeSet<String>>,
     directory: &Path,

@@ -110,7 +110,8 @@ impl RootState {
     }
 }
 
-/// Only the provider that was interrupted can tell what it has left behind.
+/// Fails if a change was interrupted at one of the `changed` addresses. Only the provider that was
+/// interrupted can tell what it has left behind.
 fn check_finished(view: &dyn StateView, changed: &[Address]) -> Result<(), Error> {
     let intents = view.abandoned()?;
     let Some(intent) = intents

@@ -95,6 +95,7 @@ impl Workspace {
         })
     }
 
+    /// Like [`Workspace::lock`], for a given operation.
     #[doc(hidden)]
     pub fn lock_for(&self, operation: Operation) -> Result<LockedWorkspace<'_>, Error> {
         self.loader.allow_apply()?;
@@ -211,6 +212,7 @@ impl PendingApply<'_> {
         if let Some((violation, sources)) = plan.violations().next() {
             return Err(Error::new(vec![violation.clone()], sources.clone()));
         }
+
         let binding = workspace.state_check().claim_predecessor(&plan.plan)?;
         let review = Review {
             workspace,
@@ -229,6 +231,7 @@ impl PendingApply<'_> {
         let outdated = workspace
             .state_check()
             .outdated_reads(&*workspace.view()?)?;
+
         let front_end: &dyn FrontEnd = match &origin {
             Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
             Origin::Undo(undo) => *undo,
@@ -242,8 +245,12 @@ impl PendingApply<'_> {
             operation.name(),
             &workspace.lock_file_hash,
         );
-        // This future is large, and an unoptimised build would copy it into every caller's stack frame.
+        // This future is large, and an unoptimised build would copy it into every caller's stack
+        // frame.
         let applied = Box::pin(run.run_in_rounds(&review)).await;
+
+        // Store what follows from the changes in the same transaction. A failure here is kept for
+        // later, so that the transaction is still concluded.
         let published = publishing::run(
             &review,
             &publisher,
@@ -283,6 +290,7 @@ impl PendingApply<'_> {
         }
         // Releases the lock.
         drop(publisher);
+
         let errors = applied
             .as_ref()
             .map_or_else(|failure| &failure.diagnostics, |applied| &applied.errors);
@@ -291,6 +299,7 @@ impl PendingApply<'_> {
         if let Some(journal) = workspace.loaded.providers.journal() {
             journal.clear();
         }
+
         let mut applied = applied.map_err(|failure| workspace.loaded.with_sources(failure))?;
         if let Err(error) = concluded {
             if applied.errors.is_empty() {
@@ -300,6 +309,7 @@ impl PendingApply<'_> {
         }
         super::plan::advice::offer_init(&mut applied.errors, &workspace.loader);
         super::plan::advice::explain_denials(&mut applied.errors, workspace.root());
+
         // A failure of the state affects every step in the same way, so each state error is
         // reported only once.
         let mut state_errors = HashSet::new();

@@ -140,6 +140,7 @@ impl StateWriter for Publisher {
         self.writer.commits()
     }
 
+    /// Only keeps the outcome. The transaction stays open until `conclude` is called.
     async fn finish(&self, outcome: TransactionRecord) -> Result<(), StateError> {
         self.outcome.get_or_init(|| outcome);
         Ok(())

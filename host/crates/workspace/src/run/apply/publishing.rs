@@ -11,8 +11,9 @@ use crate::base::values::{require_known, some_of};
 use crate::root::published;
 use crate::{Error, Workspace};
 
-/// Stores both kinds of values. After an incomplete apply, the previously published values are
-/// kept, because the new ones may be wrong.
+/// Stores the evaluation's memory, the values read from other roots, and the values of `$publish`.
+/// After an incomplete apply, the previously published values are kept, because the new values may
+/// be wrong.
 pub(super) async fn run(
     review: &Review<'_>,
     publisher: &Publisher,
@@ -24,6 +25,7 @@ pub(super) async fn run(
     if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
         return Ok(());
     }
+
     let is_evaluated = operation != Operation::Import
         && (!plan.is_empty() || matches!(review.origin, Origin::Planned(_)));
     publisher
@@ -32,6 +34,7 @@ pub(super) async fn run(
     if !plan.is_destroy() {
         publisher.remember_roots(workspace).await?;
     }
+
     // A plan file in format 1 does not record what it publishes.
     let publishes =
         plan.publication().is_some() || (plan.provenance().is_none() && !plan.is_partial());
@@ -41,6 +44,7 @@ pub(super) async fn run(
         }
         return Ok(());
     }
+
     let mut values = if plan.is_destroy() || !workspace.settings().publishes {
         None
     } else {
@@ -59,6 +63,8 @@ pub(super) async fn run(
     if let Some(values) = &values {
         require_known(&values.value, PUBLISH)?;
     }
+
+    // Values that differ from the planned values need another approval.
     if planned.is_some_and(|planned| !planned.matches(values.as_ref())) {
         let actual = Plan::of_publication(Publication::between(before.as_ref(), values.as_ref()));
         if !actual.is_empty() && !review.approve_publication(actual).await {

@@ -63,6 +63,8 @@ impl Undo<'_> {
         }
     }
 
+    /// Plans the rollback, and checks it against the policies in `$settings` and the given
+    /// `policies`.
     pub async fn plan(&self, policies: &[PathBuf]) -> Result<CheckedPlan, Error> {
         let Self {
             workspace,
@@ -143,7 +145,8 @@ fn later_transactions(view: &dyn StateView, first: u64) -> Result<Option<Diagnos
     }))
 }
 
-/// A provider's advice is meant for an apply.
+/// Adds advice to the changes that a provider has rejected, because the provider's own advice is
+/// meant for an apply.
 fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
     for error in failure
         .diagnostics

@@ -2,7 +2,8 @@
 //!
 //! Their earlier values would be wrong, because an object that is created again has a new id. So
 //! they are evaluated. The project or its variables may have changed since the last apply, so a
-//! result is trusted only if the same evaluation gave the stored value before the undo, or gives it now.
+//! result is trusted only if the same evaluation gave the stored value before the undo, or gives it
+//! now.
 
 use std::collections::{BTreeSet, HashSet};
 
@@ -22,7 +23,8 @@ pub(super) struct UndoneOutputs {
 }
 
 impl UndoneOutputs {
-    /// `None` if the undo affects no stored output.
+    /// Evaluates the outputs that read an object which `plan` changes. Call this before the undo is
+    /// applied. `None` if the undo affects no stored output.
     pub(super) async fn before(
         workspace: &Workspace,
         plan: &PlanDocument,
@@ -36,7 +38,8 @@ impl UndoneOutputs {
         Ok((!affected.is_empty()).then_some(Self { stored, affected }))
     }
 
-    /// Stores the new values, and removes the outputs for which there is none.
+    /// Evaluates the affected outputs after the undo, and stores their new values. An output whose
+    /// new value cannot be trusted is removed, with a note.
     pub(super) async fn store(
         mut self,
         workspace: &Workspace,
@@ -45,6 +48,7 @@ impl UndoneOutputs {
         let mut evaluated = evaluate(workspace).await?;
         let heads = workspace.view()?.heads()?;
         let recorded: HashSet<_> = heads.iter().map(|(address, _)| address).collect();
+
         let mut removed = BTreeSet::<Name>::new();
         for (name, before) in self.affected {
             let Some(stored) = self.stored.0.remove(&name) else {
@@ -69,6 +73,7 @@ impl UndoneOutputs {
                 removed.insert(name);
             }
         }
+
         let annotation = self.stored.annotation().map_err(Error::of)?;
         writer
             .commit_annotated(Vec::new(), vec![annotation])
@@ -83,7 +88,8 @@ impl UndoneOutputs {
     }
 }
 
-/// Errors in the project must not stop an undo, so they leave the result empty.
+/// Evaluates the project's outputs against the records. Errors in the project must not stop an
+/// undo, so they leave the result empty.
 async fn evaluate(workspace: &Workspace) -> Result<ProjectOutputs, Error> {
     let view = workspace.view()?;
     let front_end = workspace.loaded.front_end();

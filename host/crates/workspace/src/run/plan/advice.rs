@@ -11,8 +11,9 @@ use crate::init::inputs;
 const WHERE_TO_GRANT: &str = "for a provider of the .tf files, write the permission in a .cue file \
                               next to them, as $terraform: $allow: PROVIDER: {…}";
 
-/// Advises `init` for the errors of the bodies that it has a grant to propose for, and for no
-/// others. It cannot see a path that is secret or that a provider computes.
+/// Adds the advice to run `pravo init` to a provider's error, if `init` would propose a required
+/// grant for that resource. Other errors get no such advice, because `init` cannot see a path that
+/// is secret or that a provider computes.
 pub(crate) fn offer_init(diagnostics: &mut [Diagnostic], loader: &Loader) {
     if !loader.trust().is_reviewed() || loader.purpose.is_test() {
         return;

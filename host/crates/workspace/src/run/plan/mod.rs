@@ -153,6 +153,8 @@ impl Workspace {
         self.plan_for(PlanUse::Review, options).await
     }
 
+    /// Checks the state, has the engine compute a plan, and adds this crate's own checks and
+    /// warnings to the plan.
     pub(crate) async fn plan_for(
         &self,
         intended_use: PlanUse,
@@ -175,6 +177,7 @@ impl Workspace {
                 .map_err(Error::of)?;
         }
         let running_apply = self.running_apply(&*view)?;
+
         let root_warnings = self.loaded.warnings_in_background();
         let front_end = self.loaded.front_end();
         let run = self
@@ -192,9 +195,12 @@ impl Workspace {
             .publishing(self.settings().publishes, published.as_ref())
             .run()
             .await;
+
         // A lock-file mismatch takes precedence over plan errors.
         self.loaded.verify_providers()?;
-        // What Terraform refuses matters only while it shares the state, and is said once for each place.
+
+        // What Terraform refuses matters only while it shares the state, and is said once for each
+        // place.
         let mut places = HashSet::new();
         let mut is_wanted = |one: &Diagnostic| {
             one.code != INCOMPATIBLE
@@ -226,6 +232,8 @@ impl Workspace {
             advice::explain_denials(&mut failure.diagnostics, self.root());
             self.loaded.with_sources(failure)
         })?;
+
+        // The engine has succeeded. These checks may still refuse the plan.
         plan.document.warnings.retain(&mut is_wanted);
         self.spell_moved_blocks(&mut plan.document.warnings, &*view)?;
         unmounted::check(self.root(), &*view, &plan.document)?;
@@ -244,6 +252,8 @@ impl Workspace {
                 .warnings
                 .extend(roots::defaults_in_use(self, &*view).await?);
         }
+
+        // The remaining findings are only warnings.
         plan.document
             .warnings
             .extend(self.roots.warnings.iter().cloned());
@@ -268,6 +278,7 @@ impl Workspace {
             plan.document.warnings.iter_mut().chain(&mut plan.blocked),
             self.root(),
         );
+
         plan.set_login_inputs(provenance::login_inputs(self, &plan));
         plan.set_provenance(provenance::of(self, &*view, &plan)?);
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
@@ -325,6 +336,8 @@ impl Workspace {
         Ok(Some(warning))
     }
 
+    /// Converts the options to the engine's. If the state has gone back in time, everything is
+    /// refreshed, whatever the options say.
     fn engine_options(
         &self,
         options: &PlanOptions,

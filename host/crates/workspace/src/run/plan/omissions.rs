@@ -47,6 +47,8 @@ fn expects_resources(workspace: &Workspace) -> bool {
         && root.field_names().iter().any(|name| !name.starts_with('$'))
 }
 
+/// The warning for a CUE file that is not part of the specification, unless it belongs to another
+/// root.
 fn left_out(file: &Path, root: &Path) -> Option<Diagnostic> {
     let (reason, help) = match file.parent().filter(|parent| *parent != Path::new("")) {
         Some(directory) if is_initialised(&root.join(directory)) => return None,

@@ -10,6 +10,8 @@ pub(super) fn warnings(memory: &Memory, plan: &Plan) -> impl Iterator<Item = Dia
         .flatten()
 }
 
+/// A warning if the plan destroys objects, and the project follows a version that pravo does not
+/// know.
 fn unknown_version(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
     let peer = memory.peer();
     if peer.is_known() || plan.document.summary.destroy == 0 {
@@ -31,6 +33,8 @@ fn unknown_version(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
     Some(warning)
 }
 
+/// A warning if the plan has changes, and `base64gzip` may give other bytes than in the program
+/// that the project follows.
 fn other_archives(memory: &Memory, plan: &Plan) -> Option<Diagnostic> {
     let peer = memory.peer();
     let calls = memory.doubtful_archives();

@@ -5,8 +5,9 @@ use pravo_registry::Package;
 
 use crate::Workspace;
 
-/// The kernel reports a denial only to the script, which may carry on with a wrong result. pravo
-/// cannot tell whether it has, so even a plan without changes may be wrong.
+/// A warning if a pull request uses a provider that runs scripts. The kernel reports a denial only
+/// to the script, which may carry on with a wrong result. pravo cannot tell whether that has
+/// happened, so even a plan without changes may be wrong.
 pub(super) fn warning(workspace: &Workspace) -> Option<Diagnostic> {
     if workspace.loader.trust().is_reviewed() {
         return None;

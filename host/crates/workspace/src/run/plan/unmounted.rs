@@ -50,6 +50,8 @@ pub(super) fn check(root: &Root, state: &dyn StateView, plan: &PlanDocument) -> 
     Ok(())
 }
 
+/// Whether a provider instance comes from a `provider` block of the `.tf` files, judging by its
+/// address.
 fn is_from_block(instance: &Address) -> bool {
     instance
         .segments()

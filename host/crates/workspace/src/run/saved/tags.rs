@@ -67,6 +67,8 @@ fn with_saved_tags(loader: &Loader, saved: &[String]) -> Result<Loader, Error> {
     ))
 }
 
+/// Opens the root for a saved plan that has a provenance. If tags or variables differ from the
+/// saved values, this checks that they only supply credentials, and lets `plan` accept them.
 async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Workspace, Error> {
     let mut saved = Tags::parse(tags.iter().map(String::as_str));
     let variables = tags::from_environment(loader.environment())?;
@@ -95,6 +97,7 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
         return Err(Parameter::Tag(tag.to_string())
             .refusal("A PRAVO_TAG_ variable gives its field another value."));
     }
+
     // The plan stores only a hash of a withheld tag, and the apply checks that hash.
     let now = workspace.root().tags().clone();
     let is_withheld = |name: &str| {
@@ -128,6 +131,7 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
     if changed.is_empty() {
         return Ok(workspace);
     }
+
     let changed: Vec<_> = changed.into_iter().collect();
     let comparison = Comparison {
         workspace: &workspace,
@@ -142,6 +146,7 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
     Ok(workspace)
 }
 
+/// A tag or a Terraform variable, by name.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Parameter {
     Tag(String),
@@ -192,6 +197,8 @@ impl Parameter {
     }
 }
 
+/// Finds out whether the parameters that have changed since a plan was saved only supply
+/// credentials.
 struct Comparison<'a> {
     workspace: &'a Workspace,
     plan: &'a Plan,
@@ -199,8 +206,8 @@ struct Comparison<'a> {
 }
 
 impl Comparison<'_> {
-    /// Checks each changed parameter on its own, so that a credential cannot mask a change in
-    /// another.
+    /// Fails unless every changed parameter changes credentials and nothing else. Each is checked
+    /// on its own, so that a credential cannot mask a change in another parameter.
     async fn check(&self, saved: &Tags, now: &Tags) -> Result<(), Error> {
         let planned = self.load(saved, &[])?;
         // Old records may break a constraint that the planned values will satisfy.
@@ -211,6 +218,7 @@ impl Comparison<'_> {
                 self.outline(&planned, Known::Nothing).await?,
             ),
         };
+
         for parameter in self.changed {
             let value = Tags {
                 values: now
@@ -224,6 +232,7 @@ impl Comparison<'_> {
                 &tags::overlay(saved.clone(), value),
                 std::slice::from_ref(parameter),
             )?;
+
             let of_settings = self.compare_settings(&planned, &variant)?;
             let of_providers = match self.outline(&variant, known).await {
                 Ok(other) => outline.compare(&other, self.plan, &*self.workspace.providers()),
@@ -238,6 +247,7 @@ impl Comparison<'_> {
                     )
                 }
             };
+
             match (of_settings, of_providers) {
                 (Difference::At(path), _) | (_, Difference::At(path)) => {
                     return Err(parameter.refusal(&format!("It affects {path}.")));
@@ -264,6 +274,7 @@ impl Comparison<'_> {
             .collect();
         let unmarked = self.changed.iter().filter(|one| !marked.contains(one));
         let restored: Vec<_> = unmarked.filter_map(Parameter::variable).collect();
+
         let mut options = loader.parameters.variables.clone();
         if !restored.is_empty() {
             options.push(loader.parameters.saved_variables.restoring(&restored));
@@ -280,6 +291,7 @@ impl Comparison<'_> {
         } else {
             loader
         };
+
         let mut root = loader.parse_with(|reader| {
             reader
                 .sharing_tags()
@@ -294,6 +306,7 @@ impl Comparison<'_> {
         self.workspace.roots.fill_in(&mut root)?;
         root.evaluate_like(self.workspace.root());
         protected::hide_from_modules(&loader, &mut root, &root_settings);
+
         Ok(LoadedRoot {
             root: Arc::new(root),
             providers,
@@ -303,6 +316,7 @@ impl Comparison<'_> {
         })
     }
 
+    /// Evaluates one variant of the root to the outline by which variants are compared.
     async fn outline(&self, variant: &LoadedRoot, known: Known) -> Result<Outline, Error> {
         let front_end = variant.front_end();
         let state = self.workspace.view()?;
@@ -322,6 +336,8 @@ impl Comparison<'_> {
             .await?)
     }
 
+    /// Compares the `$settings` of two variants. Another URL or key for a state in the same place
+    /// counts as a difference in credentials.
     fn compare_settings(
         &self,
         planned: &LoadedRoot,

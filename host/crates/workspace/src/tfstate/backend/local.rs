@@ -1,8 +1,8 @@
 //! Locks and writes the state of the `local` backend, as Terraform does.
 //!
 //! Terraform locks the file itself, and keeps it open while it waits for that lock. So the file is
-//! written in place: after a rename, a waiting run would use the old one. The new text is saved next to
-//! it first, and completes a write that was cut short.
+//! written in place: after a rename, a waiting run would use the old one. The new text is saved
+//! next to it first, and completes a write that was cut short.
 
 use std::fs::{self, File};
 use std::io::{self, ErrorKind};
@@ -47,10 +47,13 @@ impl LocalLock {
         self.file.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// A function that converts an I/O error to "cannot `doing` PATH".
     fn failed<'a>(&'a self, doing: &'a str) -> impl Fn(io::Error) -> Error + 'a {
         move |error| Error::file(doing, &self.shown, &error)
     }
 
+    /// Locks the state file, completes any interrupted write, and writes the lock's description.
+    /// Does nothing if the lock is held already.
     pub(crate) fn take(&self) -> Result<(), Error> {
         let mut held = self.file();
         if held.is_some() {
@@ -77,7 +80,8 @@ impl LocalLock {
         options.open(&self.path)
     }
 
-    /// A state that is valid JSON is left alone, because Terraform may have written it since.
+    /// Completes a write that was cut short, from the text that was saved next to the state. A
+    /// state that is valid JSON is left alone, because Terraform may have written it since.
     fn finish_interrupted_write(&self, file: &File) -> io::Result<()> {
         let next = with_suffix(&self.path, NEXT);
         let text = match pravo_files::read_bytes(&next, MAX_BYTES) {
@@ -101,7 +105,9 @@ impl LocalLock {
         }
     }
 
-    /// Returns `false`, and writes nothing, unless the lock is held and the state is still `previous`.
+    /// Replaces the state with `text`, and makes a backup before the first write of this run.
+    /// Returns `false`, and writes nothing, unless the lock is held and the state is still
+    /// `previous`.
     pub(crate) fn replace(&self, previous: Option<&str>, text: &str) -> Result<bool, Error> {
         let found = pravo_files::read_text(&self.path, MAX_BYTES).map_err(self.failed("read"))?;
         let held = self.file();
@@ -130,7 +136,8 @@ impl LocalLock {
             .map_err(self.failed("delete"))
     }
 
-    /// Returns the path of the copy, and its name in messages.
+    /// Saves `text` under the state's name with `suffix`, unless that file exists. Returns the path
+    /// of the copy, and its name in messages.
     pub(crate) fn keep_copy(&self, suffix: &str, text: &str) -> Result<(PathBuf, String), Error> {
         let path = with_suffix(&self.path, suffix);
         let shown = with_suffix(&self.shown, suffix);
@@ -155,15 +162,16 @@ fn overwrite(file: &File, bytes: &[u8]) -> io::Result<()> {
     file.sync_all()
 }
 
-/// Takes a lock that conflicts with Terraform's POSIX record lock. It belongs to the open file and not to
-/// the process, which would lose it whenever it has read the state through another descriptor.
+/// Takes a lock that conflicts with Terraform's POSIX record lock. It belongs to the open file and
+/// not to the process, which would lose it whenever it has read the state through another
+/// descriptor.
 #[expect(
     unsafe_code,
     reason = "neither std nor rustix has open file description locks"
 )]
 fn try_lock(file: &File) -> io::Result<bool> {
-    // SAFETY: all zeros are a valid `flock`, which covers the whole file. The descriptor is open, and the
-    // call only reads the struct.
+    // SAFETY: all zeros are a valid `flock`, which covers the whole file. The descriptor is open,
+    // and the call only reads the struct.
     let result = unsafe {
         let mut whole: libc::flock = std::mem::zeroed();
         whole.l_type = libc::F_WRLCK as _;

@@ -64,8 +64,8 @@ impl Backend {
         self.kind.is_supported()
     }
 
-    /// Checks the settings. Local paths start at the root, and those of logins at the working
-    /// directory of `environment`.
+    /// Checks the settings, and prepares to read the state of a workspace. Local paths start at
+    /// `root`, and the paths of logins at the working directory of `environment`.
     pub(crate) fn open(
         &self,
         workspace: &str,
@@ -99,6 +99,8 @@ impl Backend {
         })
     }
 
+    /// The state file of a workspace in the backend `local`. Fails if the settings are not valid
+    /// for that backend.
     pub(crate) fn local_path(&self, workspace: &str) -> Result<PathBuf, String> {
         if let Some((other, _)) = self.settings.iter().find(|(name, value)| {
             !["path", "workspace_dir"].contains(&name.as_str()) && !value.is_null()
@@ -119,7 +121,7 @@ impl Backend {
     }
 }
 
-/// The name becomes one step of a path.
+/// Whether `name` can be the name of a workspace, which becomes one component of a path.
 fn is_workspace(name: &str) -> bool {
     !matches!(name, "" | "." | "..")
         && !name.contains(|c: char| c == '/' || c == '\\' || c.is_control())
@@ -140,7 +142,8 @@ impl Source {
         }
     }
 
-    /// Whether this is a local state whose directory exists. For Terraform, so does its workspace then.
+    /// Whether this is a local state whose directory exists. For Terraform, so does its workspace
+    /// then.
     pub(crate) fn has_directory(&self) -> bool {
         matches!(self, Self::Local { path, .. } if path.parent().is_some_and(Path::is_dir))
     }
@@ -171,6 +174,7 @@ impl Source {
         })
     }
 
+    /// Like [`Source::find`], but fails if there is no state.
     pub(crate) fn fetch(&self) -> Result<String, Error> {
         self.find()?.ok_or_else(|| self.absent())
     }
@@ -183,8 +187,8 @@ impl Source {
         Error::of(error.with_help("check the workspace and the settings of the backend"))
     }
 
-    /// Terraform leaves an empty file for a state that it has not written yet, which counts as
-    /// none.
+    /// Fetches the text of the state, or `None` if there is no state. Terraform leaves an empty
+    /// file for a state that it has not written yet, which also gives `None`.
     pub(crate) fn find(&self) -> Result<Option<String>, Error> {
         let place = self.place();
         let unreadable = |error| Error::file("read", place.as_ref(), &error);
@@ -208,6 +212,7 @@ impl Source {
         }
     }
 
+    /// Fetches the contents of the owner file, if there is one.
     pub(crate) fn owner(&self) -> Result<Option<Vec<u8>>, Error> {
         match self {
             Self::Local {

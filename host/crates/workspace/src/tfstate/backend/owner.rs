@@ -64,11 +64,14 @@ impl Owner {
         source.set_owner(format!("{}\n", serde_json::json!(self)))
     }
 
+    /// Whether pravo has exported the project, and Terraform's state `origin` has reached the
+    /// export's serial.
     pub(crate) fn has_handed_back(&self, origin: &Origin) -> bool {
         self.exported.is_some_and(|serial| origin.serial >= serial)
     }
 
-    /// What a reader of the outputs has to know.
+    /// A warning for readers of the outputs if pravo has taken this state over and does not keep it
+    /// current.
     pub(crate) fn warning(&self, source: &Source, origin: &Origin) -> Option<Diagnostic> {
         let summary = format!(
             "the outputs in {} may be out of date: that root has moved to pravo, with its \

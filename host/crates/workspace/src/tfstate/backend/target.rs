@@ -25,7 +25,8 @@ enum Lock {
 }
 
 impl Target {
-    /// `state` is the ID of pravo's state. Nothing is locked yet.
+    /// Prepares to lock and write the state that `open` finds in `backend`. `state` is the ID of
+    /// pravo's state, which identifies the lock's holder. Nothing is locked yet.
     pub(crate) fn open(
         backend: Backend,
         open: impl FnOnce(&Backend) -> Result<Source, Diagnostic>,
@@ -95,7 +96,8 @@ impl Target {
         }
     }
 
-    /// Fails, and writes nothing, unless the state is still `previous`.
+    /// Replaces the state with `text`. Fails, and writes nothing, unless the state is still
+    /// `previous`.
     pub(crate) fn replace(&self, previous: Option<String>, text: String) -> Result<(), Error> {
         let is_replaced = match &self.lock {
             Lock::Local(lock) => lock.replace(previous.as_deref(), &text)?,
@@ -121,8 +123,8 @@ impl Target {
         }
     }
 
-    /// Stores a text next to the state, unless that name is taken. Returns the name, and the path of
-    /// a local file, which the caller has to keep out of Git.
+    /// Stores a text next to the state, unless that name is taken. Returns the name, and the path
+    /// of a local file, which the caller has to keep out of Git.
     pub(crate) fn keep_copy(
         &self,
         suffix: String,

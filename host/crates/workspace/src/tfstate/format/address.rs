@@ -78,8 +78,8 @@ pub(crate) fn provider_source(text: &str) -> Option<&str> {
     provider_parts(text).map(|(_, source, _)| source)
 }
 
-/// The instance that the address of a provider's configuration stands for. The project, if it has the
-/// module, knows the provider's local name.
+/// Converts the address of a provider configuration in a Terraform state to pravo's package and
+/// instance. If `project` has the module, it supplies the provider's local name.
 pub(crate) fn provider(text: &str, project: Option<&Tree>) -> Option<ForeignProvider> {
     let (module, source, alias) = provider_parts(text)?;
     let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
@@ -136,8 +136,8 @@ pub(crate) fn written_host<'t>(package: &str, tree: &'t Tree) -> Option<&'t str>
         .find_map(|required| required.host.as_deref())
 }
 
-/// Terraform's address for a provider instance, unless that is declared in CUE. `default` is that
-/// of its default configuration.
+/// Terraform's address for a provider instance, or `None` if the instance is declared in CUE.
+/// `default` is the address of the provider's default configuration.
 pub(crate) fn configuration(instance: &Address, default: &str) -> Option<String> {
     let segments = instance.segments();
     let names: Vec<&str> = segments.iter().map(field).collect::<Option<_>>()?;
@@ -181,7 +181,8 @@ impl Reading<'_> {
     }
 }
 
-/// The last segment of an address is either the name of a block or a key.
+/// The ways in which `segments` can be the address of a block with this kind and type. There can be
+/// two, because the last segment is either the name of the block or a key.
 pub(crate) fn readings<'a>(
     segments: &'a [Segment],
     kind: Kind,
@@ -211,8 +212,8 @@ fn identifier(segment: &Segment) -> Option<Name> {
         .map(Name::from)
 }
 
-/// `a.b` is `module.a["b"]` or `module.a.module.b`. The project decides, if it has the calls for
-/// one of the two.
+/// Converts segments to the path of a module. `a.b` can be `module.a["b"]` or `module.a.module.b`,
+/// so the calls in the project decide. `None` if they fit both or neither.
 pub(crate) fn module_path(mut segments: &[Segment], tree: &Tree) -> Option<ModulePath> {
     let mut path = ModulePath::default();
     let mut tree = Some(tree);

@@ -37,6 +37,7 @@ pub(crate) fn object(value: &Value, ty: &Type, hints: &[&DynamicTypes]) -> Json 
     Json::Object(types.iter().map(attribute).collect())
 }
 
+/// Encodes a value of the type `ty`. A dynamic value is wrapped together with its implied type.
 fn encode(value: &Value, ty: &Type) -> Json {
     let entries = |ty: &Type| {
         value
@@ -88,7 +89,8 @@ pub(crate) fn path(path: &Path) -> Json {
     path.steps().iter().map_while(step).collect()
 }
 
-/// Terraform has one attribute for all outputs of a `terraform_remote_state`, with their defaults and types.
+/// Converts the attributes of a `terraform_remote_state` to Terraform's form, which has a single
+/// attribute for all outputs, including their defaults and types.
 pub(crate) fn of_remote_state(attributes: Json) -> Json {
     let Json::Object(mut attributes) = attributes else {
         return attributes;

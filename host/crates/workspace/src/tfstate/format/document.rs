@@ -1,5 +1,5 @@
-//! A state file that can be edited entry by entry. Whatever is not edited keeps its contents, including the
-//! fields that pravo does not know.
+//! A state file that can be edited entry by entry. Whatever is not edited keeps its contents,
+//! including the fields that pravo does not know.
 
 use std::collections::BTreeMap;
 
@@ -78,6 +78,8 @@ impl Document {
         Ok(document)
     }
 
+    /// Adds one element of the file's `resources`, as an entry for each of its instances. The error
+    /// completes a sentence that starts with the element's position.
     fn add(&mut self, mut resource: Fields) -> Result<(), String> {
         const MALFORMED: &str = "is malformed";
         let has_objects = field(&resource, "instances").get(0).is_some();
@@ -89,6 +91,7 @@ impl Document {
                 return Ok(());
             }
         };
+
         for object in objects(resource.shift_remove("instances")).ok_or(MALFORMED)? {
             let path = InstancePath {
                 module: text(&resource, "module").parse().map_err(|_| MALFORMED)?,
@@ -103,6 +106,7 @@ impl Document {
                     index => Some(Key::Index(index.as_u64().ok_or(MALFORMED)?)),
                 },
             };
+
             let address = path.address(None).map_err(|_| MALFORMED)?;
             let entry = self.entries.entry(address).or_insert_with(|| Instance {
                 path: path.clone(),
@@ -169,6 +173,7 @@ impl Document {
                 resources.insert(block(&resource), resource);
             }
         }
+
         let mut file = self.header.clone();
         let mut outputs = self.outputs.clone();
         outputs.sort_keys();
@@ -211,7 +216,8 @@ impl Instance {
             .find(|object| text(object, "deposed") == deposed)
     }
 
-    /// A field that says that its objects must not be destroyed, or that may say so for all pravo knows.
+    /// The name of a field that may forbid destroying the entry's objects: `skip_destroy`, or any
+    /// field that pravo does not know.
     pub(crate) fn protection(&self) -> Option<&str> {
         let shared = self
             .resource

@@ -45,8 +45,8 @@ pub(crate) struct Naming<'a> {
     pub(crate) spelling: Spelling,
     /// `None` if the project could not be evaluated.
     pub(crate) inventory: Option<&'a Inventory>,
-    /// The state that the entries are for, if that is synced. A record that is about to move then keeps its
-    /// address, because the move may be in only one branch.
+    /// The state that the entries are for, if that is synced. A record that is about to move then
+    /// keeps its address, because the move may be in only one branch.
     pub(crate) synced: Option<&'a Document>,
     /// Whether the root has CUE code that may declare resources.
     pub(crate) has_cue: bool,
@@ -54,8 +54,8 @@ pub(crate) struct Naming<'a> {
 }
 
 impl Naming<'_> {
-    /// The records that Terraform gets, in its order. It reads data sources again, so those without a
-    /// block are left out.
+    /// The records that Terraform gets, in its order. It reads data sources again, so those without
+    /// a block are left out.
     pub(crate) fn entries<'r>(
         &self,
         records: impl Iterator<Item = &'r Exported>,
@@ -74,6 +74,7 @@ impl Naming<'_> {
                         .is_declared(&record.address, record.head.kind, &record.type_name)
                 }
             };
+
             let has_objects = record.object.is_some() || !record.deposed.is_empty();
             let is_data = record.head.kind != Kind::Resource;
             let is_wanted = match self.synced {
@@ -83,6 +84,7 @@ impl Naming<'_> {
             if !has_objects || (is_data && !is_wanted) {
                 continue;
             }
+
             let default: &String = defaults
                 .entry(package)
                 .or_insert_with(|| address::default_provider(package, self.tree));
@@ -104,6 +106,7 @@ impl Naming<'_> {
                 Err(obstacle) => errors.push(self.refusal(&record.address, obstacle)),
             }
         }
+
         entries.sort_by(|one, other| one.path.cmp(&other.path));
         if errors.is_empty() {
             Ok(entries)
@@ -112,12 +115,16 @@ impl Naming<'_> {
         }
     }
 
-    /// A record that is about to change its type keeps its address, so that Terraform converts it.
+    /// The resource in the evaluated project that a record belongs to. `None` if the resource has
+    /// another type, so that the record keeps its address and Terraform converts it.
     fn listed(&self, Exported { record, body }: &Exported) -> Option<&Listed> {
         let listed = self.inventory?.resources.get(&body.as_ref()?.address)?;
         (*listed.path.resource.type_name == *record.type_name).then_some(listed)
     }
 
+    /// Terraform's address for a record. It comes from the evaluated project, from the synced
+    /// state, or else from the record's own address. Fails if CUE may declare the resource, or if
+    /// the address is not certain.
     fn path(&self, exported: &Exported, is_declared: bool) -> Result<InstancePath, Obstacle> {
         let Exported { record, body } = exported;
         let known = self
@@ -186,7 +193,8 @@ impl Naming<'_> {
     }
 }
 
-/// The types in the code, except for an attribute that is set only there. A null would fit any type.
+/// The types that the code gives to a record's dynamic attributes. An attribute that is set in the
+/// code but still null in the record is left out, because a null would fit any type.
 fn applied_types(listed: &Listed, Exported { record, body }: &Exported) -> DynamicTypes {
     let mut types = listed.types.clone();
     if !types.is_empty()
@@ -226,6 +234,8 @@ const UNCERTAIN: Obstacle = Obstacle {
     advice: "run pravo apply first",
 };
 
+/// Builds the `resources` of a state file from sorted entries, with one element for each block.
+/// Fails if the instances of a block have different provider configurations.
 pub(crate) fn resources(
     entries: &[Entry<'_>],
     dependencies: &Dependencies,
@@ -330,8 +340,8 @@ impl Entry<'_> {
         })))
     }
 
-    /// An object of another schema is written as it is stored, and Terraform has its provider
-    /// upgrade it.
+    /// Encodes the attributes of an object as a state file has them. An object of another schema
+    /// version is written as it is stored, and Terraform has its provider upgrade it.
     fn attributes(
         &self,
         object: &Object,
@@ -397,8 +407,8 @@ pub(crate) fn addresses(Exported { record, body }: &Exported) -> impl Iterator<I
         .chain([&record.address])
 }
 
-/// Terraform records dependencies between blocks, and includes the indirect ones. Those may lead
-/// through records that it does not get.
+/// The dependency graph in Terraform's terms. Terraform records dependencies between blocks, and
+/// includes indirect dependencies, which may lead through records that are left out of its state.
 pub(crate) struct Dependencies {
     direct: HashMap<Node, HashSet<Node>>,
 }
@@ -439,6 +449,7 @@ impl Dependencies {
         Self { direct }
     }
 
+    /// The blocks that `block` depends on, directly or not.
     pub(crate) fn of(&self, block: String) -> BTreeSet<&str> {
         let reached = self.reached(block).into_iter();
         reached
@@ -449,13 +460,15 @@ impl Dependencies {
             .collect()
     }
 
-    /// Whether a block depends on something that has no record, and whose own dependencies are not known.
+    /// Whether a block depends on something that has no record, and whose own dependencies are not
+    /// known.
     pub(crate) fn has_gap(&self, block: String) -> bool {
         self.reached(block)
             .iter()
             .any(|node| !self.direct.contains_key(node))
     }
 
+    /// All nodes that can be reached from `block`, except for the block itself.
     fn reached(&self, block: String) -> HashSet<&Node> {
         let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
             return HashSet::new();

@@ -40,7 +40,8 @@ pub(crate) const OF_INSTANCE: &[&str] = &[
     "skip_destroy",
 ];
 
-/// What is not an object at all is reported when it is decoded.
+/// Fails if the JSON object has a field that is not `known`. `subject` names the object in the
+/// error. A text that is not an object passes, and is reported when it is decoded.
 pub(crate) fn check(
     json: &str,
     known: &[&str],

@@ -9,8 +9,11 @@ use pravo_model::state::Change;
 use super::Tfstate;
 
 impl Tfstate {
-    /// A record cannot hold the mark, so no such object gets one. If its block is gone, it is
-    /// forgotten, and otherwise it is refused. Returns the records that still have a fate.
+    /// Takes the objects with `skip_destroy` out of a migration, because a record cannot hold that
+    /// mark. Such an object is forgotten if its block is gone, and is refused otherwise.
+    /// `knows_instances` says whether the project was evaluated well enough to tell.
+    ///
+    /// Returns the records that still have an element in `migration.fates`, in the same order.
     pub(crate) fn withhold_kept(
         &self,
         migration: &mut Migration,
@@ -23,6 +26,7 @@ impl Tfstate {
             .undeclared
             .extract_if(.., |name| self.kept.contains(name))
             .collect();
+
         for (record, mut fate) in self
             .records
             .iter()
@@ -41,6 +45,7 @@ impl Tfstate {
             records.push(record);
             migration.fates.push(fate);
         }
+
         migration.changes.retain(
             |change| !matches!(change, Change::Put(record) if withheld.contains(&record.address)),
         );

@@ -1,8 +1,8 @@
 //! The mark on a Terraform state that pravo keeps current.
 //!
-//! It is the build metadata of `terraform_version`: `1.11.4+pravo.TRANSACTION.BEGUN`. Terraform accepts
-//! that, and replaces it whenever it writes the state itself. A reader that may read nothing but the
-//! state can see it too.
+//! It is the build metadata of `terraform_version`: `1.11.4+pravo.TRANSACTION.BEGUN`. Terraform
+//! accepts that, and replaces it whenever it writes the state itself. A reader that may read
+//! nothing but the state can see it too.
 
 use pravo_model::state::{StateError, StateView, TransactionRecord};
 use serde::Deserialize;
@@ -23,7 +23,7 @@ pub(crate) fn unmarked(version: &str) -> &str {
     version.split_once('+').map_or(version, |(plain, _)| plain)
 }
 
-/// The transaction of this state that has written a version, if one has.
+/// The transaction of pravo's state whose mark is on `version`, if there is one.
 pub(crate) fn author(version: &str, view: &dyn StateView) -> Result<Option<u64>, StateError> {
     if !version.contains(MARK) {
         return Ok(None);

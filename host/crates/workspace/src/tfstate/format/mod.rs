@@ -158,6 +158,8 @@ impl Tfstate {
         Self::read(text, |_, _, _| Ok(()))
     }
 
+    /// Parses a state file. `check_fields` gets the JSON of the file and of each resource and
+    /// instance, with the known fields and a name for errors.
     fn read(
         text: &str,
         check_fields: impl Fn(&str, &[&str], &str) -> Result<(), String>,
@@ -172,6 +174,7 @@ impl Tfstate {
         } = file(text)?;
         let mut reader = Reader::default();
         check_fields(text, fields::OF_FILE, "it")?;
+
         for (index, entry) in resources.into_iter().flatten().enumerate() {
             match parse::<Resource<'_>>(entry) {
                 Ok(resource) => {
@@ -186,6 +189,7 @@ impl Tfstate {
                 Err(reason) => reader.add_malformed(format!("resources[{index}]"), reason),
             }
         }
+
         Ok(Self {
             origin: lineage
                 .zip(serial)
@@ -205,7 +209,8 @@ impl Tfstate {
         self.origin.as_ref().map(|origin| origin.serial)
     }
 
-    /// A state's memory with what this file and its writer add to it.
+    /// Adds what the evaluation has to know about this file to a state's memory: the program that
+    /// wrote it, the types in `terraform_data`, and the patterns of its modules.
     pub(crate) fn remembered(
         &self,
         mut remembered: Remembered,
@@ -269,11 +274,14 @@ pub(crate) fn outputs(text: &str) -> Result<BTreeMap<String, Output<'_>>, String
 /// Why [`file`] refuses a state that OpenTofu has encrypted.
 pub(crate) const ENCRYPTED: &str = "it is encrypted: tofu state pull prints it in plain text";
 
+/// Parses the top level of a state file. If the text is something else that is often mistaken for a
+/// state, the error says so.
 pub(crate) fn file(text: &str) -> Result<File<'_>, String> {
     let not_the_state = |what: &str| Err(format!("{what}: terraform state pull prints the state"));
     if text.trim().is_empty() {
         return not_the_state("it is empty");
     }
+
     match serde_json::from_str(text)
         .map_err(|error| format!("it is not a Terraform state: {error}"))?
     {
@@ -326,6 +334,8 @@ struct Reader {
 }
 
 impl Reader {
+    /// Adds one element of a resource's `instances` to the record at its address, which is created
+    /// if it is new. A malformed element makes that record's objects an error.
     fn add(&mut self, resource: &Resource<'_>, entry: &RawValue) {
         let kind = match resource.mode {
             Mode::Managed => Kind::Resource,
@@ -339,6 +349,7 @@ impl Reader {
             type_name: type_name.as_str().into(),
             name: resource.name.as_str().into(),
         };
+
         let locate = || {
             let module = module
                 .parse()
@@ -359,6 +370,7 @@ impl Reader {
                 );
             }
         };
+
         let Tfstate {
             records,
             providers,
@@ -387,6 +399,7 @@ impl Reader {
                 });
                 records.len() - 1
             });
+
         let Some(record) = records.get_mut(index) else {
             return;
         };
@@ -403,6 +416,8 @@ impl Reader {
         }
     }
 
+    /// Adds a record whose address cannot be read, so that it is reported like any other malformed
+    /// record.
     fn add_malformed(&mut self, name: String, reason: String) {
         self.state.records.push(ForeignRecord {
             name,

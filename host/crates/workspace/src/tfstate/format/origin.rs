@@ -7,6 +7,7 @@ use serde::{Deserialize, Serialize};
 use super::Tfstate;
 use crate::Error;
 
+/// The lineage and the serial, which identify one version of a Terraform state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 pub(crate) struct Origin {
     pub(crate) lineage: String,
@@ -14,17 +15,18 @@ pub(crate) struct Origin {
 }
 
 impl Origin {
-    /// That of a state file. OpenTofu leaves it readable in an encrypted one.
+    /// Reads the lineage and serial of a state file. OpenTofu leaves them readable in an encrypted
+    /// file.
     pub(crate) fn of_text(text: &str) -> Option<Self> {
         serde_json::from_str(text).ok()
     }
 
-    /// That of the last import, or of the last state that pravo has written.
+    /// The lineage and serial of the Terraform state that pravo has last imported or written.
     pub(crate) fn read(state: &dyn StateView) -> Result<Option<Self>, StateError> {
         AnnotationKey::TerraformState.read_json(state)
     }
 
-    /// That of the next version of a state, or of the first one.
+    /// The version that follows `last`. If there is none, this starts a new random lineage.
     pub(crate) fn after(last: Option<Self>) -> Result<Self, Error> {
         if let Some(last) = last {
             return Ok(Self {

@@ -61,7 +61,8 @@ impl Spelling {
             .find(|path| self.has_fitting_key(path))
     }
 
-    /// Tells `aws_vpc.main.id` from `aws_vpc.main["id"]`.
+    /// Whether the key in `path` fits the block's `count` or `for_each`. That tells the attribute
+    /// `aws_vpc.main.id` from the instance `aws_vpc.main["id"]`.
     fn has_fitting_key(&self, path: &InstancePath) -> bool {
         let mut calls = path.module.0.iter();
         let tree = calls.try_fold(&self.tree, |tree, (name, _)| tree.children.get(name));
@@ -74,7 +75,8 @@ impl Spelling {
         )
     }
 
-    /// Fails unless there is exactly one possibility.
+    /// Terraform's address for a record. The project's blocks are tried first, and then the modules
+    /// that it had earlier. Fails unless there is exactly one possibility.
     pub fn of(
         &self,
         address: &Address,

@@ -1,4 +1,5 @@
-//! Brings an entry up to date with its record. A field whose meaning has not changed keeps its spelling.
+//! Brings an entry up to date with its record. A field whose meaning has not changed keeps its
+//! spelling.
 
 use std::collections::BTreeSet;
 
@@ -16,6 +17,7 @@ use crate::Error;
 const ATTRIBUTES: &str = "attributes";
 const MARKS: &str = "sensitive_attributes";
 
+/// The inputs for rewriting one entry of Terraform's state.
 pub(crate) struct Update<'a> {
     pub(crate) new: &'a Entry<'a>,
     /// The entry as it was, here or at the address from which the record has moved.
@@ -67,6 +69,8 @@ impl Update<'_> {
         })
     }
 
+    /// Merges the newly rendered object `new` into the old entry's matching object. Fields whose
+    /// meaning has not changed, and fields that pravo does not know, stay as they were.
     fn object(&self, new: Fields, schema: Option<&ResourceSchema>) -> Fields {
         let deposed = text(&new, "deposed");
         // An object that has just been deposed was the current one.
@@ -121,7 +125,8 @@ impl Update<'_> {
         exported.body.is_some() && exported.record.head.fingerprint.is_some()
     }
 
-    /// `None` if they all have their old values.
+    /// The attributes to write for an object, or `None` if they all have their old values. An
+    /// unchanged attribute keeps its old spelling, unless the code gives it a type.
     fn changed_attributes(
         &self,
         old: &Fields,
@@ -155,7 +160,8 @@ impl Update<'_> {
         (!is_same).then_some(after)
     }
 
-    /// `None` if the old ones are still right.
+    /// The `sensitive_attributes` to write for an object, or `None` if the old marks are still
+    /// right. `is_same` says whether the object's attributes are unchanged.
     fn changed_marks(
         &self,
         old: &Fields,
@@ -166,6 +172,7 @@ impl Update<'_> {
         if is_same && !(self.is_applied() && text(new, "deposed").is_empty()) {
             return None;
         }
+
         let mut declared = Vec::new();
         if let Some(schema) = schema {
             schema_marks(
@@ -192,6 +199,7 @@ impl Update<'_> {
                 .unwrap_or_default();
             self.is_applied() || field(new, ATTRIBUTES).get(name) != Some(&Json::Null)
         });
+
         if is_same && with_declared(&list(old)) == with_declared(&marks) {
             return None;
         }
@@ -216,7 +224,8 @@ fn steps(path: &Json) -> Vec<String> {
         .collect()
 }
 
-/// The paths of the sensitive attributes, even if they are null. Terraform derives those within sets again.
+/// Adds the paths of the attributes that the schema marks as sensitive to `marks`, even if they are
+/// null. Sets are skipped, because Terraform derives the marks within them again.
 fn schema_marks(shape: Shape<'_>, value: &Json, path: &Path, marks: &mut Vec<Json>) {
     let mut nested: Vec<_> = shape
         .blocks()
@@ -252,7 +261,8 @@ fn schema_marks(shape: Shape<'_>, value: &Json, path: &Path, marks: &mut Vec<Jso
     }
 }
 
-/// Sets a field, or removes it if the value is null. A new field gets its place in Terraform's `order`.
+/// Sets a field, or removes it if the value is null. A new field gets its place in Terraform's
+/// `order`.
 pub(crate) fn set(fields: &mut Fields, order: &[&str], name: &str, value: Json) {
     match fields.get_mut(name) {
         _ if value.is_null() => _ = fields.shift_remove(name),
