@@ -116,7 +116,8 @@ impl Policies {
             }
         }
 
-        let load = |path: &PathBuf| {
+        let mut policies = Vec::new();
+        for path in paths {
             let file = loader.directory().join(path);
             let shown = if file.is_dir() {
                 path
@@ -133,15 +134,15 @@ impl Policies {
             }) {
                 Ok(policy) => {
                     let sources = below(shown, policy.sources());
-                    Ok(Arc::new(NamedPolicy { policy, sources }))
+                    policies.push(Arc::new(NamedPolicy { policy, sources }));
                 }
-                Err(rejected) => Err(Error::new(
-                    rejected.diagnostics,
-                    below(shown, &rejected.sources),
-                )),
+                Err(rejected) => {
+                    let sources = below(shown, &rejected.sources);
+                    return Err(Error::new(rejected.diagnostics, sources));
+                }
             }
-        };
-        paths.iter().map(load).collect::<Result<_, _>>().map(Self)
+        }
+        Ok(Self(policies))
     }
 
     /// Adds the violations to a plan. See [`Plan::check`] for `state`.

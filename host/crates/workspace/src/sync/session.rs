@@ -13,7 +13,7 @@ use super::base::{self, Base};
 use super::pull::Pulled;
 use super::push::{self, push};
 use super::snapshot::Snapshot;
-use super::syncer::Reading;
+use super::syncer::{Reading, StorePosition};
 use super::writer::as_state_error;
 use super::{COMMAND, Intent, SyncSetting, Syncer, is_locked, refusal};
 use crate::Error;
@@ -310,7 +310,10 @@ impl Session {
     /// or else until another transaction follows this one.
     pub(super) fn publish(&self, transaction: Option<u64>) {
         *self.syncer.last_reading() = Some(Reading {
-            position: transaction.map(|id| (Some(id), Some(self.snapshot.setting()))),
+            position: transaction.map(|id| StorePosition {
+                last_transaction: Some(id),
+                setting: Some(self.snapshot.setting()),
+            }),
             backend: Some(self.target.backend.clone()),
             text: self.snapshot.text.as_deref().map(Arc::from),
             ..Reading::default()

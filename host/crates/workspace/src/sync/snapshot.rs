@@ -70,23 +70,7 @@ impl Snapshot {
 
         let recorded = Origin::read(view)?;
         let is_default = self.workspace == workspaces::DEFAULT;
-        let found = match (&recorded, &self.origin) {
-            (None, Some(_)) => Found::Later,
-            (None, None) => Found::NeverWritten,
-            (Some(_), None) if is_default => Found::NoState,
-            (Some(_), None) if !source.has_directory() => Found::NoWorkspace,
-            // Deleting a local workspace removes its directory, with the owner file.
-            (Some(_), None) if source.owner()?.is_some() => Found::NoState,
-            (Some(_), None) => Found::Empty,
-            (Some(was), Some(is)) if was.lineage != is.lineage => self.other_lineage(view)?,
-            (Some(was), Some(is)) if self.is_restored(&setting, was.serial, is.serial, view)? => {
-                Found::Restored {
-                    was: was.serial,
-                    is: is.serial,
-                }
-            }
-            (Some(_), Some(_)) => Found::Later,
-        };
+        let found = self.classify(recorded.as_ref(), &setting, source, view)?;
 
         let heads = view.heads()?;
         let stored = if heads.iter().all(|(_, head)| head.kind != Kind::Resource) {
@@ -132,6 +116,34 @@ impl Snapshot {
             }
         }
         Ok(())
+    }
+
+    /// Works out how this version relates to the version that pravo has `recorded`.
+    fn classify(
+        &self,
+        recorded: Option<&Origin>,
+        setting: &SyncSetting,
+        source: &Source,
+        view: &dyn StateView,
+    ) -> Result<Found, Error> {
+        let is_default = self.workspace == workspaces::DEFAULT;
+        Ok(match (recorded, &self.origin) {
+            (None, Some(_)) => Found::Later,
+            (None, None) => Found::NeverWritten,
+            (Some(_), None) if is_default => Found::NoState,
+            (Some(_), None) if !source.has_directory() => Found::NoWorkspace,
+            // Deleting a local workspace removes its directory, with the owner file.
+            (Some(_), None) if source.owner()?.is_some() => Found::NoState,
+            (Some(_), None) => Found::Empty,
+            (Some(was), Some(is)) if was.lineage != is.lineage => self.other_lineage(view)?,
+            (Some(was), Some(is)) if self.is_restored(setting, was.serial, is.serial, view)? => {
+                Found::Restored {
+                    was: was.serial,
+                    is: is.serial,
+                }
+            }
+            (Some(_), Some(_)) => Found::Later,
+        })
     }
 
     /// Whether this version, with the serial `is`, is an older or edited version of the state that

@@ -40,12 +40,19 @@ pub(crate) struct Syncer {
     skips_import: AtomicBool,
 }
 
-/// What the last view has found.
+/// How far pravo's state had got when Terraform's was read.
+#[derive(Clone, PartialEq)]
+pub(super) struct StorePosition {
+    pub(super) last_transaction: Option<u64>,
+    pub(super) setting: Option<SyncSetting>,
+}
+
+/// What the last view of pravo's state has found out about Terraform's.
 #[derive(Clone, Default)]
 pub(super) struct Reading {
     /// The last transaction and the sync setting of pravo's state for which this reading is valid.
     /// `None` means that it is valid for as long as this run has the locks.
-    pub(super) position: Option<(Option<u64>, Option<SyncSetting>)>,
+    pub(super) position: Option<StorePosition>,
     /// `None` if the state is not synced.
     pub(super) backend: Option<Backend>,
     pub(super) text: Option<Arc<str>>,
@@ -190,7 +197,10 @@ impl Syncer {
     pub(super) fn read(&self, view: &dyn StateView) -> Result<Reading, StateError> {
         let last = view.last_transaction()?.map(|last| last.id);
         let setting = SyncSetting::read(view)?;
-        let position = Some((last, setting.clone()));
+        let position = Some(StorePosition {
+            last_transaction: last,
+            setting: setting.clone(),
+        });
         let known = self.last_reading().clone();
         if let Some(known) =
             known.filter(|known| known.position.is_none() || known.position == position)

@@ -82,37 +82,41 @@ impl Workspace {
             })
             .collect();
 
-        let mut add = |report: Report, transaction: Option<u64>| {
-            for activity in report
-                .providers
-                .iter()
-                .filter(|one| one.provider.sandbox != Sandbox::Process)
-            {
-                for address in &activity.instances {
-                    if let Some(grants) = all.get_mut(address)
-                        && grants.instance.provider.package == activity.provider.package
-                    {
-                        if transaction.is_some_and(|id| grants.transactions.last() != Some(&id)) {
-                            // What an earlier apply lacked has since been listed, or was not
-                            // wanted.
-                            grants.used.forget_refusals();
-                            grants.transactions.extend(transaction);
-                        }
-                        grants.used.add(&activity.used);
-                    }
-                }
-            }
-        };
-
         let view = self.view()?;
         for transaction in view.transactions()? {
-            add(
-                stored(&*view, TransactionId(transaction.id))?.unwrap_or_default(),
-                Some(transaction.id),
-            );
+            let report = stored(&*view, TransactionId(transaction.id))?.unwrap_or_default();
+            add_usage(&mut all, &report, Some(transaction.id));
         }
-        add(self.activity(), None);
+        add_usage(&mut all, &self.activity(), None);
         Ok(all)
+    }
+}
+
+/// Adds what a report says was used to the matching instances in `all`. `transaction` is the apply
+/// that has stored the report, or `None` for this run.
+fn add_usage(
+    all: &mut BTreeMap<String, InstanceGrants>,
+    report: &Report,
+    transaction: Option<u64>,
+) {
+    for activity in report
+        .providers
+        .iter()
+        .filter(|one| one.provider.sandbox != Sandbox::Process)
+    {
+        for address in &activity.instances {
+            if let Some(grants) = all.get_mut(address)
+                && grants.instance.provider.package == activity.provider.package
+            {
+                if transaction.is_some_and(|id| grants.transactions.last() != Some(&id)) {
+                    // What an earlier apply lacked has since been listed, or was not
+                    // wanted.
+                    grants.used.forget_refusals();
+                    grants.transactions.extend(transaction);
+                }
+                grants.used.add(&activity.used);
+            }
+        }
     }
 }
 

@@ -56,16 +56,6 @@ impl Loader {
     pub fn is_shared_with_terraform(&self) -> Result<bool, Error> {
         // `init` must be able to replace a damaged file, which every other command reports.
         let file = InitFile::read(self).unwrap_or_default();
-        // The settings cannot be evaluated until the modules are installed.
-        let is_backend_synced = |_| {
-            let selected = self.selected_workspace()?;
-            let name = selected.as_ref().map_or(DEFAULT, |one| &one.name);
-            let backend = file.backend().unwrap_or_default();
-            let settings = StateSettings::default();
-            let state = self.adjacent_state(&backend, name, settings.clone())?;
-            let state = Syncer::attach(self, state, &settings, name);
-            Ok::<_, Error>(state.view().map(|_| Syncer::active(&state).is_some())?)
-        };
 
         if !pravo_terraform::tree::is_project(self.directory()) {
             return Ok(false);
@@ -78,9 +68,21 @@ impl Loader {
         }
         Ok(self
             .syncs_tfstate()
-            .or_else(is_backend_synced)
+            .or_else(|_| self.syncs_adjacent_state(&file))
             .inspect_err(|error| tracing::debug!(%error, "the state cannot be reached"))
             .unwrap_or(false))
+    }
+
+    /// Whether the state next to the backend of the last `init` is synced. This does without the
+    /// settings, which cannot be evaluated until the modules are installed.
+    fn syncs_adjacent_state(&self, file: &InitFile) -> Result<bool, Error> {
+        let selected = self.selected_workspace()?;
+        let name = selected.as_ref().map_or(DEFAULT, |one| &one.name);
+        let backend = file.backend().unwrap_or_default();
+        let settings = StateSettings::default();
+        let state = self.adjacent_state(&backend, name, settings.clone())?;
+        let state = Syncer::attach(self, state, &settings, name);
+        Ok(state.view().map(|_| Syncer::active(&state).is_some())?)
     }
 
     #[doc(hidden)]

@@ -310,17 +310,22 @@ impl PendingApply<'_> {
         super::plan::advice::offer_init(&mut applied.errors, &workspace.loader);
         super::plan::advice::explain_denials(&mut applied.errors, workspace.root());
 
-        // A failure of the state affects every step in the same way, so each state error is
-        // reported only once.
-        let mut state_errors = HashSet::new();
-        applied.errors.retain(|error| {
-            !error.code.starts_with("state.") || state_errors.insert(error.summary.clone())
-        });
-        if state_errors.is_empty() && !is_accepted {
+        let has_state_errors = deduplicate_state_errors(&mut applied.errors);
+        if !has_state_errors && !is_accepted {
             workspace.state_check().accept();
         }
         Ok(applied)
     }
+}
+
+/// Keeps each error of the state only once, because a failure of the state affects every step in
+/// the same way. Returns whether there is any such error.
+fn deduplicate_state_errors(errors: &mut Vec<Diagnostic>) -> bool {
+    let mut summaries = HashSet::new();
+    errors.retain(|error| {
+        !error.code.starts_with("state.") || summaries.insert(error.summary.clone())
+    });
+    !summaries.is_empty()
 }
 
 /// Turns an apply that did not do everything into an error.

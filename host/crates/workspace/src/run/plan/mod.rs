@@ -208,29 +208,7 @@ impl Workspace {
         };
         let mut plan = plan.map_err(|mut failure| {
             failure.diagnostics.retain(&mut is_wanted);
-            let mut unpassed = self.root().instance_warnings();
-            // The advice for an error in the same place already says it.
-            unpassed.retain(|warning| {
-                warning.code != "specification.self-reference"
-                    || failure
-                        .diagnostics
-                        .iter()
-                        .all(|error| error.labels != warning.labels)
-            });
-            failure.diagnostics.extend(
-                self.roots
-                    .warnings
-                    .iter()
-                    .chain(&self.loaded.variables.warnings)
-                    .cloned()
-                    .chain(unpassed),
-            );
-            failure
-                .diagnostics
-                .extend(self.refusals(&failure.diagnostics));
-            advice::offer_init(&mut failure.diagnostics, &self.loader);
-            advice::explain_denials(&mut failure.diagnostics, self.root());
-            self.loaded.with_sources(failure)
+            self.explain_failure(failure)
         })?;
 
         // The engine has succeeded. These checks may still refuse the plan.
@@ -284,6 +262,33 @@ impl Workspace {
         let refusals = self.refusals(plan.document.warnings.iter().chain(&plan.blocked));
         plan.document.warnings.extend(refusals);
         Ok(CheckedPlan::new(plan, policies, Some(&*view)))
+    }
+
+    /// Adds the warnings, refusals and advice that may explain why the engine could not plan.
+    fn explain_failure(&self, mut failure: pravo_engine::Failure) -> Error {
+        let mut unpassed = self.root().instance_warnings();
+        // The advice for an error in the same place already says it.
+        unpassed.retain(|warning| {
+            warning.code != "specification.self-reference"
+                || failure
+                    .diagnostics
+                    .iter()
+                    .all(|error| error.labels != warning.labels)
+        });
+        failure.diagnostics.extend(
+            self.roots
+                .warnings
+                .iter()
+                .chain(&self.loaded.variables.warnings)
+                .cloned()
+                .chain(unpassed),
+        );
+        failure
+            .diagnostics
+            .extend(self.refusals(&failure.diagnostics));
+        advice::offer_init(&mut failure.diagnostics, &self.loader);
+        advice::explain_denials(&mut failure.diagnostics, self.root());
+        self.loaded.with_sources(failure)
     }
 
     /// Gives the `moved` blocks that the engine suggests Terraform's addresses.

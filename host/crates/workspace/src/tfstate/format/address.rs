@@ -49,39 +49,60 @@ pub(crate) fn block(path: &InstancePath) -> String {
 
 /// Escapes the control characters that a malformed state may have in its names.
 pub(crate) fn printable(name: &str) -> String {
-    name.chars().fold(String::new(), |mut text, c| {
-        let _ = if c.is_control() {
-            write!(text, "\\u{:04x}", u32::from(c))
+    let mut text = String::new();
+    for c in name.chars() {
+        if c.is_control() {
+            let _ = write!(text, "\\u{:04x}", u32::from(c));
         } else {
-            text.write_char(c)
-        };
-        text
-    })
+            text.push(c);
+        }
+    }
+    text
+}
+
+/// The parts of the address of a provider configuration.
+struct ProviderParts<'a> {
+    /// Empty for the root module, and otherwise with a trailing dot.
+    module: &'a str,
+    /// Before Terraform 0.13, this is only the provider's local name.
+    source: &'a str,
+    /// Empty for the default configuration, and otherwise with a leading dot.
+    alias: &'a str,
 }
 
 /// The module, source and alias in an address such as
 /// `module.db.provider["registry.terraform.io/hashicorp/aws"].west`, or `provider.aws` before
 /// Terraform 0.13.
-fn provider_parts(text: &str) -> Option<(&str, &str, &str)> {
-    match text.split_once("provider[\"") {
-        Some((module, rest)) => rest
-            .split_once("\"]")
-            .map(|(source, alias)| (module, source, alias)),
-        None => text.rsplit_once("provider.").map(|(module, rest)| {
-            let (name, alias) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
-            (module, name, alias)
-        }),
+fn provider_parts(text: &str) -> Option<ProviderParts<'_>> {
+    if let Some((module, rest)) = text.split_once("provider[\"") {
+        let (source, alias) = rest.split_once("\"]")?;
+        return Some(ProviderParts {
+            module,
+            source,
+            alias,
+        });
     }
+    let (module, rest) = text.rsplit_once("provider.")?;
+    let (source, alias) = rest.split_at(rest.find('.').unwrap_or(rest.len()));
+    Some(ProviderParts {
+        module,
+        source,
+        alias,
+    })
 }
 
 pub(crate) fn provider_source(text: &str) -> Option<&str> {
-    provider_parts(text).map(|(_, source, _)| source)
+    provider_parts(text).map(|parts| parts.source)
 }
 
 /// Converts the address of a provider configuration in a Terraform state to pravo's package and
 /// instance. If `project` has the module, it supplies the provider's local name.
 pub(crate) fn provider(text: &str, project: Option<&Tree>) -> Option<ForeignProvider> {
-    let (module, source, alias) = provider_parts(text)?;
+    let ProviderParts {
+        module,
+        source,
+        alias,
+    } = provider_parts(text)?;
     let module: ModulePath = module.trim_end_matches('.').parse().ok()?;
     let tree = project.and_then(|project| {
         module.0.iter().try_fold(project, |tree, (name, _)| {
