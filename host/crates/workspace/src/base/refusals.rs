@@ -19,10 +19,10 @@ const QUOTED: usize = 40;
 /// Collects the operations that pravo has refused to any provider during one command, so that each
 /// is reported once.
 #[derive(Default)]
-pub struct Refusals(Mutex<Pending>);
+pub struct Refusals(Mutex<PendingRefusals>);
 
 #[derive(Default)]
-struct Pending {
+struct PendingRefusals {
     journals: Vec<Arc<Journal>>,
     /// The warnings that were added to a result, which a command may not show.
     issued: Vec<Diagnostic>,
@@ -57,7 +57,7 @@ impl Refusals {
     /// Returns a warning for each refusal that the operator has not seen, and empties the
     /// collection.
     pub fn take(&self) -> Vec<Diagnostic> {
-        let Pending {
+        let PendingRefusals {
             journals,
             mut issued,
             shown,
@@ -77,7 +77,7 @@ impl Refusals {
         issued
     }
 
-    fn pending(&self) -> MutexGuard<'_, Pending> {
+    fn pending(&self) -> MutexGuard<'_, PendingRefusals> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -38,10 +38,10 @@ pub struct ServedProvider {
     version: String,
     /// The script that has started this process, which runs outside the sandbox.
     launcher: Option<PathBuf>,
-    loaded: OnceCell<Result<Loaded, ProviderFailure>>,
+    loaded: OnceCell<Result<ServedComponent, ProviderFailure>>,
 }
 
-struct Loaded {
+struct ServedComponent {
     providers: ProviderSet,
     entry: LockedComponent,
     allow: Allow,
@@ -84,7 +84,7 @@ impl ServedProvider {
     }
 
     /// Loads the component on first use. Later calls get the same result, even if it is a failure.
-    async fn loaded(&self) -> Result<&Loaded, ProviderFailure> {
+    async fn loaded(&self) -> Result<&ServedComponent, ProviderFailure> {
         let load = || async { self.load().await.map_err(failure) };
         self.loaded
             .get_or_init(load)
@@ -95,7 +95,7 @@ impl ServedProvider {
 
     /// Checks that the lock file approves the component in the version that Terraform has selected,
     /// and prepares its sandbox.
-    async fn load(&self) -> Result<Loaded, Error> {
+    async fn load(&self) -> Result<ServedComponent, Error> {
         let root = self.loader.directory();
         let package = &self.package;
         let lock = LockFile::read(root)?.unwrap_or_default();
@@ -143,7 +143,7 @@ impl ServedProvider {
         for base in [&self.root].into_iter().chain(&self.served.unit) {
             providers.withhold(terraform::named_by_options(base, command_line.split('\0')));
         }
-        Ok(Loaded {
+        Ok(ServedComponent {
             providers,
             entry: entry.clone(),
             allow: served.allow.clone(),
@@ -202,7 +202,7 @@ impl Hosted for ServedProvider {
     /// Fails if `config` names a host that is not approved. The sandbox makes the same check, but
     /// could not name the command that approves the host.
     async fn check_settings(&self, config: &Value) -> Result<(), ProviderFailure> {
-        let Loaded { entry, allow, .. } = self.loaded().await?;
+        let ServedComponent { entry, allow, .. } = self.loaded().await?;
         let variables = |name: &str| self.loader.environment().text(name).map(str::to_owned);
         let grants = allow
             .effective(&entry.needs, &entry.approved)
@@ -215,7 +215,7 @@ impl Hosted for ServedProvider {
 
     /// Warnings for the operations that the sandbox has newly refused, unless `shown` quotes them.
     fn refusals(&self, shown: &[ProviderDiagnostic]) -> Vec<ProviderDiagnostic> {
-        let Some(Ok(Loaded { providers, .. })) = self.loaded.get() else {
+        let Some(Ok(ServedComponent { providers, .. })) = self.loaded.get() else {
             return Vec::new();
         };
         let refusals = providers.journal().map(|journal| journal.new_refusals());

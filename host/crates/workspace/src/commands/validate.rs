@@ -9,7 +9,7 @@ use pravo_specification::{Root, missing_tags};
 use crate::base::values::some_of;
 use crate::root::UnlinkedRoot;
 use crate::root::provider_set::ProviderSet;
-use crate::root::roots::Roots;
+use crate::root::roots::OtherRoots;
 use crate::{Error, LoadedRoot, Loader, Workspace};
 
 /// The warnings about a valid root, with the sources that they point into.
@@ -131,7 +131,7 @@ fn load_to_validate(
     if !unset.is_empty() {
         return Ok((unlinked.link_unknown(loader)?, None));
     }
-    match Roots::read(loader, &unlinked.root_settings) {
+    match OtherRoots::read(loader, &unlinked.root_settings) {
         Ok(roots) => Ok((unlinked.link(loader, &roots)?, None)),
         Err(error) => match error.diagnostics.first() {
             Some(first) if first.code.starts_with("state.") => {

@@ -19,27 +19,29 @@ use pravo_registry::{Entry, LockFile, LockedComponent, Package};
 use super::gateway;
 #[doc(hidden)]
 pub use super::instances::Data;
-use super::instances::{Instance, Instances, Origin, depends_on_settings, report_unread};
+use super::instances::{
+    FoundInstance, FoundInstances, InstanceOrigin, depends_on_settings, report_unread,
+};
 use crate::{Error, LoadedRoot, Loader};
 
 /// Clusters, proxies and configured hosts that a lock file does not approve yet.
 pub struct Connections {
     /// The contents of the lock file once all of them are approved.
     lock: LockFile,
-    changes: Changes,
+    changes: LockChanges,
     /// Whether data sources could not be read, which may be for lack of these approvals.
     has_unread: bool,
 }
 
 /// Changes to a lock file.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(super) struct LockChanges {
     lines: Vec<String>,
     /// False if the changes only withdraw approvals.
     need_approval: bool,
 }
 
-impl Changes {
+impl LockChanges {
     pub(super) fn new(needed: Vec<String>, withdrawn: Vec<String>) -> Self {
         Self {
             need_approval: !needed.is_empty(),
@@ -129,7 +131,7 @@ pub async fn unapproved(loader: &Loader, lock: &LockFile) -> Vec<String> {
 struct ExtendedLock {
     lock: LockFile,
     /// How it differs from the original.
-    changes: Changes,
+    changes: LockChanges,
     /// The errors of the data sources that could not be read.
     unread: Option<Error>,
 }
@@ -145,13 +147,13 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
         .any(|entry| depends_on_settings(entry) || !entry.unapproved(&entry.needs).is_empty())
         || lock.binaries().any(|entry| entry.gateway.is_some());
     let (root, instances) = if is_evaluated {
-        let (root, found) = instances(loader, &entries, lock, data).await?;
+        let (root, found) = find_and_check_instances(loader, &entries, lock, data).await?;
         (Some(root), found)
     } else {
-        (None, Instances::default())
+        (None, FoundInstances::default())
     };
 
-    let mut changes = Changes::default();
+    let mut changes = LockChanges::default();
     let proxies = Proxies::new(loader.environment());
     // An entry that this code does not use stays as it is, and may not even be installed.
     let is_used = |package: &Package| {
@@ -166,9 +168,9 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
 
     // Components get approvals for the clusters and hosts of each instance.
     for entry in entries.iter_mut().filter(|entry| is_used(&entry.package)) {
-        let mut usage = Usage {
+        let mut usage = ApprovalUsage {
             is_partial: instances.is_partial,
-            ..Usage::default()
+            ..ApprovalUsage::default()
         };
         let mut new = Vec::new();
         let mut contexts = Vec::new();
@@ -180,15 +182,17 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
                     instances.advice(instance)
                 ))
             };
-            contexts.extend(selected(loader, entry, instance, &mut usage, later)?);
+            contexts.extend(selected_context(
+                loader, entry, instance, &mut usage, later,
+            )?);
             new.extend(
                 pin_hosts(loader, entry, instance, &mut usage, later)?
                     .iter()
-                    .map(need),
+                    .map(describe_need),
             );
         }
-        new.extend(extend(entry, &contexts, &proxies));
-        changes.add(&entry.package, Changes::new(new, Vec::new()));
+        new.extend(approve_clusters_and_proxies(entry, &contexts, &proxies));
+        changes.add(&entry.package, LockChanges::new(new, Vec::new()));
         usage.note_unused(loader, &entry.approved);
     }
 
@@ -221,7 +225,7 @@ async fn extend_lock(loader: &Loader, lock: &LockFile, data: Data) -> Result<Ext
 
 /// Describes a capability in a line for the user to approve. For a host that comes from a setting,
 /// the list of requests is left out, because it was approved with the setting's grant.
-pub(super) fn need(capability: Capability) -> String {
+pub(super) fn describe_need(capability: Capability) -> String {
     match &capability {
         Capability::Net(host) if host.is_pin() => format!("needs {}", capability.summary()),
         _ => format!("{}{capability}", capability.verb()),
@@ -230,13 +234,13 @@ pub(super) fn need(capability: Capability) -> String {
 
 /// The approvals that the instances of a provider use.
 #[derive(Default)]
-struct Usage {
+struct ApprovalUsage {
     used: Grants,
     /// Whether the instances may also use approvals that are not listed in `used`.
     is_partial: bool,
 }
 
-impl Usage {
+impl ApprovalUsage {
     /// Tells the user about each approved host and cluster that no instance uses, unless the usage
     /// is only partly known.
     fn note_unused(&self, loader: &Loader, approved: &Grants) {
@@ -270,11 +274,11 @@ pub(super) fn note_unused(loader: &Loader, unused: &str) {
 /// author of the list probably relies on it.
 pub(super) fn note_unused_lists(
     loader: &Loader,
-    instance: &Instance,
+    instance: &FoundInstance,
     grants: &Grants,
     pins: &BTreeSet<Host>,
 ) {
-    if instance.origin != Origin::Specification {
+    if instance.origin != InstanceOrigin::Specification {
         return;
     }
     for setting in grants.unused_lists(pins) {
@@ -288,13 +292,13 @@ pub(super) fn note_unused_lists(
 
 /// Finds the provider instances, and checks that the components have the settings which their
 /// grants take hosts from.
-async fn instances(
+async fn find_and_check_instances(
     loader: &Loader,
     entries: &[LockedComponent],
     lock: &LockFile,
     data: Data,
-) -> Result<(LoadedRoot, Instances), Error> {
-    let (root, instances) = Instances::find(loader, lock, data).await?;
+) -> Result<(LoadedRoot, FoundInstances), Error> {
+    let (root, instances) = FoundInstances::find(loader, lock, data).await?;
     for entry in entries {
         let package = entry.package.to_string();
         for allow in root.root.instance_allows(&package) {
@@ -336,11 +340,11 @@ fn check_settings(entry: &LockedComponent, asked: &Grants, schema: &Block) -> Re
 /// known yet.
 ///
 /// A missing kubeconfig is not an error, because an apply may have to create it first.
-fn selected(
+fn selected_context(
     loader: &Loader,
     entry: &LockedComponent,
-    instance: &Instance,
-    usage: &mut Usage,
+    instance: &FoundInstance,
+    usage: &mut ApprovalUsage,
     later: impl Fn(&str),
 ) -> Result<Option<KubeContext>, Error> {
     if !entry.needs.kubeconfig {
@@ -354,9 +358,9 @@ fn selected(
     match selector.map(|selector| loader.select_cluster(&selector, &entry.approved)) {
         Some(Ok(found)) => {
             usage.used.clusters.insert(found.cluster().clone());
-            return Ok((instance.origin != Origin::Applied).then_some(found));
+            return Ok((instance.origin != InstanceOrigin::Applied).then_some(found));
         }
-        _ if instance.origin != Origin::Specification => {}
+        _ if instance.origin != InstanceOrigin::Specification => {}
         Some(Err(missing @ KubeconfigError::Missing(_))) => loader.reporter.note(&format!(
             "{}: {missing}; then run pravo init again",
             instance.address
@@ -382,8 +386,8 @@ fn selected(
 fn pin_hosts(
     loader: &Loader,
     entry: &mut LockedComponent,
-    instance: &Instance,
-    usage: &mut Usage,
+    instance: &FoundInstance,
+    usage: &mut ApprovalUsage,
     later: impl Fn(&str),
 ) -> Result<Capabilities, Error> {
     // An invalid `$allow` was refused when the providers were resolved.
@@ -391,7 +395,7 @@ fn pin_hosts(
         .unwrap_or_default()
         .capabilities;
     let mut new = Capabilities::default();
-    if instance.origin != Origin::Applied {
+    if instance.origin != InstanceOrigin::Applied {
         new = entry.unapproved(&allow.requested(&entry.needs));
         entry.approved = entry.approved.union(&new);
     }
@@ -435,7 +439,7 @@ fn pin_hosts(
                     .setting
                     .as_ref()
                     .and_then(HostSetting::variable)
-                    && instance.origin == Origin::Specification
+                    && instance.origin == InstanceOrigin::Specification
                 {
                     loader.reporter.note(&format!(
                         "{}: the environment variable {name} is not set, so its host cannot be \
@@ -452,14 +456,14 @@ fn pin_hosts(
                     .into_iter()
                     .filter(|host| pins.iter().any(|pin| host.covers(pin))),
             );
-            if instance.origin != Origin::Applied {
+            if instance.origin != InstanceOrigin::Applied {
                 entry.approved = entry.approved.union(&missing);
                 new = new.union(&missing);
             }
             return Ok(new);
         }
 
-        Err(_) if instance.origin != Origin::Specification => {}
+        Err(_) if instance.origin != InstanceOrigin::Specification => {}
         Err(SettingError::Unknown(setting)) => later(&format!("the setting {setting}")),
         Err(error) => {
             return Err(Error::message(
@@ -475,7 +479,7 @@ fn pin_hosts(
 }
 
 /// Approves these clusters, and the proxies for all hosts. Returns a line for each change.
-fn extend(
+fn approve_clusters_and_proxies(
     entry: &mut LockedComponent,
     contexts: &[KubeContext],
     configured: &Proxies,

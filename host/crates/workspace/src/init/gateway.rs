@@ -18,14 +18,14 @@ use pravo_registry::binary::{LockedBinary, LockedGateway};
 use pravo_registry::{Package, Resolution};
 use pravo_specification::Root;
 
-use super::connections::{Changes, note_unused, note_unused_lists, proxies_for};
-use super::instances::{Instance, Instances, Origin};
+use super::connections::{LockChanges, note_unused, note_unused_lists, proxies_for};
+use super::instances::{FoundInstance, FoundInstances, InstanceOrigin};
 use crate::providers::{gateway_options, program, wasm_host};
 use crate::{Error, LoadedRoot, Loader};
 
 /// What the instances of one binary use.
 #[derive(Default)]
-struct Usage {
+struct BinaryUsage {
     /// `None` if no instance runs behind the gateway.
     behind_gateway: Option<Needs>,
     /// What the removed instances without the gateway ask for, or `None` if no instance runs
@@ -42,14 +42,14 @@ struct Usage {
 pub(super) fn extend(
     loader: &Loader,
     root: &LoadedRoot,
-    instances: &Instances,
+    instances: &FoundInstances,
     entry: &mut LockedBinary,
-) -> Result<Changes, Error> {
+) -> Result<LockChanges, Error> {
     let package = entry.package.to_string();
     let Some(mut gateway) = entry.gateway.clone() else {
-        return Ok(Changes::default());
+        return Ok(LockChanges::default());
     };
-    let usage = Usage::of(
+    let usage = BinaryUsage::of(
         loader,
         instances,
         entry,
@@ -66,7 +66,7 @@ pub(super) fn extend(
     let mut lines = usage
         .without_gateway
         .as_ref()
-        .map(|asked| approve_without(entry, &mut gateway, asked))
+        .map(|asked| approve_without_gateway(entry, &mut gateway, asked))
         .unwrap_or_default();
 
     let mut withdrawn = Vec::new();
@@ -87,7 +87,7 @@ pub(super) fn extend(
             }
             (Some(_), None) if !is_written(true) => {
                 entry.gateway = None;
-                return Ok(Changes::new(
+                return Ok(LockChanges::new(
                     lines,
                     vec!["no longer runs behind the gateway".to_owned()],
                 ));
@@ -97,7 +97,7 @@ pub(super) fn extend(
     }
 
     let needs = usage.behind_gateway.unwrap_or_default();
-    lines.extend(connect(
+    lines.extend(approve_connections(
         &mut gateway,
         &needs,
         &Proxies::new(loader.environment()),
@@ -111,14 +111,14 @@ pub(super) fn extend(
 
     if !usage.is_partial {
         withdrawn.extend(record_narrower(&mut gateway, &needs));
-        unused(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
+        unused_connections(&gateway, &needs).for_each(|unused| note_unused(loader, &unused));
     }
     entry.gateway = Some(gateway);
-    Ok(Changes::new(lines, withdrawn))
+    Ok(LockChanges::new(lines, withdrawn))
 }
 
 /// Approves running a binary without the gateway. Returns a line for each change.
-fn approve_without(
+fn approve_without_gateway(
     entry: &mut LockedBinary,
     gateway: &mut LockedGateway,
     asked: &Capabilities,
@@ -136,7 +136,7 @@ fn approve_without(
     entry.approved = entry.approved.union(&new);
     defaults
         .into_iter()
-        .chain(new.iter().map(super::connections::need))
+        .chain(new.iter().map(super::connections::describe_need))
         .collect()
 }
 
@@ -177,11 +177,11 @@ fn check_isolation(
     })
 }
 
-impl Usage {
+impl BinaryUsage {
     /// Works out from their settings what the instances of a binary need. No provider is started.
     fn of(
         loader: &Loader,
-        instances: &Instances,
+        instances: &FoundInstances,
         entry: &LockedBinary,
         gateway: &LockedGateway,
         schema: &Arc<ProviderSchema>,
@@ -212,7 +212,7 @@ impl Usage {
         // instance.
         let in_use = instances
             .of(entry.package.to_string())
-            .filter(|instance| instance.origin != Origin::Applied);
+            .filter(|instance| instance.origin != InstanceOrigin::Applied);
         for instance in in_use {
             let failed = |reason: String| {
                 Error::message("init.gateway", format!("{}: {reason}", instance.address))
@@ -222,7 +222,7 @@ impl Usage {
 
             if !allow.gateway {
                 let asked = usage.without_gateway.get_or_insert_default();
-                if instance.origin == Origin::Removed {
+                if instance.origin == InstanceOrigin::Removed {
                     *asked = asked.union(&allow.capabilities.asked());
                 }
                 continue;
@@ -240,12 +240,15 @@ impl Usage {
                     needs
                 }
                 Err(reason)
-                    if instance.origin == Origin::Specification && is_settled(&instance.config) =>
+                    if instance.origin == InstanceOrigin::Specification
+                        && is_settled(&instance.config) =>
                 {
                     return Err(failed(reason));
                 }
                 Err(reason) => {
-                    loader.reporter.note(&later(instance, instances, &reason));
+                    loader
+                        .reporter
+                        .note(&unknown_hosts_note(instance, instances, &reason));
                     usage.is_partial = true;
                     asked
                 }
@@ -280,8 +283,12 @@ impl Usage {
 }
 
 /// The note for an instance whose hosts cannot be determined yet.
-fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
-    if instance.origin == Origin::Removed {
+fn unknown_hosts_note(
+    instance: &FoundInstance,
+    instances: &FoundInstances,
+    reason: &str,
+) -> String {
+    if instance.origin == InstanceOrigin::Removed {
         format!(
             "{}: the hosts of this removed instance are not known: {reason}",
             instance.address
@@ -296,7 +303,11 @@ fn later(instance: &Instance, instances: &Instances, reason: &str) -> String {
 }
 
 /// Approves these needs, and the proxies for their hosts. Returns a line for each change.
-fn connect(gateway: &mut LockedGateway, needs: &Needs, configured: &Proxies) -> Vec<String> {
+fn approve_connections(
+    gateway: &mut LockedGateway,
+    needs: &Needs,
+    configured: &Proxies,
+) -> Vec<String> {
     let new = gateway.unapproved(&needs.union(&proxies_for(needs.net.iter(), configured)));
     gateway.connections = gateway.connections.union(&new);
     new.iter()
@@ -340,7 +351,7 @@ fn is_needed(approved: &Capability, needs: &Needs) -> bool {
 
 /// Describes the approved connections that are not among the `needs`. Proxies are left out, because
 /// other machines use other proxies.
-fn unused(gateway: &LockedGateway, needs: &Needs) -> impl Iterator<Item = String> {
+fn unused_connections(gateway: &LockedGateway, needs: &Needs) -> impl Iterator<Item = String> {
     gateway
         .connections
         .iter()
@@ -367,14 +378,14 @@ mod tests {
         let (mut gateway, mut needs) = (LockedGateway::default(), Needs::default());
         for hosts in runs {
             needs = serde_json::from_str(&format!(r#"{{"net": [{hosts}]}}"#)).unwrap();
-            connect(
+            approve_connections(
                 &mut gateway,
                 &needs,
                 &Proxies::new(&crate::Environment::default()),
             );
             record_narrower(&mut gateway, &needs);
         }
-        let unused = unused(&gateway, &needs).collect();
+        let unused = unused_connections(&gateway, &needs).collect();
         gateway.connections = gateway
             .connections
             .iter()

@@ -19,7 +19,7 @@ const MAX_ERRORS: usize = 3;
 const INCOMPLETE: &str = "pravo.lock may lack the hosts and clusters that they name.";
 
 /// A provider instance, with the configuration from which its hosts and clusters follow.
-pub(super) struct Instance {
+pub(super) struct FoundInstance {
     pub(super) address: Address,
     pub(super) binding: ProviderBinding,
     pub(super) config: Value,
@@ -27,12 +27,12 @@ pub(super) struct Instance {
     ephemeral: Vec<Path>,
     /// Its sensitive and ephemeral parts.
     pub(super) sensitive: Vec<Path>,
-    pub(super) origin: Origin,
+    pub(super) origin: InstanceOrigin,
 }
 
 /// Where the configuration of an instance comes from.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Origin {
+pub(super) enum InstanceOrigin {
     Specification,
     /// Only the state has the instance, so a plan uses this configuration to delete its objects.
     Removed,
@@ -43,8 +43,8 @@ pub(super) enum Origin {
 
 /// All instances that were found, and why the list may be incomplete.
 #[derive(Default)]
-pub(super) struct Instances {
-    all: Vec<Instance>,
+pub(super) struct FoundInstances {
+    all: Vec<FoundInstance>,
     /// Whether some may be missing, because the specification has errors or the state cannot be
     /// read.
     pub(super) is_partial: bool,
@@ -84,7 +84,7 @@ fn needs_settings(lock: &LockFile, binding: &ProviderBinding) -> bool {
     }
 }
 
-impl Instances {
+impl FoundInstances {
     /// Loads the root, and finds the instances in its specification and its state. If the state
     /// cannot be read, whatever depends on it is unknown. That is not an error, because a job that
     /// only updates the lock file has neither the state's key nor its credentials.
@@ -158,7 +158,7 @@ impl Instances {
         let (mut instances, failure) = evaluation().instances_and_failure().await;
         let is_partial = failure.is_some();
         if let Some(failure) = failure {
-            report(loader, root.with_sources(failure));
+            report_evaluation_errors(loader, root.with_sources(failure));
         }
 
         // If asked to, read the data sources that the relevant settings depend on.
@@ -183,13 +183,13 @@ impl Instances {
             }
         }
 
-        let all = instances.into_iter().map(|one| Instance {
+        let all = instances.into_iter().map(|one| FoundInstance {
             address: one.address,
             binding: one.binding,
             config: one.config,
             sensitive: [one.sensitive.as_slice(), &one.ephemeral].concat(),
             ephemeral: one.ephemeral,
-            origin: Origin::Specification,
+            origin: InstanceOrigin::Specification,
         });
         Self {
             all: all.collect(),
@@ -221,14 +221,14 @@ impl Instances {
                 json::decode_bytes(record.config.as_bytes(), &schema.provider.value_type()).ok()
             });
             let config = config.map_or(Value::Unknown, |config| {
-                without_gaps(config, &record.sensitive)
+                with_gaps_unknown(config, &record.sensitive)
             });
             let origin = if self.is_partial || specified.contains(&address) {
-                Origin::Applied
+                InstanceOrigin::Applied
             } else {
-                Origin::Removed
+                InstanceOrigin::Removed
             };
-            self.all.push(Instance {
+            self.all.push(FoundInstance {
                 address,
                 binding: record.binding,
                 config,
@@ -241,14 +241,14 @@ impl Instances {
     }
 
     /// The instances of a provider.
-    pub(super) fn of(&self, package: String) -> impl Iterator<Item = &Instance> {
+    pub(super) fn of(&self, package: String) -> impl Iterator<Item = &FoundInstance> {
         self.all
             .iter()
             .filter(move |instance| instance.binding.package == package)
     }
 
     /// What to do about a setting that is not known.
-    pub(super) fn advice(&self, instance: &Instance) -> &'static str {
+    pub(super) fn advice(&self, instance: &FoundInstance) -> &'static str {
         if self.lacks_state {
             "run pravo init again with access to the state"
         } else if self.unread.is_some() {
@@ -264,14 +264,14 @@ impl Instances {
 
 /// Shows the errors as warnings. They must not fail `init`, because they are normal between
 /// upgrading a provider and adapting to its schema.
-fn report(loader: &Loader, error: Error) {
+fn report_evaluation_errors(loader: &Loader, error: Error) {
     let notice = Diagnostic::warning(
         "init.settings",
         "the specification has errors, so pravo could not evaluate all settings of its providers",
     )
     .with_detail(INCOMPLETE)
     .with_help("correct the errors, and run pravo init again");
-    warn(loader, error, notice);
+    report_as_warnings(loader, error, notice);
 }
 
 /// Shows why data sources could not be read. A job that only updates the lock file has no
@@ -283,11 +283,11 @@ pub(super) fn report_unread(loader: &Loader, error: Error) {
     )
     .with_detail(INCOMPLETE)
     .with_help("run pravo init again once they can be read");
-    warn(loader, error, notice);
+    report_as_warnings(loader, error, notice);
 }
 
 /// Reports the first few errors in `error` as warnings, followed by `notice`.
-fn warn(loader: &Loader, error: Error, notice: Diagnostic) {
+fn report_as_warnings(loader: &Loader, error: Error, notice: Diagnostic) {
     let errors = error
         .diagnostics
         .into_iter()
@@ -305,7 +305,7 @@ fn warn(loader: &Loader, error: Error, notice: Diagnostic) {
 
 /// The state may leave out the `sensitive` parts of a stored configuration. This makes each
 /// attribute with such a gap unknown, so that no default is assumed for it.
-fn without_gaps(config: Value, sensitive: &[Path]) -> Value {
+fn with_gaps_unknown(config: Value, sensitive: &[Path]) -> Value {
     let gaps: Vec<&Path> = sensitive
         .iter()
         .filter(|path| config.get(path).is_none_or(Value::is_null))

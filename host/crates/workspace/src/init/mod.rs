@@ -22,11 +22,11 @@ use pravo_registry::{Artifact, LockFile, VerifiedComponent};
 use pravo_terraform::pins::Code;
 use pravo_wasm::WasmHost;
 
-use self::modules::Modules;
+use self::modules::ModuleFetchers;
 use crate::base::blocking::blocking;
 use crate::providers::schema_request::SchemaRequest;
 use crate::providers::{
-    Instances, for_validation, gateway_options, instances_of, program, source_of, wasm_host,
+    InstanceAllows, for_validation, gateway_options, instances_of, program, source_of, wasm_host,
 };
 use crate::{Error, Loader};
 
@@ -64,8 +64,8 @@ pub struct Installation {
     pub has_imports: bool,
     /// The provisioners that are not approved yet.
     pub new_commands: Vec<Code>,
-    instances: Instances,
-    modules: Modules,
+    instances: InstanceAllows,
+    modules: ModuleFetchers,
 }
 
 impl Installation {
@@ -74,7 +74,7 @@ impl Installation {
     pub async fn resolve(loader: &Loader, options: &InitOptions) -> Result<Self, Error> {
         let previous = LockFile::read(loader.directory())?;
         let lock = previous.clone().unwrap_or_default();
-        let modules = Modules::new(loader, &lock, options)?;
+        let modules = ModuleFetchers::new(loader, &lock, options)?;
         let root = modules.fetch(loader, &lock)?;
         let lock = crate::sync::with_choice(loader, &root, lock)?;
         let mut found = resolution::resolve(&modules.loader(loader), options, &root, lock).await?;
@@ -260,7 +260,7 @@ pub fn install_modules(loader: &Loader, upgrade: bool) -> Result<(), Error> {
         upgrade,
         ..InitOptions::default()
     };
-    let modules = Modules::new(loader, &before, &options)?;
+    let modules = ModuleFetchers::new(loader, &before, &options)?;
     modules.fetch(loader, &before)?;
     modules.of_cue.store()?;
     let mut resolution = Resolution::unchanged(before.clone());

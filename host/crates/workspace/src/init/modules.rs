@@ -16,12 +16,12 @@ use crate::trust::{Guard, OUTSIDE};
 use crate::{Error, Loader};
 
 /// What supplies the modules until the lock file is written.
-pub(super) struct Modules {
+pub(super) struct ModuleFetchers {
     pub(super) of_cue: Arc<Fetcher>,
     pub(super) of_terraform: Arc<Installer>,
 }
 
-impl Modules {
+impl ModuleFetchers {
     /// Prepares to fetch modules with the pins in `previous`. In an upgrade, the registries are
     /// asked even about the CUE modules that are cached.
     pub(super) fn new(

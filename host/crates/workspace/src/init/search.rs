@@ -20,7 +20,7 @@ use crate::{LoadedRoot, Loader};
 const BUNDLED: [&str; 3] = ["hashicorp/http", "hashicorp/local", "hashicorp/tls"];
 
 #[derive(Default)]
-pub(super) struct Found {
+pub(super) struct InputFindings {
     pub(super) proposals: Vec<Proposal>,
     /// Why something else that is needed is not proposed.
     pub(super) notes: Vec<String>,
@@ -29,17 +29,17 @@ pub(super) struct Found {
 }
 
 /// Finds what a lock file does not grant yet.
-pub(super) fn run(loader: &Loader, lock: &LockFile) -> Found {
+pub(super) fn run(loader: &Loader, lock: &LockFile) -> InputFindings {
     if !lock.entries().any(gets_proposals) {
-        return Found::default();
+        return InputFindings::default();
     }
     let Some(root) = load(loader) else {
-        return Found {
+        return InputFindings {
             is_partial: true,
-            ..Found::default()
+            ..InputFindings::default()
         };
     };
-    let mut search = Search {
+    let mut search = InputSearch {
         loader,
         lock,
         root: &root,
@@ -54,7 +54,7 @@ pub(super) fn run(loader: &Loader, lock: &LockFile) -> Found {
     };
     let is_partial = search.converse().is_none();
     let (proposals, notes) = search.proposals.finish();
-    Found {
+    InputFindings {
         proposals,
         notes,
         is_partial,
@@ -83,7 +83,7 @@ fn load(loader: &Loader) -> Option<LoadedRoot> {
     }
 }
 
-struct Search<'a> {
+struct InputSearch<'a> {
     loader: &'a Loader,
     lock: &'a LockFile,
     root: &'a LoadedRoot,
@@ -93,7 +93,7 @@ struct Search<'a> {
     proposals: Proposals,
 }
 
-impl Search<'_> {
+impl InputSearch<'_> {
     /// Runs the evaluation to its end, and passes each instance, body and action to `proposals`.
     /// Returns `None` if the specification has an error.
     fn converse(&mut self) -> Option<()> {

@@ -30,7 +30,7 @@ const REPLACEMENT: &str = ".pravo-new";
 
 /// Where a new rule is written.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-pub(crate) enum Rules {
+pub(crate) enum RulePlacement {
     /// In `.gitignore`, which moves with its directory and reaches other clones.
     #[default]
     Shared,
@@ -38,7 +38,7 @@ pub(crate) enum Rules {
     Private,
 }
 
-impl Rules {
+impl RulePlacement {
     /// Chooses where to write rules without making `plan` stale. If the plan may have read the
     /// root's directory, a new `.gitignore` there would change its inputs.
     pub(crate) fn for_plan(plan: &Plan) -> Self {
@@ -66,10 +66,10 @@ impl Loader {
     /// Makes Git ignore a file that may hold secrets, or warns that it does not.
     #[doc(hidden)]
     pub fn keep_out_of_git(&self, file: &Path) {
-        self.keep_out_of_git_with(file, Rules::Shared);
+        self.keep_out_of_git_with(file, RulePlacement::Shared);
     }
 
-    pub(crate) fn keep_out_of_git_with(&self, file: &Path, rules: Rules) {
+    pub(crate) fn keep_out_of_git_with(&self, file: &Path, rules: RulePlacement) {
         // The file may be a link, or a pipe.
         if let (Some(gitignore), Ok(file)) = (self.gitignore(), self.resolve(file).canonicalize())
             && file.is_file()
@@ -91,7 +91,7 @@ impl Loader {
 impl GitIgnore {
     /// Makes Git ignore a state file or a cache with records, which need not exist yet. If it is
     /// below `.pravo`, that whole directory is ignored.
-    pub(crate) fn add_state(&self, path: &Path, rules: Rules) {
+    pub(crate) fn add_state(&self, path: &Path, rules: RulePlacement) {
         let is_own = |above: &&Path| above.ends_with(OWN_DIRECTORY);
         let Some(own) = path.ancestors().find(is_own) else {
             return self.add(path, Some(REPLACEMENT), rules);
@@ -101,7 +101,7 @@ impl GitIgnore {
 
     /// Makes Git ignore `file`, and warns if that fails. `companion` is a suffix that gives the
     /// name of a second file to ignore.
-    fn add(&self, file: &Path, companion: Option<&str>, rules: Rules) {
+    fn add(&self, file: &Path, companion: Option<&str>, rules: RulePlacement) {
         let directory = file.parent().and_then(|parent| parent.canonicalize().ok());
         let Some((directory, name)) = directory.zip(file.file_name()) else {
             return;
@@ -120,14 +120,14 @@ impl GitIgnore {
 
         let shown = file.strip_prefix(&self.root).unwrap_or(file).display();
         let (place, listed) = match rules {
-            Rules::Shared => (FILE, list(&directory.join(FILE), name, companion)),
-            Rules::Private => (
+            RulePlacement::Shared => (FILE, append_rule(&directory.join(FILE), name, companion)),
+            RulePlacement::Private => (
                 ".git/info/exclude",
                 self.exclude(&directory, name, companion),
             ),
         };
         let (detail, help) = match listed {
-            Ok(Listed::Wanted) => return,
+            Ok(RuleStatus::Wanted) => return,
             Ok(_) if is_ignored() == Some(false) => (
                 format!("It is listed in {place}, but Git tracks it, or another rule includes it."),
                 format!(
@@ -135,8 +135,8 @@ impl GitIgnore {
                      keep it in Git, put ! in front of its line in {place}"
                 ),
             ),
-            Ok(Listed::Earlier) => return,
-            Ok(Listed::Now) => {
+            Ok(RuleStatus::Earlier) => return,
+            Ok(RuleStatus::Now) => {
                 // Until the rule is committed, `git stash` or another branch would take it away.
                 if let Err(error) = self.exclude(&directory, name, companion) {
                     tracing::debug!(%error, "the rule was not copied to info/exclude");
@@ -163,7 +163,7 @@ impl GitIgnore {
         directory: &Path,
         name: &OsStr,
         companion: Option<&str>,
-        rules: Rules,
+        rules: RulePlacement,
     ) {
         if !self
             .root
@@ -178,10 +178,10 @@ impl GitIgnore {
             return;
         }
         let is_listed = match rules {
-            Rules::Shared => list(&path, name, companion).is_ok(),
-            Rules::Private => pattern(name)
-                .zip(read(&path).ok())
-                .is_some_and(|(pattern, text)| find(&text, &pattern).is_some()),
+            RulePlacement::Shared => append_rule(&path, name, companion).is_ok(),
+            RulePlacement::Private => exact_pattern(name)
+                .zip(read_rules(&path).ok())
+                .is_some_and(|(pattern, text)| find_rule(&text, &pattern).is_some()),
         };
         if !is_listed {
             self.reporter.note(&format!(
@@ -209,7 +209,7 @@ impl GitIgnore {
         directory: &Path,
         name: &OsStr,
         companion: Option<&str>,
-    ) -> io::Result<Listed> {
+    ) -> io::Result<RuleStatus> {
         let found = self.git(
             directory,
             &["rev-parse", "--git-path", "info/exclude", "--show-prefix"],
@@ -222,7 +222,7 @@ impl GitIgnore {
         let file = directory.join(file);
         let name = Path::new(prefix).join(name);
         file.parent().map_or(Ok(()), fs::create_dir_all)?;
-        list(&file, name.as_os_str(), companion)
+        append_rule(&file, name.as_os_str(), companion)
     }
 
     fn git(&self, directory: &Path, arguments: &[&str]) -> io::Result<Output> {
@@ -243,7 +243,7 @@ pub(crate) fn ignore_all(directory: &Path) {
 }
 
 /// How a file comes to have a rule.
-enum Listed {
+enum RuleStatus {
     Now,
     Earlier,
     /// With `!`, by someone who wants it in Git.
@@ -251,10 +251,11 @@ enum Listed {
 }
 
 /// Adds a rule to the file at `path`. `name` is relative to the directory that its rules are for.
-fn list(path: &Path, name: &OsStr, companion: Option<&str>) -> io::Result<Listed> {
-    let pattern = pattern(name).ok_or_else(|| io::Error::other("no rule can spell its name"))?;
-    let text = read(path)?;
-    if let Some(listed) = find(&text, &pattern) {
+fn append_rule(path: &Path, name: &OsStr, companion: Option<&str>) -> io::Result<RuleStatus> {
+    let pattern =
+        exact_pattern(name).ok_or_else(|| io::Error::other("no rule can spell its name"))?;
+    let text = read_rules(path)?;
+    if let Some(listed) = find_rule(&text, &pattern) {
         return Ok(listed);
     }
     let gap = if text.is_empty() || text.ends_with('\n') {
@@ -266,10 +267,10 @@ fn list(path: &Path, name: &OsStr, companion: Option<&str>) -> io::Result<Listed
     lines.extend(companion.map(|ending| format!("/{pattern}{ending}\n")));
     // Appending keeps the lines that a run for another workspace adds at the same time.
     let mut file = OpenOptions::new().append(true).create(true).open(path)?;
-    file.write_all(lines.as_bytes()).map(|()| Listed::Now)
+    file.write_all(lines.as_bytes()).map(|()| RuleStatus::Now)
 }
 
-fn read(path: &Path) -> io::Result<String> {
+fn read_rules(path: &Path) -> io::Result<String> {
     let bytes = match fs::symlink_metadata(path) {
         Ok(metadata) if metadata.is_file() => pravo_files::read_bytes(path, MAX_BYTES)?,
         Ok(_) => return Err(io::Error::other("that is not a regular file")),
@@ -280,20 +281,20 @@ fn read(path: &Path) -> io::Result<String> {
 }
 
 /// Looks for `pattern` among the `rules` of an ignore file. A negated rule takes precedence.
-fn find(rules: &str, pattern: &str) -> Option<Listed> {
+fn find_rule(rules: &str, pattern: &str) -> Option<RuleStatus> {
     let names_it = |rule: &str| rule.strip_prefix('/').unwrap_or(rule) == pattern;
     if rules
         .lines()
         .filter_map(|line| line.strip_prefix('!'))
         .any(names_it)
     {
-        return Some(Listed::Wanted);
+        return Some(RuleStatus::Wanted);
     }
-    rules.lines().any(names_it).then_some(Listed::Earlier)
+    rules.lines().any(names_it).then_some(RuleStatus::Earlier)
 }
 
 /// The pattern that matches only this name.
-fn pattern(name: &OsStr) -> Option<String> {
+fn exact_pattern(name: &OsStr) -> Option<String> {
     let name = name.to_str().filter(|name| !name.contains(['\n', '\r']))?;
     let escaped = name.chars().flat_map(|character| {
         let escape = r"\*?[#! ".contains(character).then_some('\\');

@@ -40,9 +40,9 @@ use crate::base::refusals::Refusals;
 use crate::base::reporter::LogReporter;
 use crate::parameters::variables::{self, ProjectVariables};
 use crate::parameters::{tofu_files, workspaces};
-use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::backend::{Backend, TfstateSource};
 use crate::tfstate::display::TerraformAddresses;
-use crate::trust::{Admission, Guard, OUTSIDE};
+use crate::trust::{Guard, OUTSIDE, StateAdmission};
 use crate::{Error, Parameters, Reporter, TagFile, Trust};
 
 /// The state file that is used unless `$settings.state` names another.
@@ -508,7 +508,7 @@ impl Loader {
             .map_err(Error::of)?;
         Ok(State::with_backend(
             settings,
-            source.as_ref().and_then(Source::remote),
+            source.as_ref().and_then(TfstateSource::remote),
             &self.logins(),
             &self.directory,
             operator,
@@ -523,8 +523,8 @@ impl Loader {
             .map(|guard| guard.admit_state(settings))
             .transpose()?
         {
-            Some(Admission::OutsideCheckout) => self.leave_checkout(),
-            Some(Admission::InPlace) | None => Ok(self.environment.clone()),
+            Some(StateAdmission::OutsideCheckout) => self.leave_checkout(),
+            Some(StateAdmission::InPlace) | None => Ok(self.environment.clone()),
         }
     }
 

@@ -8,7 +8,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::{Intent, IntentAction, StateError, StateStore};
 use pravo_state::{Notice, Operator, Warning};
 
-use super::gitignore::Rules;
+use super::gitignore::RulePlacement;
 use crate::Loader;
 use crate::base::values::some_of;
 
@@ -18,7 +18,7 @@ const NAMED: usize = 20;
 /// Passes the notices of one state to a reporter, and waits for its lock.
 pub(crate) struct StateOperator {
     loader: Loader,
-    rules: Mutex<Rules>,
+    rules: Mutex<RulePlacement>,
     waits_since: Mutex<Option<Instant>>,
 }
 
@@ -38,7 +38,7 @@ impl StateOperator {
     }
 
     /// Where the rule that keeps the state out of Git is written.
-    pub(crate) fn rules(&self) -> MutexGuard<'_, Rules> {
+    pub(crate) fn rules(&self) -> MutexGuard<'_, RulePlacement> {
         self.rules.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -51,7 +51,7 @@ impl StateOperator {
 
 impl Operator for StateOperator {
     fn notice(&self, notice: Notice) {
-        self.loader.warn(&[diagnostic(notice)]);
+        self.loader.warn(&[notice_warning(notice)]);
     }
 
     fn warn(&self, warning: Warning) {
@@ -104,7 +104,7 @@ impl Operator for StateOperator {
 }
 
 /// The warning that is shown for a notice from the state.
-fn diagnostic(notice: Notice) -> Diagnostic {
+fn notice_warning(notice: Notice) -> Diagnostic {
     match notice {
         Notice::TookOver { from, open } => {
             let detail = if open.is_empty() {

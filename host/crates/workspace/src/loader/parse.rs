@@ -6,7 +6,9 @@ use pravo_specification::load::{Reader, Tags};
 use pravo_terraform::config::Backend;
 use pravo_terraform::tree::{Options, is_project};
 
-use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, TAG, error};
+use crate::parameters::workspaces::{
+    CODE, DEFAULT, SELECTION_FILE, TAG, WorkspaceSelection, error,
+};
 use crate::{Error, Loader};
 
 const MAX_FILE_BYTES: u64 = 1 << 10;
@@ -53,7 +55,7 @@ impl Loader {
     }
 
     /// The workspace that the operator has selected, now or with `terraform workspace select`.
-    pub(crate) fn selected_workspace(&self) -> Result<Option<Selection>, Error> {
+    pub(crate) fn selected_workspace(&self) -> Result<Option<WorkspaceSelection>, Error> {
         let variable = |name| {
             Some((
                 self.environment()
@@ -63,8 +65,8 @@ impl Loader {
             ))
         };
         let select = |name: &str, by, is_tag| {
-            Selection::new(name, by).map(|selection| {
-                Some(Selection {
+            WorkspaceSelection::new(name, by).map(|selection| {
+                Some(WorkspaceSelection {
                     is_tag,
                     ..selection
                 })
@@ -150,7 +152,7 @@ fn workspace_tags(loader: &Loader) -> Result<Vec<Option<String>>, Error> {
 }
 
 /// The workspace that `terraform workspace select` has saved in this checkout, if any.
-fn remembered_workspace(loader: &Loader) -> Result<Option<Selection>, Error> {
+fn remembered_workspace(loader: &Loader) -> Result<Option<WorkspaceSelection>, Error> {
     let file = loader.data_file(SELECTION_FILE);
     let path = loader.directory().join(&file);
     // A test must not depend on what was last selected in this checkout.
@@ -163,7 +165,7 @@ fn remembered_workspace(loader: &Loader) -> Result<Option<Selection>, Error> {
         .map_err(|error| Error::file("read the selected workspace in", &file, &error))?;
     Some(text.trim())
         .filter(|name| !name.is_empty())
-        .map(|name| Selection::new(name, &file.display().to_string()))
+        .map(|name| WorkspaceSelection::new(name, &file.display().to_string()))
         .transpose()
 }
 
@@ -185,7 +187,7 @@ fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, E
     let only_workspace = if is_cloud { setting("name") } else { None };
 
     match (loader.selected_workspace()?, only_workspace) {
-        (Some(Selection { name, by, .. }), Some(only)) if name != only => {
+        (Some(WorkspaceSelection { name, by, .. }), Some(only)) if name != only => {
             let error = Diagnostic::error(
                 CODE,
                 format!("{by} selects the workspace {name}, but the cloud block names {only:?}"),
@@ -194,7 +196,7 @@ fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, E
         }
         (Some(selection), _) => Ok(selection.name),
         (None, Some(only)) => {
-            Ok(unless_unreviewed(loader, Selection::new(only, "the cloud block")?)?.name)
+            Ok(unless_unreviewed(loader, WorkspaceSelection::new(only, "the cloud block")?)?.name)
         }
         (None, None) if loader.purpose.is_stateless() || loader.purpose.is_test() => {
             Ok(DEFAULT.to_owned())
@@ -208,7 +210,10 @@ fn workspace_for(loader: &Loader, backend: Option<&Backend>) -> Result<String, E
 
 /// Accepts a selection that comes from a file in the checkout. For a pull request, only `default`
 /// is accepted, because it must not choose which state it gets to read.
-fn unless_unreviewed(loader: &Loader, selection: Selection) -> Result<Selection, Error> {
+fn unless_unreviewed(
+    loader: &Loader,
+    selection: WorkspaceSelection,
+) -> Result<WorkspaceSelection, Error> {
     if loader.trust().is_reviewed() || selection.name == DEFAULT {
         return Ok(selection);
     }

@@ -3,19 +3,20 @@
 use pravo_diag::Diagnostic;
 use pravo_model::state::{Annotation, StateView};
 
-use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::binding::{BackendBinding, BindingStatus};
 use crate::state_check::{
-    Candidate, Facts, Found, ImportKind, Purpose, Terraform, conclude, decide,
+    CheckPurpose, FoundTfstate, ImportCandidate, ImportKind, StateFacts, TfstateLookup, conclude,
+    decide,
 };
-use crate::tfstate::backend::owner::Owner;
+use crate::tfstate::backend::owner::OwnerFile;
 use crate::tfstate::backend::{Backend, Fetched};
 use crate::tfstate::format::Tfstate;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::{Error, Workspace};
 
 /// How an import that is allowed has to be carried out.
 #[derive(Default)]
-pub(crate) struct Admission {
+pub(crate) struct ImportAdmission {
     pub(crate) kind: ImportKind,
     /// What binds the state to Terraform's.
     pub(crate) annotations: Vec<Annotation>,
@@ -30,11 +31,11 @@ impl Workspace {
         tfstate: &Tfstate,
         fetched: Option<&Fetched>,
         view: &dyn StateView,
-    ) -> Result<Admission, Error> {
+    ) -> Result<ImportAdmission, Error> {
         let root = self.root();
         let has_records = !view.heads()?.is_empty();
         if root.project().is_none() {
-            return Ok(Admission::default());
+            return Ok(ImportAdmission::default());
         }
 
         // Terraform's state does not show whether two aliases had the same login.
@@ -49,7 +50,7 @@ impl Workspace {
         }
 
         let (backend, status, terraform) = self.find_in_backend(tfstate, fetched, view)?;
-        let other_backend = match (Binding::read(view)?, fetched) {
+        let other_backend = match (BackendBinding::read(view)?, fetched) {
             _ if !has_records => None,
             (Some(binding), Some(fetched)) => {
                 binding.difference(&fetched.backend, "this import", root)
@@ -57,12 +58,12 @@ impl Workspace {
             (Some(binding), None) => binding.mismatch(&self.loader, root)?,
             (None, _) => None,
         };
-        let facts = Facts {
+        let facts = StateFacts {
             other_backend,
             terraform,
-            ..Facts::of(view)?
+            ..StateFacts::of(view)?
         };
-        let candidate = Candidate {
+        let candidate = ImportCandidate {
             place: fetched.map_or("this", |fetched| &fetched.place).to_owned(),
             origin: tfstate.origin.clone(),
             has_objects: !tfstate.records.is_empty(),
@@ -75,17 +76,17 @@ impl Workspace {
             },
         };
 
-        let decision = decide(&facts, Purpose::Import(&candidate));
+        let decision = decide(&facts, CheckPurpose::Import(&candidate));
         conclude(&decision.findings, &self.store, Some(root))?;
         let Some(kind) = decision.import else {
-            return Ok(Admission::default());
+            return Ok(ImportAdmission::default());
         };
-        let binding = Binding::new(root, &backend, status).annotation(view)?;
-        Ok(Admission {
+        let binding = BackendBinding::new(root, &backend, status).annotation(view)?;
+        Ok(ImportAdmission {
             kind,
             annotations: binding
                 .into_iter()
-                .chain(Origin::annotation(tfstate, view)?)
+                .chain(TfstateVersion::annotation(tfstate, view)?)
                 .collect(),
             warning: self.state_check().private_state(&backend),
         })
@@ -98,14 +99,14 @@ impl Workspace {
         tfstate: &Tfstate,
         fetched: Option<&Fetched>,
         view: &dyn StateView,
-    ) -> Result<(Backend, Status, Terraform), Error> {
+    ) -> Result<(Backend, BindingStatus, TfstateLookup), Error> {
         let check = self.state_check();
         let (backend, status) = match fetched {
-            Some(fetched) => (fetched.backend.clone(), Status::Confirmed),
+            Some(fetched) => (fetched.backend.clone(), BindingStatus::Confirmed),
             None => check.bound_backend(view)?,
         };
         let Some(origin) = &tfstate.origin else {
-            return Ok((backend, Status::Unconfirmed, Terraform::Absent));
+            return Ok((backend, BindingStatus::Unconfirmed, TfstateLookup::Absent));
         };
         let source = match fetched {
             Some(_) => self
@@ -114,20 +115,24 @@ impl Workspace {
                 .map_err(Error::of)?,
             None => match check.read_predecessor(&backend, status) {
                 Ok(found) if found.origin.lineage == origin.lineage => found.source,
-                _ => return Ok((backend, status, Terraform::Absent)),
+                _ => return Ok((backend, status, TfstateLookup::Absent)),
             },
         };
         // The first apply warns about an owner file that cannot be read.
-        let owner = Owner::read(&source, origin).ok().flatten();
-        let found = Found {
+        let owner = OwnerFile::read(&source, origin).ok().flatten();
+        let found = FoundTfstate {
             place: source.place(),
             origin: Some(origin.clone()),
             owner: owner.map(|owner| (owner, source.owner_name())),
             ..match fetched {
-                Some(fetched) => Found::new(source.place(), &fetched.text, view)?,
-                None => Found::default(),
+                Some(fetched) => FoundTfstate::new(source.place(), &fetched.text, view)?,
+                None => FoundTfstate::default(),
             }
         };
-        Ok((backend, Status::Confirmed, Terraform::Found(found)))
+        Ok((
+            backend,
+            BindingStatus::Confirmed,
+            TfstateLookup::Found(found),
+        ))
     }
 }

@@ -19,9 +19,11 @@ use crate::base::reporter::LogReporter;
 use crate::providers::records::Schemas;
 use crate::root::state::RootWithState;
 use crate::sync::{Syncer, current_view};
-use crate::tfstate::format::document::Document;
-use crate::tfstate::format::entries::{Dependencies, Naming, addresses, resources, unsettled};
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::document::TfstateDocument;
+use crate::tfstate::format::entries::{
+    BlockDependencies, RecordNaming, addresses, resources, unsettled,
+};
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::outputs::exported;
 use crate::tfstate::format::spelling::Spelling;
 use crate::tfstate::format::{TERRAFORM_VERSION, Tfstate, VERSION, attributes};
@@ -41,8 +43,8 @@ pub struct Export {
 impl Export {
     /// Uses the text of an existing Terraform state as the export. `None` if it is malformed.
     fn of_text(text: &str) -> Option<Self> {
-        let document = Document::parse(text).ok()?;
-        let Origin { lineage, serial } = document.origin()?;
+        let document = TfstateDocument::parse(text).ok()?;
+        let TfstateVersion { lineage, serial } = document.origin()?;
         Some(Self {
             text: text.to_owned(),
             serial,
@@ -70,7 +72,7 @@ impl Export {
 }
 
 /// The records with what the code says about them.
-struct Evaluated {
+struct EvaluatedProject {
     workspace: Workspace,
     records: Vec<Exported>,
     inventory: Inventory,
@@ -128,7 +130,7 @@ impl Loader {
 
     /// Evaluates the project to pair the records with their resources. `None` if a variable has no
     /// value, or the code has errors.
-    async fn evaluate_for_export(&self, view: &dyn StateView) -> Option<Evaluated> {
+    async fn evaluate_for_export(&self, view: &dyn StateView) -> Option<EvaluatedProject> {
         let workspace = self
             .clone()
             .with_reporter(Arc::new(LogReporter))
@@ -139,11 +141,14 @@ impl Loader {
         let (front_end, inventory) = workspace.loaded.code().with_inventory();
         let records = workspace.quiet_engine(&front_end).export(view).await.ok()?;
         let inventory = inventory.take();
-        inventory.unset_variables.is_empty().then_some(Evaluated {
-            workspace,
-            records,
-            inventory,
-        })
+        inventory
+            .unset_variables
+            .is_empty()
+            .then_some(EvaluatedProject {
+                workspace,
+                records,
+                inventory,
+            })
     }
 }
 
@@ -157,7 +162,7 @@ async fn render(
     let loader = project.check().loader;
     let tree = project.root.project().ok_or_else(not_a_project)?;
     let (providers, records, inventory) = match loader.evaluate_for_export(view).await {
-        Some(Evaluated {
+        Some(EvaluatedProject {
             workspace,
             records,
             inventory,
@@ -167,7 +172,7 @@ async fn render(
 
     // Find Terraform's address for each record.
     let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(view)?;
-    let naming = Naming {
+    let naming = RecordNaming {
         tree,
         spelling: Spelling::new(tree.clone(), view)?,
         inventory: inventory.as_ref(),
@@ -187,14 +192,14 @@ async fn render(
         .entries(included)
         .map_err(|errors| Error::new(errors, SourceMap::new()))?;
 
-    let Origin { lineage, serial } = Origin::of_export(view)?;
+    let TfstateVersion { lineage, serial } = TfstateVersion::of_export(view)?;
     let mut warnings = Vec::new();
-    let outputs =
-        exported(view)?.unwrap_or_else(|| outputs(inventory.as_ref(), tree, &mut warnings));
+    let outputs = exported(view)?
+        .unwrap_or_else(|| evaluated_outputs(inventory.as_ref(), tree, &mut warnings));
     let paths = entries
         .iter()
         .flat_map(|entry| addresses(entry.exported).map(|address| (address, &entry.path)));
-    let dependencies = Dependencies::new(records.iter().map(|one| &one.record), paths);
+    let dependencies = BlockDependencies::new(records.iter().map(|one| &one.record), paths);
     let cached = Schemas::new(loader);
     let schemas = |package: &str| match &providers {
         Some(providers) => providers.schema(package).ok(),
@@ -254,7 +259,7 @@ fn require_certain(view: &dyn StateView) -> Result<(), Error> {
 
 /// The outputs for the export of a state that has none stored, taken from the evaluation. An output
 /// whose value is not known is left out, with a warning in `warnings`.
-fn outputs(
+fn evaluated_outputs(
     inventory: Option<&Inventory>,
     tree: &Tree,
     warnings: &mut Vec<Diagnostic>,

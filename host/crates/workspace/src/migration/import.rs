@@ -7,15 +7,15 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{StateCommand, StateStore as _, StateView, TransactionRecord};
 use pravo_terraform::inventory::Inventory;
 
-use super::admission::Admission;
+use super::admission::ImportAdmission;
 use crate::base::store::{commit_annotated, entry};
-use crate::loader::backend::binding::Binding;
+use crate::loader::backend::binding::BackendBinding;
 use crate::loader::backend::{PULL, backend_of};
 use crate::state_check::{self, ImportKind};
 use crate::sync::{SyncSetting, Syncer};
 use crate::tfstate::backend::{Fetched, check_lock};
 use crate::tfstate::format::Tfstate;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::{Error, Workspace};
 
 const COMMAND: &str = StateCommand::ImportTfstate.name();
@@ -54,7 +54,7 @@ impl Workspace {
             .store
             .view()
             .map(|_| Syncer::active(&self.store)?.text())?;
-        if synced.is_some_and(|text| Origin::of_text(&text) == tfstate.origin)
+        if synced.is_some_and(|text| TfstateVersion::of_text(&text) == tfstate.origin)
             && let Some(imported) = self.loader.catch_up()?
         {
             return Ok(imported);
@@ -71,7 +71,7 @@ impl Workspace {
         )?;
 
         let lock = self.store.lock(COMMAND)?;
-        let Admission {
+        let ImportAdmission {
             kind,
             mut annotations,
             warning,
@@ -141,7 +141,7 @@ impl Workspace {
         result.diagnostics.extend(
             unplaced
                 .chunk_by(|one, other| one.block == other.block)
-                .filter_map(left_out),
+                .filter_map(left_out_warning),
         );
 
         // A Terraform project is imported as a whole or not at all.
@@ -156,12 +156,12 @@ impl Workspace {
             require_complete(&result)?;
             result
                 .diagnostics
-                .extend(without_resource(&undeclared, &inventory));
+                .extend(undeclared_warning(&undeclared, &inventory));
             result.diagnostics.extend(warning);
             if !changes.is_empty() || !annotations.is_empty() {
                 annotations.extend(baseline);
             }
-            let is_newer = Origin::annotation(tfstate, &*self.view()?)?
+            let is_newer = TfstateVersion::annotation(tfstate, &*self.view()?)?
                 .is_some_and(|origin| annotations.contains(&origin))
                 || matches!(kind, ImportKind::CatchUp { .. })
                 || !result.imported.is_empty();
@@ -186,7 +186,7 @@ impl Workspace {
     pub fn fetch_tfstate(&self, options: &[String]) -> Result<Fetched, Error> {
         let loader = &self.loader;
         loader.trust().allow_state_changes()?;
-        let backend = match Binding::read(&*self.view()?)? {
+        let backend = match BackendBinding::read(&*self.view()?)? {
             Some(binding) if options.is_empty() && binding.is_named(loader, self.root()) => {
                 binding.current_backend(loader, self.root())?
             }
@@ -217,7 +217,7 @@ impl Workspace {
 /// Whether a Terraform state has the objects that a synced state has last seen.
 fn is_as_synced(fetched: Option<&Fetched>, state: &dyn StateView) -> Result<bool, Error> {
     let known = SyncSetting::read(state)?
-        .zip(Origin::read(state)?)
+        .zip(TfstateVersion::read(state)?)
         .zip(fetched);
     Ok(known
         .and_then(|((setting, origin), fetched)| setting.has_seen(&fetched.text, origin.serial))
@@ -233,7 +233,7 @@ fn refuse_outdated(tfstate: &Tfstate, state: &dyn StateView) -> Result<(), Error
         .iter()
         .any(|transaction| transaction.command != COMMAND)
         && !state.heads()?.is_empty();
-    if !has_moved_on || !Origin::is_continued(tfstate, state)? {
+    if !has_moved_on || !TfstateVersion::is_continued(tfstate, state)? {
         return Ok(());
     }
     let error = Diagnostic::error(
@@ -286,7 +286,7 @@ fn require_complete(result: &Imported) -> Result<(), Error> {
 /// A warning about the objects that the project does not declare. The usual cause is a wrong
 /// workspace or a wrong variable. If a variable has no value, it is not known which instances there
 /// are.
-fn without_resource(names: &[String], inventory: &Inventory) -> Option<Diagnostic> {
+fn undeclared_warning(names: &[String], inventory: &Inventory) -> Option<Diagnostic> {
     let warning = Diagnostic::warning(
         "tfstate.undeclared",
         "the root does not declare these objects, so the next plan may destroy them",
@@ -299,7 +299,7 @@ fn without_resource(names: &[String], inventory: &Inventory) -> Option<Diagnosti
 
 /// A single warning for all instances of a resource block that have no matching resource in the
 /// specification.
-fn left_out(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
+fn left_out_warning(instances: &[&ForeignRecord]) -> Option<Diagnostic> {
     let (first, others) = instances.split_first()?;
     let ForeignRecord {
         name,

@@ -21,7 +21,7 @@ use pravo_terraform::tree::Tree;
 use crate::run::plan::provenance;
 use crate::state_check::{StateCheck, check_backend};
 use crate::tfstate::format::address;
-use crate::tfstate::format::entries::Dependencies;
+use crate::tfstate::format::entries::BlockDependencies;
 use crate::tfstate::format::spelling::Spelling;
 use crate::workspace::outputs::marked_outputs;
 use crate::{Error, Loader, Workspace};
@@ -183,7 +183,7 @@ impl Listing {
                 Err(_) => {}
             }
         }
-        let graph = Dependencies::new(&records, &paths);
+        let graph = BlockDependencies::new(&records, &paths);
         let mut of_blocks = HashMap::new();
         let listed = |record: Record| {
             let path = paths.remove(&record.address)?;

@@ -16,11 +16,11 @@ use crate::parameters::workspaces;
 use crate::state_check::unimported;
 use crate::sync::{SyncSetting, is_cache, share_an_object};
 use crate::tfstate::backend::Backend;
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::backend::target::Target;
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::backend::target::TfstateTarget;
 use crate::tfstate::format::Tfstate;
-use crate::tfstate::format::document::Document;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::document::TfstateDocument;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::{Error, Loader};
 
 const MIGRATE: &str = "init -migrate-state";
@@ -117,7 +117,7 @@ pub(super) async fn migrate(
         let copied = copy(ends, empties_old);
         let still_locked: Vec<_> = [&ends.old, &ends.new]
             .into_iter()
-            .filter_map(Target::unlock)
+            .filter_map(TfstateTarget::unlock)
             .collect();
         loader.warn(&still_locked);
         loader.reporter.note(&copied?);
@@ -144,7 +144,7 @@ pub(super) async fn reopen(loader: &Loader, backend: &Backend) -> Result<(), Err
         && state.has_moved()
         && let source = loader.open_backend(backend, &name).map_err(Error::of)?
         && blocking(|| source.find())?.is_some()
-        && blocking(|| Owner::says_synced(&source))
+        && blocking(|| OwnerFile::says_synced(&source))
     {
         state.unfreeze().await?;
     }
@@ -153,8 +153,8 @@ pub(super) async fn reopen(loader: &Loader, backend: &Backend) -> Result<(), Err
 
 /// Terraform's state of one workspace in the old backend and in the new backend.
 struct MoveEnds {
-    old: Target,
-    new: Target,
+    old: TfstateTarget,
+    new: TfstateTarget,
 }
 
 /// What the new backend has in the place of a synced Terraform state.
@@ -183,8 +183,8 @@ impl Destination {
         let Some(wanted) = wanted else {
             return Ok(Self::NothingToMove);
         };
-        if let Some(origin) = Origin::of_text(&wanted)
-            && let Ok(Some(owner)) = blocking(|| Owner::read(&old.source, &origin))
+        if let Some(origin) = TfstateVersion::of_text(&wanted)
+            && let Ok(Some(owner)) = blocking(|| OwnerFile::read(&old.source, &origin))
             && let Some(outdated) = owner.warning(&old.source, &origin)
         {
             return Err(Error::message(
@@ -196,12 +196,15 @@ impl Destination {
         let Some(text) = found.as_ref().filter(|text| !Tfstate::is_empty(text)) else {
             return Ok(Self::Empty { found, wanted });
         };
-        let is_current = match (Origin::of_text(&wanted), Origin::of_text(text)) {
+        let is_current = match (
+            TfstateVersion::of_text(&wanted),
+            TfstateVersion::of_text(text),
+        ) {
             (Some(old), Some(new)) if old.lineage == new.lineage => new.serial >= old.serial,
             // Terraform gives a state a new lineage when it moves to a remote backend.
-            _ => Document::parse(&wanted)
+            _ => TfstateDocument::parse(&wanted)
                 .ok()
-                .zip(Document::parse(text).ok())
+                .zip(TfstateDocument::parse(text).ok())
                 .is_some_and(|(old, new)| {
                     old.resources().next().is_none() || share_an_object(&old, &new)
                 }),
@@ -250,12 +253,12 @@ async fn unbind(
     workspace: &str,
 ) -> Result<(), Error> {
     let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
-    let found = blocking(|| source.find())?.and_then(|text| Origin::of_text(&text));
+    let found = blocking(|| source.find())?.and_then(|text| TfstateVersion::of_text(&text));
     let lock = state.lock(MIGRATE)?;
     let mut annotations = vec![AnnotationKey::TerraformBackend.set(None)];
     let view = state.view()?;
     if SyncSetting::read(&*view)?.is_none()
-        && Origin::read(&*view)?.is_some_and(|imported| Some(imported) != found)
+        && TfstateVersion::read(&*view)?.is_some_and(|imported| Some(imported) != found)
     {
         annotations.push(AnnotationKey::TerraformState.set(None));
         let warning = Diagnostic::warning(

@@ -4,11 +4,11 @@ use pravo_diag::Diagnostic;
 use pravo_model::state::StateStore as _;
 
 use crate::base::store::{commit_annotated, entry};
-use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::binding::{BackendBinding, BindingStatus};
 use crate::state_check::check_backend;
-use crate::state_check::predecessor::{Checked, RETIRE};
+use crate::state_check::predecessor::{PredecessorCheck, RETIRE};
 use crate::sync::SyncSetting;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::{Error, Workspace};
 
 impl Workspace {
@@ -17,7 +17,9 @@ impl Workspace {
     #[doc(hidden)]
     pub async fn retire_tfstate(&self, force: bool) -> Result<(), Error> {
         self.loader.trust().allow_state_changes()?;
-        if Binding::read(&*self.view()?)?.is_none() && Origin::read(&*self.view()?)?.is_none() {
+        if BackendBinding::read(&*self.view()?)?.is_none()
+            && TfstateVersion::read(&*self.view()?)?.is_none()
+        {
             return Err(Error::message(
                 "tfstate.backend",
                 format!(
@@ -40,7 +42,7 @@ impl Workspace {
             match check_backend(&self.loader, self.root(), &self.store, view)
                 .and_then(|()| check.examine_predecessor(view, false))
             {
-                Ok(Checked {
+                Ok(PredecessorCheck {
                     predecessor: Some(predecessor),
                     ..
                 }) => {
@@ -56,8 +58,12 @@ impl Workspace {
                 }
                 _ => {}
             }
-            Binding::new(self.root(), &check.bound_backend(view)?.0, Status::Retired)
-                .annotation(view)?
+            BackendBinding::new(
+                self.root(),
+                &check.bound_backend(view)?.0,
+                BindingStatus::Retired,
+            )
+            .annotation(view)?
         };
 
         commit_annotated(

@@ -12,11 +12,11 @@ use super::export::not_a_project;
 use super::init::initialised_backend;
 use crate::base::reporter::LogReporter;
 use crate::base::store::{commit_annotated, entry};
-use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::binding::{BackendBinding, BindingStatus};
 use crate::loader::backend::init_file::InitFile;
 use crate::root::state::RootWithState;
-use crate::state_check::{Facts, Found, Purpose, Terraform};
-use crate::sync::{self, COMMAND, Intent, Session, SyncSetting, Syncer, is_locked};
+use crate::state_check::{CheckPurpose, FoundTfstate, StateFacts, TfstateLookup};
+use crate::sync::{self, COMMAND, SyncIntent, SyncSession, SyncSetting, Syncer, is_locked};
 use crate::tfstate::backend::target::{CODE, refusal};
 use crate::{Error, Loader, Workspace};
 
@@ -65,25 +65,25 @@ impl Loader {
             syncer.set_code(workspace.loaded.code());
         }
 
-        let (lock, mut session) = begin(&syncer, state, COMMAND, Intent::Write)?;
+        let (lock, mut session) = begin(&syncer, state, COMMAND, SyncIntent::Write)?;
         let view = session.state.view()?;
         let was_synced = SyncSetting::read(&*view)?.is_some();
         if was_synced || Syncer::active(state).is_some() {
-            session.settle(lock, COMMAND, Intent::Write)?;
+            session.settle(lock, COMMAND, SyncIntent::Write)?;
         } else {
-            let mut facts = Facts::of(&*view)?;
+            let mut facts = StateFacts::of(&*view)?;
             let source = &session.target.source;
             let place = source.place();
             let owner_name = source.owner_name();
             // Whatever was known before, this state is about to be replaced.
-            facts.own.status = Status::Confirmed;
+            facts.own.status = BindingStatus::Confirmed;
             if let (Some(text), owner) = session.read()? {
-                facts.terraform = Terraform::Found(Found {
+                facts.terraform = TfstateLookup::Found(FoundTfstate {
                     owner: owner.map(|owner| (owner, owner_name)),
-                    ..Found::new(place, text, &*view)?
+                    ..FoundTfstate::new(place, text, &*view)?
                 });
             }
-            check.judge(&facts, Purpose::Overwrite)?;
+            check.judge(&facts, CheckPurpose::Overwrite)?;
             session.turn_on(lock)?;
         }
 
@@ -101,8 +101,8 @@ impl Loader {
         let Some(syncer) = active(state.writable()?)? else {
             return Ok(None);
         };
-        let (lock, mut session) = begin(&syncer, state.store(), command, Intent::CatchUp)?;
-        let (_lock, pulled) = session.settle(lock, command, Intent::CatchUp)?;
+        let (lock, mut session) = begin(&syncer, state.store(), command, SyncIntent::CatchUp)?;
+        let (_lock, pulled) = session.settle(lock, command, SyncIntent::CatchUp)?;
         let heads = session.state.view()?.heads()?;
         let resources = heads
             .iter()
@@ -171,8 +171,8 @@ impl Workspace {
     #[doc(hidden)]
     pub fn could_sync_tfstate(&self) -> Result<bool, Error> {
         let view = self.view()?;
-        let is_supported = Binding::read(&*view)?.is_some_and(|binding| {
-            binding.status == Status::Confirmed && binding.backend.kind.can_be_synced()
+        let is_supported = BackendBinding::read(&*view)?.is_some_and(|binding| {
+            binding.status == BindingStatus::Confirmed && binding.backend.kind.can_be_synced()
         });
         Ok(is_supported
             && self.settings().state.keys.is_empty()
@@ -192,9 +192,9 @@ pub(super) fn begin(
     syncer: &Arc<Syncer>,
     state: &State,
     command: &str,
-    intent: Intent,
-) -> Result<(Box<dyn StateLock>, Session), Error> {
-    let (lock, session) = Session::begin(syncer, state, command, intent)?;
+    intent: SyncIntent,
+) -> Result<(Box<dyn StateLock>, SyncSession), Error> {
+    let (lock, session) = SyncSession::begin(syncer, state, command, intent)?;
     let other = || refusal("the root names another backend", "check the backend block");
     Ok((lock, session.ok_or_else(other)?))
 }
@@ -205,8 +205,8 @@ fn hand_back(
     syncer: &Arc<Syncer>,
     state: &State,
 ) -> Result<(Box<dyn StateLock>, Vec<Annotation>), Error> {
-    let (lock, mut session) = begin(syncer, state, COMMAND, Intent::Ordinary)?;
-    let settled = session.settle(lock, COMMAND, Intent::Ordinary);
+    let (lock, mut session) = begin(syncer, state, COMMAND, SyncIntent::Ordinary)?;
+    let settled = session.settle(lock, COMMAND, SyncIntent::Ordinary);
     settled
         .and_then(|(lock, _)| Ok((lock, session.turn_off(true)?)))
         .or_else(|error| {

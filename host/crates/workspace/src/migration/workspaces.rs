@@ -16,10 +16,10 @@ use super::init::initialised_backend;
 use super::syncing::{active, begin};
 use crate::base::blocking::blocking;
 use crate::base::store::{commit_annotated, entry};
-use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, Selection, state_of};
+use crate::parameters::workspaces::{CODE, DEFAULT, SELECTION_FILE, WorkspaceSelection, state_of};
 use crate::state_check::unimported;
-use crate::sync::{Intent, SyncSetting, Syncer, is_requested, last_command};
-use crate::tfstate::backend::owner::Owner;
+use crate::sync::{SyncIntent, SyncSetting, Syncer, is_requested, last_command};
+use crate::tfstate::backend::owner::OwnerFile;
 use crate::tfstate::backend::{Backend, BackendKind};
 use crate::{Error, Loader};
 
@@ -90,7 +90,7 @@ impl Loader {
         }
         let state = workspace_state(self, name)?;
         let lock = match active(&state)? {
-            Some(syncer) => syncer.lock_with(&state, NEW, Intent::StartAfresh)?,
+            Some(syncer) => syncer.lock_with(&state, NEW, SyncIntent::StartAfresh)?,
             None => state.lock(NEW)?,
         };
         // A local workspace of Terraform's is only a directory, which its lock has created.
@@ -119,8 +119,8 @@ impl Loader {
         }
         let state = workspace_state(self, name)?;
         let (lock, session) = if let Some(syncer) = active(&state)? {
-            let (lock, mut session) = begin(&syncer, &state, DELETE, Intent::Ordinary)?;
-            let (lock, _) = session.settle(lock, DELETE, Intent::Ordinary)?;
+            let (lock, mut session) = begin(&syncer, &state, DELETE, SyncIntent::Ordinary)?;
+            let (lock, _) = session.settle(lock, DELETE, SyncIntent::Ordinary)?;
             (lock, Some(session))
         } else if let Some(error) = unimported(self, &initialised_backend(self)?, name, &state)? {
             return Err(Error::of(error));
@@ -174,7 +174,7 @@ fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<St
     }
     let open = |name: &str| loader.open_backend(backend, name).map_err(Error::of);
     let default = open(DEFAULT)?;
-    if is_requested(loader)? != Some(true) && !blocking(|| Owner::says_synced(&default)) {
+    if is_requested(loader)? != Some(true) && !blocking(|| OwnerFile::says_synced(&default)) {
         return Ok(None);
     }
     let other = open("any")?;
@@ -188,7 +188,7 @@ fn synced_workspaces(loader: &Loader, backend: &Backend) -> Result<Option<Vec<St
 /// Puts `default` in front of the other names, and drops those that are not valid names of
 /// workspaces.
 fn with_default(mut names: BTreeSet<String>) -> Vec<String> {
-    names.retain(|name| name != DEFAULT && Selection::new(name, "").is_ok());
+    names.retain(|name| name != DEFAULT && WorkspaceSelection::new(name, "").is_ok());
     [DEFAULT.to_owned()].into_iter().chain(names).collect()
 }
 
@@ -196,7 +196,7 @@ fn with_default(mut names: BTreeSet<String>) -> Vec<String> {
 /// is not valid.
 fn settings_of(loader: &Loader, name: &str) -> Result<StateSettings, Error> {
     loader.trust().allow_state_changes()?;
-    Selection::new(name, "the command line")?;
+    WorkspaceSelection::new(name, "the command line")?;
     Ok(state_of(
         loader.in_workspace(Some(name))?.settings()?.state,
         name,
@@ -223,7 +223,7 @@ fn require_workspace(loader: &Loader, name: &str) -> Result<(), Error> {
 /// Fails if a variable would override the selection.
 fn check_selectable(loader: &Loader, name: &str) -> Result<(), Error> {
     match loader.selected_workspace()? {
-        Some(Selection {
+        Some(WorkspaceSelection {
             name: other, by, ..
         }) if other != name && loader.environment().get(&by).is_some() => Err(refusal(
             name,

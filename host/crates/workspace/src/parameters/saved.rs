@@ -12,7 +12,7 @@ use pravo_files::Environment;
 use pravo_terraform::config::Module;
 use pravo_terraform::variables::{Source, Variables, literal};
 
-use super::variables::{Origin, VariableFile};
+use super::variables::{VariableFile, VariableOrigin};
 use crate::{Error, VariableOption};
 
 /// Where messages say that a saved value comes from.
@@ -64,16 +64,18 @@ impl SavedVariables {
     pub(crate) fn new<'a>(
         workspace: &str,
         module: &Module,
-        given: impl Iterator<Item = (Origin, &'a Source)>,
+        given: impl Iterator<Item = (VariableOrigin, &'a Source)>,
         variables: &Variables,
     ) -> Self {
         let kinds = given.map(|given| match given {
-            (Origin::Environment, _) => SourceKind::Environment,
+            (VariableOrigin::Environment, _) => SourceKind::Environment,
             (_, Source::Text { .. }) => SourceKind::CommandLine,
-            (Origin::Automatic, Source::File { path, .. }) => {
+            (VariableOrigin::Automatic, Source::File { path, .. }) => {
                 SourceKind::AutomaticFile(path.clone())
             }
-            (Origin::CommandLine, Source::File { path, .. }) => SourceKind::NamedFile(path.clone()),
+            (VariableOrigin::CommandLine, Source::File { path, .. }) => {
+                SourceKind::NamedFile(path.clone())
+            }
         });
         let mut sources: Vec<_> = kinds.map(SavedSource::new).collect();
         for (name, setting) in &variables.values {

@@ -73,7 +73,7 @@ impl VariableFile {
 
 /// Where a source comes from, which decides how a saved plan repeats it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Origin {
+pub(crate) enum VariableOrigin {
     Environment,
     /// A file in the root that is read without being named.
     Automatic,
@@ -112,10 +112,11 @@ pub(crate) fn set(
         };
     };
 
-    let (origins, given): (Vec<Origin>, Vec<Source>) = VariableInputs::new(parameters, environment)
-        .read(&module, directory, &scope())?
-        .into_iter()
-        .unzip();
+    let (origins, given): (Vec<VariableOrigin>, Vec<Source>) =
+        VariableInputs::new(parameters, environment)
+            .read(&module, directory, &scope())?
+            .into_iter()
+            .unzip();
     let variables = Variables::read(&module, &given, root.sources_mut())
         .map_err(|errors| Error::new(errors, root.sources().clone()))?;
     parameters.saved_variables.require_ephemerals(&variables)?;
@@ -211,7 +212,7 @@ impl VariableInputs {
         module: &Module,
         root: &Path,
         scope: &Scope,
-    ) -> Result<Vec<(Origin, Source)>, Error> {
+    ) -> Result<Vec<(VariableOrigin, Source)>, Error> {
         let saved = &self.saved;
         let environment = &self.environment;
         let options = self.options.iter().map(|option| match option {
@@ -219,11 +220,20 @@ impl VariableInputs {
             VariableOption::File(file) => file.source(environment),
         });
         let groups = [
-            (Origin::Environment, vec![saved.environment()]),
-            (Origin::Environment, from_environment(module, environment)?),
-            (Origin::Automatic, automatic_files(root, scope)?),
-            (Origin::CommandLine, saved.options(root, environment)?),
-            (Origin::CommandLine, options.collect::<Result<_, _>>()?),
+            (VariableOrigin::Environment, vec![saved.environment()]),
+            (
+                VariableOrigin::Environment,
+                from_environment(module, environment)?,
+            ),
+            (VariableOrigin::Automatic, automatic_files(root, scope)?),
+            (
+                VariableOrigin::CommandLine,
+                saved.options(root, environment)?,
+            ),
+            (
+                VariableOrigin::CommandLine,
+                options.collect::<Result<_, _>>()?,
+            ),
         ];
         Ok(groups
             .into_iter()

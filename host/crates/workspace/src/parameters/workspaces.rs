@@ -20,7 +20,7 @@ const HOW_TO_SELECT: &str = "select a workspace with -t workspace=NAME or TF_WOR
 const LONGEST: usize = 90;
 
 /// A workspace that has been selected.
-pub(crate) struct Selection {
+pub(crate) struct WorkspaceSelection {
     pub(crate) name: String,
     /// What has selected it.
     pub(crate) by: String,
@@ -28,7 +28,7 @@ pub(crate) struct Selection {
     pub(crate) is_tag: bool,
 }
 
-impl Selection {
+impl WorkspaceSelection {
     /// Checks that `name` is a valid name for a workspace. `by` describes what has selected it.
     pub(crate) fn new(name: &str, by: &str) -> Result<Self, Error> {
         if (1..=LONGEST).contains(&name.len())

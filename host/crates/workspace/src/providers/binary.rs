@@ -16,7 +16,7 @@ use pravo_registry::binary::{self, LockedBinary, LockedGateway};
 use pravo_registry::{ContentHash, Package};
 use pravo_wasm::WasmHost;
 
-use super::component::Sandbox;
+use super::component::SharedSandbox;
 use super::schema::wait_for;
 use super::schema_request::SchemaRequest;
 use super::{not_approved, parse_allow, unavailable};
@@ -27,7 +27,7 @@ use crate::{Error, Loader};
 pub(super) struct BinaryPackage {
     package: Package,
     name: String,
-    sandbox: Arc<Sandbox>,
+    sandbox: Arc<SharedSandbox>,
     /// The installed binary, or `None` if the provider is reattached.
     installed: Option<binary::Binary>,
     schema: OnceLock<Result<Arc<ProviderSchema>, ProviderFailure>>,
@@ -42,7 +42,7 @@ impl BinaryPackage {
     pub(super) fn new(
         package: &Package,
         installed: Option<binary::Binary>,
-        sandbox: Arc<Sandbox>,
+        sandbox: Arc<SharedSandbox>,
     ) -> Self {
         Self {
             package: package.clone(),
@@ -159,7 +159,7 @@ impl BinaryPackage {
     /// The binary behind the gateway, for questions that do not start it.
     fn unverified(&self) -> Option<Binary> {
         let locked = &self.installed.as_ref()?.locked;
-        let Sandbox { loader, host, .. } = &*self.sandbox;
+        let SharedSandbox { loader, host, .. } = &*self.sandbox;
         Some(
             program(loader, locked, PathBuf::new()).behind_gateway(gateway_options(
                 loader,
@@ -316,7 +316,7 @@ impl BinaryPackage {
     /// gateway, or directly. Fails if the lock file does not approve that way of running it.
     fn prepare_binary(&self, behind_gateway: bool) -> Result<Binary, ProviderFailure> {
         let name = &self.name;
-        let Sandbox {
+        let SharedSandbox {
             loader,
             host,
             approvals,
@@ -339,7 +339,7 @@ impl BinaryPackage {
                 loader.environment(),
             )),
             Some(installed) if loader.purpose.is_unapproved() || can_isolate() => {
-                for_validation(&runnable(&self.sandbox, installed)?, host, name)
+                for_validation(&verified_binary(&self.sandbox, installed)?, host, name)
             }
             Some(installed) => match (&installed.locked.gateway, behind_gateway) {
                 (Some(gateway), true) => {
@@ -347,7 +347,7 @@ impl BinaryPackage {
                         others: approvals.clone(),
                         ..gateway_options(loader, host, &installed.locked.package, gateway)
                     };
-                    Ok(runnable(&self.sandbox, installed)?.behind_gateway(options))
+                    Ok(verified_binary(&self.sandbox, installed)?.behind_gateway(options))
                 }
                 (None, true) => Err(unavailable(format!(
                     "provider {name}: pravo.lock has no approvals for it behind the gateway; run \
@@ -357,7 +357,7 @@ impl BinaryPackage {
                     "provider {name}: an instance lacks $allow: gateway: true, and pravo.lock \
                      only approves it behind the gateway; run pravo init"
                 ))),
-                (_, false) => runnable(&self.sandbox, installed),
+                (_, false) => verified_binary(&self.sandbox, installed),
             },
         }
     }
@@ -420,7 +420,10 @@ impl BinaryPackage {
 
 /// Verifies an installed binary, and returns it ready to run. This blocks if the package has to be
 /// hashed.
-fn runnable(sandbox: &Sandbox, installed: &binary::Binary) -> Result<Binary, ProviderFailure> {
+fn verified_binary(
+    sandbox: &SharedSandbox,
+    installed: &binary::Binary,
+) -> Result<Binary, ProviderFailure> {
     let loader = &sandbox.loader;
     let executable = installed
         .executable()

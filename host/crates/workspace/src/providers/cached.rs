@@ -21,12 +21,12 @@ use crate::{Environment, Error, Loader};
 pub struct CachedSchemas {
     cache: Cache,
     environment: Environment,
-    packages: BTreeMap<String, Package>,
+    packages: BTreeMap<String, CachedPackage>,
     /// Where a missing schema is requested instead.
     providers: Option<LockedProviders>,
 }
 
-struct Package {
+struct CachedPackage {
     artifact: Result<Artifact, String>,
     schema: OnceLock<Option<Arc<ProviderSchema>>>,
 }
@@ -42,7 +42,7 @@ impl CachedSchemas {
                        }| {
             (
                 package.to_string(),
-                Package {
+                CachedPackage {
                     artifact: artifact.map_err(|error| error.to_string()),
                     schema: OnceLock::new(),
                 },

@@ -16,7 +16,7 @@ use pravo_registry::{Cache, LockedComponent, Origin, Package, PinnedComponent};
 use pravo_wasm::{LoadedComponent, Protected, WasmHost};
 
 use super::schema_request::SchemaRequest;
-use super::{Instances, not_approved, parse_allow, schema, unavailable};
+use super::{InstanceAllows, not_approved, parse_allow, schema, unavailable};
 use crate::base::refusals;
 use crate::{Error, Loader};
 
@@ -25,11 +25,11 @@ use crate::{Error, Loader};
 const CLUSTER_SETTINGS: [&str; 3] = ["kubeconfig", "context", "namespace"];
 
 /// What all providers of a root share.
-pub(super) struct Sandbox {
+pub(super) struct SharedSandbox {
     pub(super) loader: Loader,
     pub(super) host: WasmHost,
     pub(super) journal: Arc<Journal>,
-    pub(super) instances: OnceLock<Instances>,
+    pub(super) instances: OnceLock<InstanceAllows>,
     /// The grants that are approved for each provider, by the lock file or, for a pull request, by
     /// the target branch.
     pub(super) approvals: Vec<Grants>,
@@ -40,7 +40,7 @@ pub(super) struct Sandbox {
     pub(super) private_files: pravo_legacy::PrivateFiles,
 }
 
-impl Drop for Sandbox {
+impl Drop for SharedSandbox {
     fn drop(&mut self) {
         if self.loader.refusals.is_none() {
             self.loader
@@ -59,7 +59,7 @@ pub(crate) fn source_of(locked: &LockedComponent, journal: Arc<Journal>) -> Sour
     Source { journal, provider }
 }
 
-impl Sandbox {
+impl SharedSandbox {
     pub(super) fn instances_of(&self, package: &Package) -> &[InstanceAllow] {
         self.instances
             .get()
@@ -92,13 +92,13 @@ impl Sandbox {
 pub(super) struct ComponentPackage {
     name: String,
     pinned: PinnedComponent,
-    sandbox: Arc<Sandbox>,
+    sandbox: Arc<SharedSandbox>,
     schema: OnceLock<Arc<ProviderSchema>>,
     compiled: OnceLock<LoadedComponent>,
 }
 
 impl ComponentPackage {
-    pub(super) fn new(pinned: PinnedComponent, sandbox: Arc<Sandbox>) -> Self {
+    pub(super) fn new(pinned: PinnedComponent, sandbox: Arc<SharedSandbox>) -> Self {
         Self {
             name: pinned.locked.package.short(),
             pinned,
@@ -118,7 +118,7 @@ impl ComponentPackage {
         if let Some(schema) = self.schema.get() {
             return Ok(schema.clone());
         }
-        let Sandbox { loader, host, .. } = &*self.sandbox;
+        let SharedSandbox { loader, host, .. } = &*self.sandbox;
         let locked = &self.pinned.locked;
         let request = SchemaRequest::of_component(
             locked,

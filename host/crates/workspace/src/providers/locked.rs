@@ -22,15 +22,15 @@ use pravo_terraform::config::BUILTIN_PROVIDER;
 use pravo_wasm::Protected;
 
 use super::binary::BinaryPackage;
-use super::component::{ComponentPackage, Sandbox};
-use super::{Instances, builtin, inventory, reattached, unavailable, wasm_host};
+use super::component::{ComponentPackage, SharedSandbox};
+use super::{InstanceAllows, builtin, inventory, reattached, unavailable, wasm_host};
 use crate::base::blocking::blocking;
 use crate::trust::{Guard, without_gateway};
 use crate::{Error, Loader};
 
 /// The providers that a root may start.
 pub(crate) struct LockedProviders {
-    sandbox: Arc<Sandbox>,
+    sandbox: Arc<SharedSandbox>,
     builtin: Arc<dyn Provider>,
     /// The packages, by import path. If a package is unavailable but is needed at most by the
     /// state, its entry holds the reason.
@@ -100,7 +100,7 @@ impl LockedProviders {
             let files = CredentialFiles::of(approved, loader.directory(), loader.environment());
             private_files.add(files.secrets.into_iter().chain(files.scripts));
         }
-        let sandbox = Arc::new(Sandbox {
+        let sandbox = Arc::new(SharedSandbox {
             journal,
             instances: Default::default(),
             loader: loader.clone(),
@@ -164,7 +164,7 @@ impl LockedProviders {
     }
 
     /// Says which instances the specification has, before any schema is requested.
-    pub(crate) fn set_instances(&self, instances: Instances) {
+    pub(crate) fn set_instances(&self, instances: InstanceAllows) {
         self.sandbox.instances.get_or_init(|| instances);
     }
 

@@ -110,12 +110,12 @@ pub fn missing_writes(recording: &FilePath, sent: &FilePath) -> Result<Vec<Strin
 }
 
 /// Passes each question to the mocks or to the locked providers, depending on its package.
-pub(crate) struct Mixed {
+pub(crate) struct TestProviders {
     pub(crate) scratch: Arc<Scratch>,
     pub(crate) locked: Option<Arc<dyn Providers>>,
 }
 
-impl Mixed {
+impl TestProviders {
     /// The providers that answer for `package`: the locked ones if the test does not mock it, and
     /// otherwise the mocks.
     fn of(&self, package: &str) -> &dyn Providers {
@@ -137,7 +137,7 @@ impl Mixed {
 }
 
 #[async_trait]
-impl Providers for Mixed {
+impl Providers for TestProviders {
     fn schema(&self, package: &str) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         self.of(package).schema(package)
     }

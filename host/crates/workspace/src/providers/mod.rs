@@ -206,9 +206,9 @@ pub(crate) fn required_by(root: &Root) -> Vec<Requirement> {
 }
 
 /// The whole `$allow` of each instance in the syntax of a root, by import path.
-pub(crate) type Instances = BTreeMap<String, Vec<InstanceAllow>>;
+pub(crate) type InstanceAllows = BTreeMap<String, Vec<InstanceAllow>>;
 
-pub(crate) fn instances_of(root: &Root) -> Instances {
+pub(crate) fn instances_of(root: &Root) -> InstanceAllows {
     let packages = root.requirements().iter().map(|required| &required.package);
     packages
         .map(|package| (package.clone(), root.instance_allows(package).to_vec()))

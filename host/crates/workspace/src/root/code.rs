@@ -13,7 +13,7 @@ use pravo_terraform::inventory::{Inventory, SharedInventory};
 use super::provider_set::ProviderSet;
 use super::{LoadedRoot, failure};
 use crate::base::blocking::block_on;
-use crate::sync::Code;
+use crate::sync::ProjectCode;
 
 #[derive(Clone)]
 pub(crate) struct LoadedCode {
@@ -45,7 +45,7 @@ impl LoadedCode {
     }
 }
 
-impl Code for LoadedCode {
+impl ProjectCode for LoadedCode {
     fn root(&self) -> &Root {
         &self.root
     }

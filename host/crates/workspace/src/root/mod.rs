@@ -26,7 +26,7 @@ use pravo_specification::{Rejected, Root};
 
 use self::clean_up::without_resources;
 use self::provider_set::ProviderSet;
-use self::roots::Roots;
+use self::roots::OtherRoots;
 use self::settings::admit_settings;
 use crate::base::blocking::STACK;
 use crate::parameters::variables::ProjectVariables;
@@ -116,12 +116,12 @@ impl UnlinkedRoot {
 
     /// Like [`UnlinkedRoot::link`], with unknown values for all other roots.
     pub(crate) fn link_unknown(self, loader: &Loader) -> Result<LoadedRoot, Error> {
-        let roots = Roots::unknown(&self.root_settings);
+        let roots = OtherRoots::unknown(&self.root_settings);
         self.link(loader, &roots)
     }
 
     /// Fills in `$roots`, and protects the sources, states and keys from components and modules.
-    pub(crate) fn link(self, loader: &Loader, roots: &Roots) -> Result<LoadedRoot, Error> {
+    pub(crate) fn link(self, loader: &Loader, roots: &OtherRoots) -> Result<LoadedRoot, Error> {
         let Self {
             mut root,
             providers,

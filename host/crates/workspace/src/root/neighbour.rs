@@ -14,10 +14,10 @@ use serde_json::json;
 use crate::Loader;
 use crate::base::blocking::blocking;
 use crate::loader::backend::adjacent::SUFFIX;
-use crate::loader::backend::binding::Binding;
+use crate::loader::backend::binding::BackendBinding;
 use crate::parameters::workspaces;
 use crate::tfstate::backend::{Backend, BackendKind};
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 
 /// A warning if Terraform has applied the root `name` since pravo imported it. A reader's
 /// credentials often cover only pravo's state, so it is no failure if Terraform's cannot be read.
@@ -27,15 +27,16 @@ pub(crate) fn outdated_outputs(
     settings: &StateSettings,
     view: &dyn StateView,
 ) -> Option<Diagnostic> {
-    let imported = Origin::read(view).ok()??;
+    let imported = TfstateVersion::read(view).ok()??;
     if !loader.trust().is_reviewed() {
         return None;
     }
-    let (backend, workspace) = backend_next_to(settings, Binding::read(view).ok()?.as_ref())?;
+    let (backend, workspace) =
+        backend_next_to(settings, BackendBinding::read(view).ok()?.as_ref())?;
     let source = loader
         .open_backend_in(loader.environment(), &backend, workspace)
         .ok()?;
-    let current = Origin::of_text(&blocking(|| source.fetch()).ok()?)?;
+    let current = TfstateVersion::of_text(&blocking(|| source.fetch()).ok()?)?;
     (current.lineage == imported.lineage && current.serial > imported.serial).then(|| {
         Diagnostic::warning(
             "tfstate.advanced",
@@ -54,7 +55,7 @@ pub(crate) fn outdated_outputs(
 /// do not fit that assumption.
 fn backend_next_to<'s>(
     settings: &'s StateSettings,
-    binding: Option<&Binding>,
+    binding: Option<&BackendBinding>,
 ) -> Option<(Backend, &'s str)> {
     let name = match &settings.location {
         Location::File(name) | Location::Postgres { name, .. } => name,

@@ -133,11 +133,11 @@ impl Policies {
                 root.pass_tags(reader, defaults.clone(), sensitive.clone())
             }) {
                 Ok(policy) => {
-                    let sources = below(shown, policy.sources());
+                    let sources = prefix_paths(shown, policy.sources());
                     policies.push(Arc::new(NamedPolicy { policy, sources }));
                 }
                 Err(rejected) => {
-                    let sources = below(shown, &rejected.sources);
+                    let sources = prefix_paths(shown, &rejected.sources);
                     return Err(Error::new(rejected.diagnostics, sources));
                 }
             }
@@ -168,7 +168,7 @@ impl Policies {
 
 /// Prefixes the paths of source files with a directory. Tags, generated files and those from
 /// registries keep their paths.
-fn below(directory: &Path, sources: &SourceMap) -> SourceMap {
+fn prefix_paths(directory: &Path, sources: &SourceMap) -> SourceMap {
     let mut renamed = SourceMap::new();
     for (_, source) in sources.iter() {
         let is_generated = source.path().starts_with("pravo.dev")

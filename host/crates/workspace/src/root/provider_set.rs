@@ -15,7 +15,7 @@ use pravo_wasm::Protected;
 use super::remote_state::builtin_provider;
 use crate::loader::scratch::Scratch;
 use crate::providers::locked::LockedProviders;
-use crate::providers::mocked::{Mixed, check_unmocked};
+use crate::providers::mocked::{TestProviders, check_unmocked};
 use crate::providers::{import_error, instances_of, inventory, required_by};
 use crate::{Error, Loader};
 
@@ -112,7 +112,7 @@ impl ProviderSet {
             .then(load)
             .transpose()?
             .map(Arc::new);
-        let mixed = Mixed {
+        let mixed = TestProviders {
             scratch: scratch.clone(),
             locked: locked.clone().map(|locked| locked as _),
         };

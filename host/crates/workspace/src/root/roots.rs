@@ -24,7 +24,7 @@ use crate::{Error, Loader};
 
 /// What an apply read from one root.
 #[derive(Serialize, Deserialize)]
-struct Remembered {
+struct RememberedRoot {
     values: BTreeMap<String, serde_json::Value>,
     /// The names of the values that are sensitive, even in part.
     withheld: BTreeSet<String>,
@@ -32,14 +32,14 @@ struct Remembered {
 
 /// The values of other roots, by the root's name.
 #[derive(Default)]
-pub(crate) struct Roots {
+pub(crate) struct OtherRoots {
     values: BTreeMap<String, Output>,
     encrypted: BTreeSet<String>,
     /// Warnings about roots whose values are no longer published.
     pub(crate) warnings: Vec<Diagnostic>,
 }
 
-impl Roots {
+impl OtherRoots {
     /// Treats all values as unknown. This is used for a root that is loaded without opening any
     /// state.
     pub(crate) fn unknown(settings: &RootSettings) -> Self {
@@ -118,8 +118,8 @@ impl Roots {
         Ok(roots)
     }
 
-    /// Like [`Roots::read`], but for a destroy. Values that are no longer published are taken from
-    /// those remembered in the state `own`.
+    /// Like [`OtherRoots::read`], but for a destroy. Values that are no longer published are taken
+    /// from those remembered in the state `own`.
     pub(crate) fn read_for_destroy(
         loader: &Loader,
         settings: &RootSettings,
@@ -133,7 +133,7 @@ impl Roots {
         };
 
         for (name, settings) in &settings.roots {
-            let earlier = remembered.remove(name).map(Remembered::into_entries);
+            let earlier = remembered.remove(name).map(RememberedRoot::into_entries);
             let state = loader.store(settings)?.without_warnings();
             let view = state.view().map_err(Error::from);
             let values = match view.and_then(|view| roots.published(name, &state, &*view)) {
@@ -263,8 +263,8 @@ impl Roots {
             .values
             .iter()
             .filter(|(name, _)| own.is_encrypted() || !self.encrypted.contains(*name));
-        let roots: BTreeMap<&String, Remembered> = copied
-            .map(|(name, values)| (name, Remembered::of(values)))
+        let roots: BTreeMap<&String, RememberedRoot> = copied
+            .map(|(name, values)| (name, RememberedRoot::of(values)))
             .collect();
         let bytes = if roots.is_empty() {
             None
@@ -275,7 +275,7 @@ impl Roots {
     }
 }
 
-impl Remembered {
+impl RememberedRoot {
     /// What to remember of a root's values. A value that is sensitive, even in part, is remembered
     /// only by its name.
     fn of(values: &Output) -> Self {
@@ -314,7 +314,7 @@ impl Remembered {
 }
 
 /// Reads the remembered values from a state.
-fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, Remembered>, Error> {
+fn remembered(state: &dyn StateView) -> Result<BTreeMap<String, RememberedRoot>, Error> {
     Ok(AnnotationKey::OtherRoots
         .read_json(state)?
         .unwrap_or_default())
@@ -327,7 +327,7 @@ mod tests {
     #[test]
     fn the_stored_annotation_is_read_and_written() {
         let fixture = r#"{"net":{"values":{"id":"a"},"withheld":["key"]}}"#;
-        let value: BTreeMap<String, Remembered> = serde_json::from_str(fixture).unwrap();
+        let value: BTreeMap<String, RememberedRoot> = serde_json::from_str(fixture).unwrap();
         assert_eq!(serde_json::to_string(&value).unwrap(), fixture);
     }
 }

@@ -10,7 +10,7 @@ use pravo_terraform::tree::is_project;
 
 use super::provider_set::ProviderSet;
 use crate::parameters::workspaces::{
-    self, CODE, DEFAULT, Selection, TAG, file_of, own_name, state_of,
+    self, CODE, DEFAULT, TAG, WorkspaceSelection, file_of, own_name, state_of,
 };
 use crate::tfstate::backend::Backend;
 use crate::{DEFAULT_STATE, Error, Loader};
@@ -94,7 +94,7 @@ pub(crate) fn check_former_workspace(
     if root.project().is_some() || !loader.trust().is_reviewed() {
         return Ok(());
     }
-    let Ok(Some(Selection { name, by, is_tag })) = loader.selected_workspace() else {
+    let Ok(Some(WorkspaceSelection { name, by, is_tag })) = loader.selected_workspace() else {
         return Ok(());
     };
 

@@ -18,13 +18,13 @@ const CODE: &str = "plan.unlisted";
 
 /// What has to succeed before a destroyed object exists again.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Step {
+enum ReplacementStep {
     Recreation,
     /// The creation, update or deletion of another object.
     Awaited(&'static str),
 }
 
-impl Step {
+impl ReplacementStep {
     fn summary(self, addresses: &str, verb: &str) -> String {
         match self {
             Self::Recreation => format!(
@@ -68,12 +68,24 @@ pub(super) fn check_replacements(
             continue;
         };
         let (step, prior, planned) = match action {
-            Action::Delete => (Step::Awaited("deletion"), &change.before, &Value::Null),
-            Action::Update => (Step::Awaited("update"), &change.before, &change.after),
+            Action::Delete => (
+                ReplacementStep::Awaited("deletion"),
+                &change.before,
+                &Value::Null,
+            ),
+            Action::Update => (
+                ReplacementStep::Awaited("update"),
+                &change.before,
+                &change.after,
+            ),
             _ if change.action == Action::DeleteThenCreate => {
-                (Step::Recreation, &Value::Null, &change.after)
+                (ReplacementStep::Recreation, &Value::Null, &change.after)
             }
-            _ => (Step::Awaited("creation"), &Value::Null, &change.after),
+            _ => (
+                ReplacementStep::Awaited("creation"),
+                &Value::Null,
+                &change.after,
+            ),
         };
         let forecast = one
             .instance
@@ -141,12 +153,14 @@ pub(super) fn advise(workspace: &Workspace, plan: &Plan) {
             "If you expect the refused requests, pravo grants --requests proposes a list with all of \
              them. Then approve it with pravo init.",
         );
-        workspace.loader.warn(tainted(workspace, plan).as_slice());
+        workspace
+            .loader
+            .warn(tainted_warning(workspace, plan).as_slice());
     }
 }
 
 /// A warning that names each of the plan's objects that is tainted.
-fn tainted(workspace: &Workspace, plan: &Plan) -> Option<Diagnostic> {
+fn tainted_warning(workspace: &Workspace, plan: &Plan) -> Option<Diagnostic> {
     let changed: HashSet<&Address> = plan
         .document
         .changes

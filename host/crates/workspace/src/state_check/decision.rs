@@ -4,13 +4,16 @@ use std::collections::BTreeSet;
 
 use pravo_state::Trace;
 
-use super::facts::{Candidate, Contents, Distance, Facts, Found, Seen, StageMatch, Terraform};
-use crate::loader::backend::binding::{OtherBackend, Status};
-use crate::tfstate::format::origin::Origin;
+use super::facts::{
+    FoundTfstate, ImportCandidate, PlaceMatch, SeenState, StageMatch, StateContents, StateFacts,
+    TfstateLookup,
+};
+use crate::loader::backend::binding::{BindingStatus, OtherBackend};
+use crate::tfstate::format::origin::TfstateVersion;
 
 /// What a command is about to do with the state.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum Purpose<'a> {
+pub(crate) enum CheckPurpose<'a> {
     /// Read or edit its records, which has to work even if the project has errors.
     Repair,
     /// Base a plan on it. If that imports objects, a Terraform state nearby is expected.
@@ -23,7 +26,7 @@ pub(crate) enum Purpose<'a> {
     Change {
         destroys: bool,
     },
-    Import(&'a Candidate),
+    Import(&'a ImportCandidate),
     /// Replace Terraform's state with an export.
     Overwrite,
 }
@@ -116,11 +119,11 @@ pub(crate) enum Finding {
 }
 
 /// Decides from the facts whether a state may be used for `purpose`. This is a pure function.
-pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
+pub(crate) fn decide(facts: &StateFacts, purpose: CheckPurpose<'_>) -> Decision {
     let other_backend = facts.other_backend.clone().map(Finding::OtherBackend);
     let findings = match purpose {
-        Purpose::Import(candidate) => {
-            return match import(facts, candidate) {
+        CheckPurpose::Import(candidate) => {
+            return match decide_import(facts, candidate) {
                 Ok(import) => Decision {
                     findings: Vec::new(),
                     import,
@@ -132,17 +135,17 @@ pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
             };
         }
         _ if other_backend.is_some() => other_backend.into_iter().collect(),
-        Purpose::Repair => Vec::new(),
-        Purpose::Open { is_importing } => match facts.own.last_transaction {
+        CheckPurpose::Repair => Vec::new(),
+        CheckPurpose::Open { is_importing } => match facts.own.last_transaction {
             // Whatever has happened to the store, Terraform's state has all objects.
             Some(_) if facts.own.is_synced => Vec::new(),
-            Some(last) => used(facts, last).into_iter().collect(),
-            None => empty(facts, is_importing),
+            Some(last) => check_used_state(facts, last).into_iter().collect(),
+            None => check_empty_state(facts, is_importing),
         },
-        Purpose::Answer => unimported(facts).into_iter().collect(),
-        Purpose::Change { destroys } => overtaken(facts, destroys).into_iter().collect(),
-        Purpose::Overwrite => overtaken(facts, true)
-            .or_else(|| unimported(facts))
+        CheckPurpose::Answer => find_unimported(facts).into_iter().collect(),
+        CheckPurpose::Change { destroys } => find_overtaken(facts, destroys).into_iter().collect(),
+        CheckPurpose::Overwrite => find_overtaken(facts, true)
+            .or_else(|| find_unimported(facts))
             .into_iter()
             .collect(),
     };
@@ -153,14 +156,14 @@ pub(crate) fn decide(facts: &Facts, purpose: Purpose<'_>) -> Decision {
 }
 
 /// A finding if Terraform's state has something that pravo's state lacks.
-fn unimported(facts: &Facts) -> Option<Finding> {
+fn find_unimported(facts: &StateFacts) -> Option<Finding> {
     match &facts.terraform {
-        _ if facts.own.status == Status::Retired => None,
-        Terraform::Absent | Terraform::Unreadable(_) => None,
-        Terraform::Expected(place) => Some(Finding::StillInTerraform(place.clone())),
-        Terraform::Found(found) => match (&found.origin, &facts.own.imported) {
+        _ if facts.own.status == BindingStatus::Retired => None,
+        TfstateLookup::Absent | TfstateLookup::Unreadable(_) => None,
+        TfstateLookup::Expected(place) => Some(Finding::StillInTerraform(place.clone())),
+        TfstateLookup::Found(found) => match (&found.origin, &facts.own.imported) {
             (Some(now), Some(imported)) if now.lineage == imported.lineage => {
-                advanced(found, now, imported)
+                find_advanced(found, now, imported)
             }
             _ if found.is_empty => None,
             _ => Some(Finding::NotImported(found.place.clone())),
@@ -169,7 +172,11 @@ fn unimported(facts: &Facts) -> Option<Finding> {
 }
 
 /// A finding if Terraform's state has a higher serial `now` than the version that was `imported`.
-fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
+fn find_advanced(
+    found: &FoundTfstate,
+    now: &TfstateVersion,
+    imported: &TfstateVersion,
+) -> Option<Finding> {
     (now.serial > imported.serial).then(|| Finding::Advanced {
         place: found.place.clone(),
         was: imported.serial,
@@ -179,20 +186,20 @@ fn advanced(found: &Found, now: &Origin, imported: &Origin) -> Option<Finding> {
 
 /// A finding if Terraform, or another checkout, has gone on from the state that was imported, or if
 /// that cannot be checked. `destroys` says whether the command is about to destroy objects.
-fn overtaken(facts: &Facts, destroys: bool) -> Option<Finding> {
+fn find_overtaken(facts: &StateFacts, destroys: bool) -> Option<Finding> {
     let own = &facts.own;
-    if own.status == Status::Retired {
+    if own.status == BindingStatus::Retired {
         return None;
     }
     let imported = own.imported.as_ref()?;
     let unchecked = |reason| Finding::Unchecked {
         reason,
-        is_refused: destroys && own.status == Status::Confirmed,
+        is_refused: destroys && own.status == BindingStatus::Confirmed,
     };
     match &facts.terraform {
-        Terraform::Absent | Terraform::Expected(_) => None,
-        Terraform::Unreadable(reason) => Some(unchecked(reason.clone())),
-        Terraform::Found(found) => match &found.origin {
+        TfstateLookup::Absent | TfstateLookup::Expected(_) => None,
+        TfstateLookup::Unreadable(reason) => Some(unchecked(reason.clone())),
+        TfstateLookup::Found(found) => match &found.origin {
             None => Some(unchecked(format!(
                 "{} has no lineage and serial",
                 found.place
@@ -200,12 +207,12 @@ fn overtaken(facts: &Facts, destroys: bool) -> Option<Finding> {
             Some(now) if now.lineage != imported.lineage => {
                 Some(other_lineage(&found.place, now, imported))
             }
-            Some(now) => other_owner(facts, now).or_else(|| advanced(found, now, imported)),
+            Some(now) => other_owner(facts, now).or_else(|| find_advanced(found, now, imported)),
         },
     }
 }
 
-fn other_lineage(place: &str, found: &Origin, imported: &Origin) -> Finding {
+fn other_lineage(place: &str, found: &TfstateVersion, imported: &TfstateVersion) -> Finding {
     Finding::OtherLineage {
         place: place.to_owned(),
         found: found.lineage.clone(),
@@ -215,8 +222,8 @@ fn other_lineage(place: &str, found: &Origin, imported: &Origin) -> Finding {
 
 /// A finding if the owner file names another of pravo's states, which has not handed the project
 /// back by the version `origin`.
-fn other_owner(facts: &Facts, origin: &Origin) -> Option<Finding> {
-    let Terraform::Found(found) = &facts.terraform else {
+fn other_owner(facts: &StateFacts, origin: &TfstateVersion) -> Option<Finding> {
+    let TfstateLookup::Found(found) = &facts.terraform else {
         return None;
     };
     let (owner, file) = found.owner.as_ref()?;
@@ -229,7 +236,10 @@ fn other_owner(facts: &Facts, origin: &Origin) -> Option<Finding> {
 
 /// Decides how to import `candidate`, or returns the finding that forbids it. `Ok(None)` means that
 /// the import would add nothing.
-fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Finding> {
+fn decide_import(
+    facts: &StateFacts,
+    candidate: &ImportCandidate,
+) -> Result<Option<ImportKind>, Finding> {
     let own = &facts.own;
     let new = candidate.origin.as_ref();
     if let Some(finding) = new.and_then(|new| other_owner(facts, new)) {
@@ -269,7 +279,7 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
             imported: old.serial,
         }),
         (Some(new), Some(old)) if new.serial > old.serial => catch_up(match &facts.terraform {
-            Terraform::Found(Found {
+            TfstateLookup::Found(FoundTfstate {
                 owner: Some((owner, _)),
                 ..
             }) => own.is_synced || owner.has_handed_back(new),
@@ -290,22 +300,22 @@ fn import(facts: &Facts, candidate: &Candidate) -> Result<Option<ImportKind>, Fi
 }
 
 /// What this checkout has last seen at the place of the selected state.
-fn seen_here(facts: &Facts) -> Option<&Seen> {
+fn seen_here(facts: &StateFacts) -> Option<&SeenState> {
     facts
         .seen
         .iter()
-        .find(|seen| seen.distance == Distance::Here)
+        .find(|seen| seen.distance == PlaceMatch::Here)
 }
 
 /// The states of this workspace that had records.
-fn with_records(facts: &Facts) -> impl Iterator<Item = &Seen> {
-    let is_relevant = |seen: &&Seen| seen.had_records && seen.other_workspace.is_none();
+fn with_records(facts: &StateFacts) -> impl Iterator<Item = &SeenState> {
+    let is_relevant = |seen: &&SeenState| seen.had_records && seen.other_workspace.is_none();
     facts.seen.iter().filter(is_relevant)
 }
 
 /// What this checkout has last seen of the selected state. If nothing was seen at its place, the
 /// state is looked up by its ID, because a restored database often has another address.
-pub(super) fn last_seen(facts: &Facts) -> Option<&Seen> {
+pub(super) fn last_seen(facts: &StateFacts) -> Option<&SeenState> {
     seen_here(facts).or_else(|| {
         with_records(facts).find(|seen| seen.id == facts.own.id && seen.stage == StageMatch::Same)
     })
@@ -313,7 +323,7 @@ pub(super) fn last_seen(facts: &Facts) -> Option<&Seen> {
 
 /// Checks a state that has transactions, of which `last` is the newest. Returns a finding unless it
 /// continues the state that this checkout has seen.
-fn used(facts: &Facts, last: u64) -> Option<Finding> {
+fn check_used_state(facts: &StateFacts, last: u64) -> Option<Finding> {
     let id = &facts.own.id;
     match last_seen(facts) {
         Some(seen) if seen.id != *id => seen.had_records.then_some(Finding::Replaced),
@@ -332,8 +342,8 @@ fn used(facts: &Facts, last: u64) -> Option<Finding> {
 
 /// Checks a state that has no transactions. Returns the signs that it is not really new, but that
 /// its objects are recorded somewhere else or were lost.
-fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
-    if !is_importing && let Some(finding) = unimported(facts) {
+fn check_empty_state(facts: &StateFacts, is_importing: bool) -> Vec<Finding> {
+    if !is_importing && let Some(finding) = find_unimported(facts) {
         return vec![finding];
     }
     if let Some(seen) = seen_here(facts) {
@@ -396,16 +406,16 @@ fn empty(facts: &Facts, is_importing: bool) -> Vec<Finding> {
 }
 
 /// What has become of a state that this root used before its settings changed.
-fn left_behind(seen: &Seen) -> Option<Finding> {
+fn left_behind(seen: &SeenState) -> Option<Finding> {
     let place = seen.place.clone();
     match seen.contents {
         _ if seen.stage == StageMatch::Other => None,
-        Contents::NoRecords => None,
-        Contents::Gone => Some(Finding::Vanished(place)),
+        StateContents::NoRecords => None,
+        StateContents::Gone => Some(Finding::Vanished(place)),
         // With other tags or another server, this may be a new stage.
-        Contents::MayHaveRecords => Some(Finding::LeftBehind {
+        StateContents::MayHaveRecords => Some(Finding::LeftBehind {
             place,
-            is_certain: seen.stage == StageMatch::Same && seen.distance == Distance::Elsewhere,
+            is_certain: seen.stage == StageMatch::Same && seen.distance == PlaceMatch::Elsewhere,
         }),
     }
 }

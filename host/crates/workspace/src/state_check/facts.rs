@@ -3,36 +3,36 @@
 
 use pravo_state::Trace;
 
-use crate::loader::backend::binding::{OtherBackend, Status};
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::format::origin::Origin;
+use crate::loader::backend::binding::{BindingStatus, OtherBackend};
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::format::origin::TfstateVersion;
 
 #[derive(Debug, Default)]
-pub(crate) struct Facts {
-    pub(crate) own: Own,
+pub(crate) struct StateFacts {
+    pub(crate) own: OwnStateFacts,
     /// Set if the state has records, and belongs to another backend than the one that is named now.
     pub(crate) other_backend: Option<OtherBackend>,
-    pub(crate) terraform: Terraform,
+    pub(crate) terraform: TfstateLookup,
     /// The states that this checkout has used, newest first.
-    pub(crate) seen: Vec<Seen>,
+    pub(crate) seen: Vec<SeenState>,
     pub(crate) surroundings: Surroundings,
 }
 
 /// What pravo's state says about itself.
 #[derive(Debug, Default)]
-pub(crate) struct Own {
+pub(crate) struct OwnStateFacts {
     pub(crate) id: String,
     pub(crate) last_transaction: Option<u64>,
     /// The Terraform state that it has last imported or written.
-    pub(crate) imported: Option<Origin>,
-    pub(crate) status: Status,
+    pub(crate) imported: Option<TfstateVersion>,
+    pub(crate) status: BindingStatus,
     /// Whether it keeps Terraform's state current.
     pub(crate) is_synced: bool,
 }
 
 /// Terraform's state for the same project and workspace.
 #[derive(Debug, Default)]
-pub(crate) enum Terraform {
+pub(crate) enum TfstateLookup {
     /// There is none, or it has not been looked for.
     #[default]
     Absent,
@@ -40,41 +40,41 @@ pub(crate) enum Terraform {
     Expected(String),
     /// Why it cannot be read.
     Unreadable(String),
-    Found(Found),
+    Found(FoundTfstate),
 }
 
 /// A Terraform state that has been read.
 #[derive(Debug, Default)]
-pub(crate) struct Found {
+pub(crate) struct FoundTfstate {
     pub(crate) place: String,
     /// `None` if it has no lineage and serial.
-    pub(crate) origin: Option<Origin>,
+    pub(crate) origin: Option<TfstateVersion>,
     /// Whether it has neither resources nor outputs.
     pub(crate) is_empty: bool,
     /// Its owner file, and the name of that file.
-    pub(crate) owner: Option<(Owner, String)>,
+    pub(crate) owner: Option<(OwnerFile, String)>,
 }
 
-/// A Terraform state that is about to be imported. If it is in the backend, [`Facts::terraform`]
-/// has its owner.
+/// A Terraform state that is about to be imported. If it is in the backend,
+/// [`StateFacts::terraform`] has its owner.
 #[derive(Debug, Default)]
-pub(crate) struct Candidate {
+pub(crate) struct ImportCandidate {
     pub(crate) place: String,
-    pub(crate) origin: Option<Origin>,
+    pub(crate) origin: Option<TfstateVersion>,
     pub(crate) has_objects: bool,
     /// Whether pravo's state has records.
     pub(crate) meets_records: bool,
     /// Whether it was fetched from the backend that pravo's state follows.
     pub(crate) is_from_followed_backend: bool,
     /// The owner of another Terraform state with the same objects, and the name of that file.
-    pub(crate) owner_of_copy: Option<(Owner, String)>,
+    pub(crate) owner_of_copy: Option<(OwnerFile, String)>,
 }
 
 /// A state as this checkout last saw it.
 #[derive(Debug, Default)]
-pub(crate) struct Seen {
+pub(crate) struct SeenState {
     pub(crate) place: String,
-    pub(crate) distance: Distance,
+    pub(crate) distance: PlaceMatch,
     pub(crate) stage: StageMatch,
     /// Its workspace, if that is not the selected one.
     pub(crate) other_workspace: Option<String>,
@@ -85,12 +85,12 @@ pub(crate) struct Seen {
     /// Whether the history of this state no longer has all of that transaction.
     pub(crate) is_superseded: bool,
     pub(crate) had_records: bool,
-    pub(crate) contents: Contents,
+    pub(crate) contents: StateContents,
 }
 
 /// How the place of a state relates to that of the selected one.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Distance {
+pub(crate) enum PlaceMatch {
     #[default]
     Here,
     /// The settings are the same, and the environment selects another server.
@@ -110,7 +110,7 @@ pub(crate) enum StageMatch {
 
 /// What another state holds now. A remote one is assumed not to have changed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Contents {
+pub(crate) enum StateContents {
     #[default]
     MayHaveRecords,
     NoRecords,

@@ -20,7 +20,7 @@ const WORKING_DIRECTORY: &str = ".terraform";
 const MAX_BYTES: u64 = 16 << 20;
 
 #[derive(Deserialize)]
-struct File {
+struct StateFileOutline {
     resources: Option<Vec<IgnoredAny>>,
     /// Used instead of `resources` before Terraform 0.12.
     modules: Option<Vec<IgnoredAny>>,
@@ -87,7 +87,7 @@ pub(super) fn ways_to_start(root: &Root) -> String {
 }
 
 /// Whether a state file has resources. An encrypted file is assumed to have some.
-fn has_resources(file: File) -> bool {
+fn has_resources(file: StateFileOutline) -> bool {
     file.encrypted_data.is_some()
         || file
             .resources
@@ -121,7 +121,7 @@ pub(super) fn in_directory(root: &Path) -> Option<String> {
 
 /// Whether a file may have a property. A file that exists but cannot be read or parsed is assumed
 /// to have it.
-fn may_have(path: &Path, property: impl Fn(File) -> bool) -> bool {
+fn may_have(path: &Path, property: impl Fn(StateFileOutline) -> bool) -> bool {
     path.is_file()
         && match pravo_files::read_text(path, MAX_BYTES) {
             Ok(text) => {

@@ -68,7 +68,7 @@ impl Finding {
                  created a second time",
             ),
             Self::LeftBehind { place, is_certain } => left_behind(state, place, *is_certain),
-            Self::Remains(snapshot) => advised(
+            Self::Remains(snapshot) => with_advice(
                 Diagnostic::warning(
                     "state.missing",
                     format!("the state {state} has lost its manifest and its log, and only {snapshot} is left"),
@@ -134,7 +134,7 @@ fn replaced(summary: String, help: &str) -> Diagnostic {
 
 /// Adds `advice` to a warning about an empty state. If `is_certain`, the warning becomes an error
 /// that also says how to start with an empty state.
-fn advised(warning: Diagnostic, is_certain: bool, advice: &str) -> Diagnostic {
+fn with_advice(warning: Diagnostic, is_certain: bool, advice: &str) -> Diagnostic {
     if !is_certain {
         return warning.with_help(advice);
     }
@@ -226,7 +226,7 @@ fn unchecked(reason: &str, is_refused: bool) -> Diagnostic {
 
 fn left_behind(state: &str, earlier: &str, is_certain: bool) -> Diagnostic {
     let summary = format!("there is no state at {state}, but this root has one at {earlier}");
-    advised(
+    with_advice(
         Diagnostic::warning("state.left_behind", summary)
             .with_detail("An apply would create its objects a second time."),
         is_certain,
@@ -242,7 +242,7 @@ fn terraform_trace(state: &str, name: &str, is_certain: bool, is_project: bool) 
     } else {
         "to take them over, run terraform state pull | pravo state import-tfstate -"
     };
-    advised(
+    with_advice(
         Diagnostic::warning("state.terraform", summary).with_detail(
             "pravo does not read it, so an apply would create its objects a second time.",
         ),

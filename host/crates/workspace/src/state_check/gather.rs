@@ -7,27 +7,28 @@ use pravo_specification::Root;
 use pravo_state::RedbStore;
 
 use super::facts::{
-    Contents, Distance, Facts, Found, Own, Seen, StageMatch, Surroundings, Terraform,
+    FoundTfstate, OwnStateFacts, PlaceMatch, SeenState, StageMatch, StateContents, StateFacts,
+    Surroundings, TfstateLookup,
 };
-use super::known::{Known, KnownPlace, KnownStates, Stage};
+use super::known::{KnownPlace, KnownState, KnownStates, StageTags};
 use super::{StateCheck, files};
 use crate::base::blocking::blocking;
-use crate::loader::backend::binding::{Binding, OtherBackend};
+use crate::loader::backend::binding::{BackendBinding, OtherBackend};
 use crate::parameters::workspaces::state_of;
 use crate::sync::{SyncSetting, Syncer, is_cache};
-use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::backend::{Backend, TfstateSource};
 use crate::tfstate::format::Tfstate;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::{Error, Loader};
 
-impl Facts {
+impl StateFacts {
     /// The facts that the state has about itself. All other facts keep their defaults.
     pub(crate) fn of(view: &dyn StateView) -> Result<Self, StateError> {
-        let own = Own {
+        let own = OwnStateFacts {
             id: view.project_id(),
             last_transaction: view.last_transaction()?.map(|last| last.id),
-            imported: Origin::read(view)?,
-            status: Binding::read(view)?
+            imported: TfstateVersion::read(view)?,
+            status: BackendBinding::read(view)?
                 .map(|binding| binding.status)
                 .unwrap_or_default(),
             is_synced: SyncSetting::read(view)?.is_some(),
@@ -39,26 +40,28 @@ impl Facts {
     }
 }
 
-impl Terraform {
+impl TfstateLookup {
     /// Fetches the state, but not its owner file.
-    pub(crate) fn read(source: &Source, view: &dyn StateView) -> Result<Self, Error> {
+    pub(crate) fn read(source: &TfstateSource, view: &dyn StateView) -> Result<Self, Error> {
         Ok(match blocking(|| source.find())? {
-            Some(text) => Self::Found(Found::new(source.place(), &text, view)?),
+            Some(text) => Self::Found(FoundTfstate::new(source.place(), &text, view)?),
             None => Self::Absent,
         })
     }
 }
 
-impl Found {
+impl FoundTfstate {
     /// Summarises the Terraform state `text` at `place`. Its owner file is not read.
     pub(crate) fn new(place: String, text: &str, view: &dyn StateView) -> Result<Self, StateError> {
-        let origin = Origin::of_text(text);
-        let is_continued = |old: &Origin| {
+        let origin = TfstateVersion::of_text(text);
+        let is_continued = |old: &TfstateVersion| {
             origin
                 .as_ref()
                 .is_some_and(|now| now.lineage == old.lineage)
         };
-        let is_imported = Origin::read(view)?.as_ref().is_some_and(is_continued);
+        let is_imported = TfstateVersion::read(view)?
+            .as_ref()
+            .is_some_and(is_continued);
         Ok(Self {
             place,
             origin,
@@ -76,7 +79,7 @@ pub(super) fn other_backend(
     root: &Root,
     view: &dyn StateView,
 ) -> Result<Option<OtherBackend>, Error> {
-    match Binding::read(view)?.map(|binding| binding.mismatch(loader, root)) {
+    match BackendBinding::read(view)?.map(|binding| binding.mismatch(loader, root)) {
         Some(Ok(None)) | None => Ok(None),
         Some(_) if view.heads()?.is_empty() => Ok(None),
         Some(mismatch) => mismatch,
@@ -90,8 +93,8 @@ impl StateCheck<'_> {
         self,
         view: &dyn StateView,
         known: &KnownStates,
-    ) -> Result<Facts, Error> {
-        let mut facts = Facts::of(view)?;
+    ) -> Result<StateFacts, Error> {
+        let mut facts = StateFacts::of(view)?;
         for earlier in known.iter() {
             facts.seen.push(self.seen(earlier, view)?);
         }
@@ -117,37 +120,40 @@ impl StateCheck<'_> {
 
     /// Finds out whether Terraform has a state for a project whose state in pravo is empty. The
     /// backend is asked if possible, and otherwise the project's files decide.
-    pub(super) fn terraform_of_empty_state(self, view: &dyn StateView) -> Result<Terraform, Error> {
+    pub(super) fn terraform_of_empty_state(
+        self,
+        view: &dyn StateView,
+    ) -> Result<TfstateLookup, Error> {
         // A synced state is empty only if Terraform's is.
         if Syncer::active(self.state).is_some() {
-            return Ok(Terraform::Absent);
+            return Ok(TfstateLookup::Absent);
         }
         let Some(backend) = self.readable_backend()? else {
             let expected = files::of_project(self.loader.directory(), self.root);
-            return Ok(expected.map_or(Terraform::Absent, Terraform::Expected));
+            return Ok(expected.map_or(TfstateLookup::Absent, TfstateLookup::Expected));
         };
         let source = self.loader.open_backend(&backend, self.root.workspace());
-        Terraform::read(&source.map_err(Error::of)?, view)
+        TfstateLookup::read(&source.map_err(Error::of)?, view)
     }
 
     /// Relates a state that this checkout has used before to the selected state `view`.
-    fn seen(self, known: &Known, view: &dyn StateView) -> Result<Seen, StateError> {
+    fn seen(self, known: &KnownState, view: &dyn StateView) -> Result<SeenState, StateError> {
         let place = self.place();
         let last = view.last_transaction()?;
         let distance = match &known.place {
-            earlier if *earlier == place => Distance::Here,
-            earlier if earlier.name == place.name => Distance::OtherServer,
-            _ => Distance::Elsewhere,
+            earlier if *earlier == place => PlaceMatch::Here,
+            earlier if earlier.name == place.name => PlaceMatch::OtherServer,
+            _ => PlaceMatch::Elsewhere,
         };
         let stage = match &known.stage {
-            stage if *stage == Stage::of(self.root) => StageMatch::Same,
+            stage if *stage == StageTags::of(self.root) => StageMatch::Same,
             stage if stage.applies_to(self.root) => StageMatch::Compatible,
             _ => StageMatch::Other,
         };
         let other_workspace = Some(known.workspace()).filter(|name| *name != self.root.workspace());
         let may_be_left_behind =
             last.is_none() && stage != StageMatch::Other && other_workspace.is_none();
-        Ok(Seen {
+        Ok(SeenState {
             place: known.place.to_string(),
             distance,
             stage,
@@ -160,19 +166,19 @@ impl StateCheck<'_> {
             contents: if may_be_left_behind {
                 self.contents(&known.place)
             } else {
-                Contents::default()
+                StateContents::default()
             },
         })
     }
 
     /// Finds out whether the state at `place` still has records. A state that is remote, encrypted
     /// or damaged may have some. The records in a mere cache of a synced state do not count.
-    fn contents(self, place: &KnownPlace) -> Contents {
+    fn contents(self, place: &KnownPlace) -> StateContents {
         let Some(path) = place.file().map(|file| self.loader.directory().join(file)) else {
-            return Contents::MayHaveRecords;
+            return StateContents::MayHaveRecords;
         };
         if !path.exists() {
-            return Contents::Gone;
+            return StateContents::Gone;
         }
         let is_synced = Syncer::active(self.state).is_some();
         let is_empty = RedbStore::new_in(path, self.loader.environment())
@@ -183,8 +189,8 @@ impl StateCheck<'_> {
                     && view.intents()?.is_empty())
             });
         match is_empty {
-            Ok(true) => Contents::NoRecords,
-            _ => Contents::MayHaveRecords,
+            Ok(true) => StateContents::NoRecords,
+            _ => StateContents::MayHaveRecords,
         }
     }
 
@@ -207,14 +213,14 @@ impl StateCheck<'_> {
         };
         let is_left_behind = self.place() != default
             && known.at(&default).is_none()
-            && self.contents(&default) == Contents::MayHaveRecords
+            && self.contents(&default) == StateContents::MayHaveRecords
             && !has_migrated();
         Ok(Surroundings {
             traces,
             terraform_files: files::in_directory(self.loader.directory()),
             default_file: is_left_behind.then(|| default.to_string()),
             has_asked_backend,
-            has_stages: !Stage::of(self.root).is_only_one(),
+            has_stages: !StageTags::of(self.root).is_only_one(),
             reads_other_roots: !self.settings.roots.is_empty(),
         })
     }

@@ -68,9 +68,9 @@ impl fmt::Display for KnownPlace {
 /// The tags that can select the state. Only a short hash of each value is stored, because one may
 /// be the store's password.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Stage(BTreeMap<String, String>);
+pub(super) struct StageTags(BTreeMap<String, String>);
 
-impl Stage {
+impl StageTags {
     pub(super) fn of(root: &Root) -> Self {
         Self(
             root.state_tags()
@@ -111,9 +111,9 @@ fn value_hash(root: &Root, tag: &str) -> String {
 
 /// A state as it was last seen.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(super) struct Known {
+pub(super) struct KnownState {
     pub(super) place: KnownPlace,
-    pub(super) stage: Stage,
+    pub(super) stage: StageTags,
     /// The workspace of a Terraform project, unless it is `default`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     workspace: Option<String>,
@@ -129,7 +129,7 @@ pub(super) struct Known {
     pub(super) has_records: bool,
 }
 
-impl Known {
+impl KnownState {
     pub(super) fn workspace(&self) -> &str {
         self.workspace.as_deref().unwrap_or(workspaces::DEFAULT)
     }
@@ -144,9 +144,9 @@ impl Known {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Document {
+struct KnownStatesFile {
     format: u32,
-    states: Vec<Known>,
+    states: Vec<KnownState>,
 }
 
 pub(super) struct KnownStates {
@@ -154,7 +154,7 @@ pub(super) struct KnownStates {
     /// version.
     file: Option<PathBuf>,
     /// Oldest first.
-    states: Vec<Known>,
+    states: Vec<KnownState>,
 }
 
 impl KnownStates {
@@ -167,7 +167,7 @@ impl KnownStates {
             .as_ref()
             .and_then(|file| pravo_files::read_bytes(file, MAX_BYTES).ok());
         let document = bytes
-            .and_then(|bytes| serde_json::from_slice::<Document>(&bytes).ok())
+            .and_then(|bytes| serde_json::from_slice::<KnownStatesFile>(&bytes).ok())
             .filter(|document| document.format == FORMAT);
         Self {
             file,
@@ -176,11 +176,11 @@ impl KnownStates {
     }
 
     /// Newest first.
-    pub(super) fn iter(&self) -> impl Iterator<Item = &Known> {
+    pub(super) fn iter(&self) -> impl Iterator<Item = &KnownState> {
         self.states.iter().rev()
     }
 
-    pub(super) fn at(&self, place: &KnownPlace) -> Option<&Known> {
+    pub(super) fn at(&self, place: &KnownPlace) -> Option<&KnownState> {
         self.iter().find(|known| known.place == *place)
     }
 
@@ -213,9 +213,9 @@ impl KnownStates {
 
         let workspace =
             (root.workspace() != workspaces::DEFAULT).then(|| root.workspace().to_owned());
-        let seen = Known {
+        let seen = KnownState {
             place,
-            stage: Stage::of(root),
+            stage: StageTags::of(root),
             workspace,
             id,
             transaction: last.id,
@@ -225,7 +225,7 @@ impl KnownStates {
         };
         if self.at(&seen.place) != Some(&seen) {
             let has_moved_here =
-                |known: &Known| known.id == seen.id && known.stage.applies_to(root);
+                |known: &KnownState| known.id == seen.id && known.stage.applies_to(root);
             self.states
                 .retain(|known| known.place != seen.place && !has_moved_here(known));
             self.states.push(seen);
@@ -259,12 +259,12 @@ impl KnownStates {
     /// Marks the states of the root's stage and workspace as having no records, so that they are no
     /// longer reported as left behind.
     pub(super) fn forget(&mut self, root: &Root) {
-        let stage = Stage::of(root);
+        let stage = StageTags::of(root);
         self.forget_where(|known| known.stage == stage && known.workspace() == root.workspace());
     }
 
     /// Marks the states for which `is_abandoned` holds as having no records, and writes the file.
-    pub(super) fn forget_where(&mut self, is_abandoned: impl Fn(&Known) -> bool) {
+    pub(super) fn forget_where(&mut self, is_abandoned: impl Fn(&KnownState) -> bool) {
         self.states
             .iter_mut()
             .filter(|known| is_abandoned(known))
@@ -274,7 +274,7 @@ impl KnownStates {
 
     fn write(&self) {
         let Some(file) = &self.file else { return };
-        let bytes = serde_json::to_vec(&Document {
+        let bytes = serde_json::to_vec(&KnownStatesFile {
             format: FORMAT,
             states: self.states.clone(),
         })

@@ -33,8 +33,8 @@ use pravo_model::state::{StateStore as _, StateView};
 use pravo_specification::Root;
 use pravo_state::{KeptFiles, State};
 
-pub(crate) use self::decision::{Finding, ImportKind, Purpose, decide};
-pub(crate) use self::facts::{Candidate, Facts, Found, Terraform};
+pub(crate) use self::decision::{CheckPurpose, Finding, ImportKind, decide};
+pub(crate) use self::facts::{FoundTfstate, ImportCandidate, StateFacts, TfstateLookup};
 use self::known::{KnownPlace, KnownStates};
 use crate::parameters::tofu_files;
 use crate::sync::Syncer;
@@ -64,11 +64,16 @@ pub(crate) fn check_backend(
     if Syncer::active(state).is_some() {
         return Ok(());
     }
-    let facts = Facts {
+    let facts = StateFacts {
         other_backend: gather::other_backend(loader, root, view)?,
-        ..Facts::default()
+        ..StateFacts::default()
     };
-    conclude(&decide(&facts, Purpose::Repair).findings, state, Some(root)).map(drop)
+    conclude(
+        &decide(&facts, CheckPurpose::Repair).findings,
+        state,
+        Some(root),
+    )
+    .map(drop)
 }
 
 /// Converts findings to diagnostics. Fails if any is an error, and otherwise returns the warnings.
@@ -137,7 +142,7 @@ impl StateCheck<'_> {
         }
         let mut known = KnownStates::read(self.loader);
         let facts = self.facts_to_open(view, &known)?;
-        let purpose = Purpose::Open {
+        let purpose = CheckPurpose::Open {
             is_importing: self.is_importing,
         };
         let mut warnings = self.judge(&facts, purpose)?;
@@ -158,8 +163,8 @@ impl StateCheck<'_> {
     /// Fails if the facts forbid the purpose, and otherwise returns the warnings.
     pub(crate) fn judge(
         self,
-        facts: &Facts,
-        purpose: Purpose<'_>,
+        facts: &StateFacts,
+        purpose: CheckPurpose<'_>,
     ) -> Result<Vec<Diagnostic>, Error> {
         conclude(
             &decide(facts, purpose).findings,
@@ -180,11 +185,11 @@ impl StateCheck<'_> {
         if self.loader.purpose.is_test() || view.last_transaction()?.is_some() {
             return Ok(());
         }
-        let facts = Facts {
+        let facts = StateFacts {
             terraform: self.terraform_of_empty_state(view)?,
-            ..Facts::of(view)?
+            ..StateFacts::of(view)?
         };
-        self.judge(&facts, Purpose::Answer).map(drop)
+        self.judge(&facts, CheckPurpose::Answer).map(drop)
     }
 
     /// Remembers the state as this checkout has just written it. A state that has gone back in time
@@ -289,11 +294,11 @@ pub(crate) fn unimported(
     }
     let source = loader.open_backend(backend, workspace).map_err(Error::of)?;
     let view = state.view()?;
-    let facts = Facts {
-        terraform: Terraform::read(&source, &*view)?,
-        ..Facts::of(&*view)?
+    let facts = StateFacts {
+        terraform: TfstateLookup::read(&source, &*view)?,
+        ..StateFacts::of(&*view)?
     };
-    let findings = decide(&facts, Purpose::Answer).findings;
+    let findings = decide(&facts, CheckPurpose::Answer).findings;
     Ok(findings
         .first()
         .map(|finding| finding.diagnostic(&state.place(), None)))

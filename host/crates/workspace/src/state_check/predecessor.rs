@@ -6,32 +6,32 @@ use pravo_engine::Plan;
 use pravo_model::settings::StateSettings;
 use pravo_model::state::{Annotation, StateStore as _, StateView};
 
-use super::{Facts, Found, Purpose, StateCheck, Terraform};
+use super::{CheckPurpose, FoundTfstate, StateCheck, StateFacts, TfstateLookup};
 use crate::Error;
 use crate::base::blocking::blocking;
-use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::binding::{BackendBinding, BindingStatus};
 use crate::loader::backend::{backend_of, declared, initialised};
 use crate::parameters::workspaces::state_of;
 use crate::sync::Syncer;
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::backend::{Backend, BackendKind, Source, check_lock};
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::backend::{Backend, BackendKind, TfstateSource, check_lock};
+use crate::tfstate::format::origin::TfstateVersion;
 
 pub(crate) const RETIRE: &str = "state retire-tfstate";
 
 /// Terraform's state as it is now.
 pub(crate) struct Predecessor {
-    pub(crate) source: Source,
+    pub(crate) source: TfstateSource,
     text: String,
-    pub(crate) origin: Origin,
+    pub(crate) origin: TfstateVersion,
     /// The owner file. A failure to read it stops nothing, because the credentials may cover only
     /// the state itself.
-    owner: Result<Option<Owner>, Error>,
+    owner: Result<Option<OwnerFile>, Error>,
 }
 
 /// The result of a check that has not failed.
 #[derive(Default)]
-pub(crate) struct Checked {
+pub(crate) struct PredecessorCheck {
     /// Terraform's state, if it could be read.
     pub(crate) predecessor: Option<Predecessor>,
     warnings: Vec<Diagnostic>,
@@ -75,14 +75,14 @@ impl StateCheck<'_> {
                 let unchecked = blocking(|| check_lock(&predecessor.source))?;
                 self.loader.warn(unchecked.as_slice());
                 self.claim(&predecessor, view, None)?;
-                status = Status::Confirmed;
+                status = BindingStatus::Confirmed;
             }
             self.loader.warn(self.private_state(&backend).as_slice());
         }
-        if status == Status::Unconfirmed && declared(self.root).is_none() {
+        if status == BindingStatus::Unconfirmed && declared(self.root).is_none() {
             return Ok(None);
         }
-        Ok(Binding::new(self.root, &backend, status).annotation(view)?)
+        Ok(BackendBinding::new(self.root, &backend, status).annotation(view)?)
     }
 
     /// Fails if somebody else has gone on from Terraform's state.
@@ -92,8 +92,8 @@ impl StateCheck<'_> {
 
     /// Notes in the owner file that Terraform's state is current again once it has this serial.
     pub(crate) fn note_export(self, view: &dyn StateView, serial: u64) -> Result<(), Error> {
-        let own = Facts::of(view)?.own;
-        if own.status == Status::Retired {
+        let own = StateFacts::of(view)?.own;
+        if own.status == BindingStatus::Retired {
             let warning = Diagnostic::warning(
                 "tfstate.unchecked",
                 "Terraform's state is retired, so pravo will not notice what Terraform does with \
@@ -102,7 +102,7 @@ impl StateCheck<'_> {
             self.loader.warn(&[warning
                 .with_help("run pravo state import-tfstate before you apply with pravo again")]);
         }
-        if let Ok(Checked {
+        if let Ok(PredecessorCheck {
             predecessor: Some(predecessor),
             ..
         }) = self.examine_predecessor(view, false)
@@ -122,19 +122,22 @@ impl StateCheck<'_> {
     }
 
     /// The backend that the state is bound to, or else the one that it would be bound to now.
-    pub(crate) fn bound_backend(self, view: &dyn StateView) -> Result<(Backend, Status), Error> {
+    pub(crate) fn bound_backend(
+        self,
+        view: &dyn StateView,
+    ) -> Result<(Backend, BindingStatus), Error> {
         let loader = self.loader;
         let root = self.root;
         Ok(
-            match Binding::read(view)?.filter(|binding| binding.is_named(loader, root)) {
+            match BackendBinding::read(view)?.filter(|binding| binding.is_named(loader, root)) {
                 Some(binding) => (binding.current_backend(loader, root)?, binding.status),
                 // If the block and the last `terraform init` disagree, Terraform has used the
                 // latter.
                 None => match backend_of(loader, root, &[]) {
-                    Ok(backend) => (backend, Status::Unconfirmed),
+                    Ok(backend) => (backend, BindingStatus::Unconfirmed),
                     Err(_) => (
                         initialised(loader)?.unwrap_or_default(),
-                        Status::Unconfirmed,
+                        BindingStatus::Unconfirmed,
                     ),
                 },
             },
@@ -148,14 +151,14 @@ impl StateCheck<'_> {
         self,
         view: &dyn StateView,
         destroys: bool,
-    ) -> Result<Checked, Error> {
-        let mut facts = Facts::of(view)?;
+    ) -> Result<PredecessorCheck, Error> {
+        let mut facts = StateFacts::of(view)?;
         if facts.own.imported.is_none() || facts.own.is_synced || !self.can_have_predecessor() {
-            return Ok(Checked::default());
+            return Ok(PredecessorCheck::default());
         }
         let (backend, status) = self.bound_backend(view)?;
-        if status == Status::Retired {
-            return Ok(Checked::default());
+        if status == BindingStatus::Retired {
+            return Ok(PredecessorCheck::default());
         }
 
         let predecessor = self.read_predecessor(&backend, status);
@@ -166,23 +169,23 @@ impl StateCheck<'_> {
                 text,
                 owner,
                 ..
-            }) => Terraform::Found(Found {
+            }) => TfstateLookup::Found(FoundTfstate {
                 owner: owner
                     .iter()
                     .flatten()
                     .next()
                     .map(|owner| (owner.clone(), source.owner_name())),
-                ..Found::new(source.place(), text, view)?
+                ..FoundTfstate::new(source.place(), text, view)?
             }),
             // Only a file was imported, and nothing names a backend.
-            Err(_) if status == Status::Unconfirmed && declared(self.root).is_none() => {
-                Terraform::Absent
+            Err(_) if status == BindingStatus::Unconfirmed && declared(self.root).is_none() => {
+                TfstateLookup::Absent
             }
-            Err(error) => Terraform::Unreadable(error.reason()),
+            Err(error) => TfstateLookup::Unreadable(error.reason()),
         };
 
-        Ok(Checked {
-            warnings: self.judge(&facts, Purpose::Change { destroys })?,
+        Ok(PredecessorCheck {
+            warnings: self.judge(&facts, CheckPurpose::Change { destroys })?,
             predecessor: predecessor.ok(),
         })
     }
@@ -192,9 +195,9 @@ impl StateCheck<'_> {
     pub(crate) fn read_predecessor(
         self,
         backend: &Backend,
-        status: Status,
+        status: BindingStatus,
     ) -> Result<Predecessor, Error> {
-        if status != Status::Confirmed
+        if status != BindingStatus::Confirmed
             && backend.kind != BackendKind::Local
             && initialised(self.loader)?.is_none()
         {
@@ -207,14 +210,14 @@ impl StateCheck<'_> {
         let source = source.map_err(Error::of)?;
         blocking(|| {
             let text = source.fetch()?;
-            let origin = Origin::of_text(&text).ok_or_else(|| {
+            let origin = TfstateVersion::of_text(&text).ok_or_else(|| {
                 Error::message(
                     "tfstate",
                     format!("{} has no lineage and serial", source.place()),
                 )
             })?;
             Ok(Predecessor {
-                owner: Owner::read(&source, &origin),
+                owner: OwnerFile::read(&source, &origin),
                 source,
                 text,
                 origin,
@@ -236,7 +239,7 @@ impl StateCheck<'_> {
         view: &dyn StateView,
         exported: Option<u64>,
     ) -> Result<(), Error> {
-        let mut claim = Owner::new(origin, self.state, view);
+        let mut claim = OwnerFile::new(origin, self.state, view);
         claim.exported = exported;
         let written = match owner {
             Ok(Some(owner)) if *owner == claim => Ok(()),

@@ -2,21 +2,24 @@
 
 use pravo_state::Trace;
 
-use super::decision::{Purpose, decide};
-use super::facts::{Candidate, Contents, Distance, Facts, Found, Own, Seen, StageMatch, Terraform};
-use crate::loader::backend::binding::{OtherBackend, Status};
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::format::origin::Origin;
+use super::decision::{CheckPurpose, decide};
+use super::facts::{
+    FoundTfstate, ImportCandidate, OwnStateFacts, PlaceMatch, SeenState, StageMatch, StateContents,
+    StateFacts, TfstateLookup,
+};
+use crate::loader::backend::binding::{BindingStatus, OtherBackend};
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::format::origin::TfstateVersion;
 
-const OPEN: Purpose<'_> = Purpose::Open {
+const OPEN: CheckPurpose<'_> = CheckPurpose::Open {
     is_importing: false,
 };
-const OPEN_TO_IMPORT: Purpose<'_> = Purpose::Open { is_importing: true };
+const OPEN_TO_IMPORT: CheckPurpose<'_> = CheckPurpose::Open { is_importing: true };
 
 type Edit<T> = fn(&mut T);
 
 /// The names of the findings, with `!` for an error, or else the kind of import.
-fn outcome(facts: &Facts, purpose: Purpose<'_>) -> String {
+fn outcome(facts: &StateFacts, purpose: CheckPurpose<'_>) -> String {
     let decision = decide(facts, purpose);
     let findings = decision.findings.iter().map(|finding| {
         let text = format!("{finding:?}");
@@ -31,12 +34,12 @@ fn outcome(facts: &Facts, purpose: Purpose<'_>) -> String {
     Vec::from_iter(findings.chain(import)).join(" ")
 }
 
-fn origin(lineage: &str, serial: u64) -> Option<Origin> {
+fn origin(lineage: &str, serial: u64) -> Option<TfstateVersion> {
     let lineage = lineage.to_owned();
-    Some(Origin { lineage, serial })
+    Some(TfstateVersion { lineage, serial })
 }
 
-fn owner(state: &str, exported: Option<u64>) -> Option<(Owner, String)> {
+fn owner(state: &str, exported: Option<u64>) -> Option<(OwnerFile, String)> {
     let file =
         serde_json::json!({"lineage": "a", "state": state, "place": "", "exported": exported});
     Some((serde_json::from_value(file).unwrap(), String::new()))
@@ -52,45 +55,45 @@ fn other_backend() -> Option<OtherBackend> {
 }
 
 /// The state `own` at transaction 5, which has imported serial 7 of the lineage `a`.
-fn imported() -> Facts {
-    Facts {
-        own: Own {
+fn imported() -> StateFacts {
+    StateFacts {
+        own: OwnStateFacts {
             id: "own".to_owned(),
             last_transaction: Some(5),
             imported: origin("a", 7),
-            status: Status::Confirmed,
+            status: BindingStatus::Confirmed,
             is_synced: false,
         },
-        terraform: Terraform::Found(Found {
+        terraform: TfstateLookup::Found(FoundTfstate {
             origin: origin("a", 7),
             owner: owner("own", None),
-            ..Found::default()
+            ..FoundTfstate::default()
         }),
-        ..Facts::default()
+        ..StateFacts::default()
     }
 }
 
-fn found(facts: &mut Facts) -> &mut Found {
+fn found(facts: &mut StateFacts) -> &mut FoundTfstate {
     match &mut facts.terraform {
-        Terraform::Found(found) => found,
+        TfstateLookup::Found(found) => found,
         other => panic!("{other:?}"),
     }
 }
 
 /// Adds what the checkout saw at transaction 5 of `own`.
-fn seen(facts: &mut Facts) -> &mut Seen {
-    facts.seen.push(Seen {
+fn seen(facts: &mut StateFacts) -> &mut SeenState {
+    facts.seen.push(SeenState {
         id: "own".to_owned(),
         transaction: 5,
         had_records: true,
-        ..Seen::default()
+        ..SeenState::default()
     });
     facts.seen.last_mut().unwrap()
 }
 
-fn elsewhere(facts: &mut Facts) -> &mut Seen {
+fn elsewhere(facts: &mut StateFacts) -> &mut SeenState {
     let seen = seen(facts);
-    (seen.distance, seen.id) = (Distance::Elsewhere, "other".to_owned());
+    (seen.distance, seen.id) = (PlaceMatch::Elsewhere, "other".to_owned());
     seen
 }
 
@@ -98,19 +101,19 @@ fn elsewhere(facts: &mut Facts) -> &mut Seen {
 fn an_empty_state() {
     // To plan, and to plan an import.
     #[rustfmt::skip]
-    let cases: [(&str, Edit<Facts>, [&str; 2]); 21] = [
+    let cases: [(&str, Edit<StateFacts>, [&str; 2]); 21] = [
         ("new", |_| {}, ["", ""]),
-        ("the files name a backend", |f| f.terraform = Terraform::Expected("s3".into()), ["StillInTerraform!", ""]),
+        ("the files name a backend", |f| f.terraform = TfstateLookup::Expected("s3".into()), ["StillInTerraform!", ""]),
         ("the backend has a state", |f| f.terraform = imported().terraform, ["NotImported!", ""]),
         ("that state is empty", |f| { f.terraform = imported().terraform; found(f).is_empty = true }, ["", ""]),
         ("it had records", |f| _ = seen(f), ["Vanished", "Vanished"]),
         ("it had none", |f| seen(f).had_records = false, ["", ""]),
         ("the settings have changed", |f| _ = elsewhere(f), ["LeftBehind!", "LeftBehind!"]),
-        ("the server has changed", |f| elsewhere(f).distance = Distance::OtherServer, ["LeftBehind", "LeftBehind"]),
+        ("the server has changed", |f| elsewhere(f).distance = PlaceMatch::OtherServer, ["LeftBehind", "LeftBehind"]),
         ("a new tag selects it", |f| elsewhere(f).stage = StageMatch::Compatible, ["LeftBehind", "LeftBehind"]),
         ("another stage", |f| elsewhere(f).stage = StageMatch::Other, ["", ""]),
-        ("the earlier file is empty", |f| elsewhere(f).contents = Contents::NoRecords, ["", ""]),
-        ("the earlier file is gone", |f| elsewhere(f).contents = Contents::Gone, ["Vanished", "Vanished"]),
+        ("the earlier file is empty", |f| elsewhere(f).contents = StateContents::NoRecords, ["", ""]),
+        ("the earlier file is gone", |f| elsewhere(f).contents = StateContents::Gone, ["Vanished", "Vanished"]),
         ("another workspace", |f| elsewhere(f).other_workspace = Some("dev".into()), ["OtherWorkspaces", ""]),
         ("the default file", |f| f.surroundings.default_file = Some("".into()), ["LeftBehind!", "LeftBehind!"]),
         ("the same with stages", |f| { f.surroundings.default_file = Some("".into()); f.surroundings.has_stages = true }, ["LeftBehind", "LeftBehind"]),
@@ -122,7 +125,7 @@ fn an_empty_state() {
         ("the backend denies that", |f| { f.surroundings.terraform_files = Some("".into()); f.surroundings.has_asked_backend = true }, ["", ""]),
     ];
     for (name, edit, expected) in cases {
-        let mut facts = Facts::default();
+        let mut facts = StateFacts::default();
         edit(&mut facts);
         let found = [OPEN, OPEN_TO_IMPORT].map(|purpose| outcome(&facts, purpose));
         assert_eq!(found, expected, "{name}");
@@ -132,7 +135,7 @@ fn an_empty_state() {
 #[test]
 fn a_state_with_transactions() {
     #[rustfmt::skip]
-    let cases: [(&str, Edit<Facts>, &str); 10] = [
+    let cases: [(&str, Edit<StateFacts>, &str); 10] = [
         ("a fresh checkout", |_| {}, ""),
         ("as it was seen", |f| _ = seen(f), ""),
         ("a colleague has applied", |f| seen(f).transaction = 4, ""),
@@ -154,21 +157,21 @@ fn a_state_with_transactions() {
 #[test]
 fn the_state_that_was_imported() {
     let purposes = [
-        Purpose::Answer,
-        Purpose::Change { destroys: false },
-        Purpose::Change { destroys: true },
-        Purpose::Overwrite,
+        CheckPurpose::Answer,
+        CheckPurpose::Change { destroys: false },
+        CheckPurpose::Change { destroys: true },
+        CheckPurpose::Overwrite,
     ];
     #[rustfmt::skip]
-    let cases: [(&str, Edit<Facts>, [&str; 4]); 10] = [
+    let cases: [(&str, Edit<StateFacts>, [&str; 4]); 10] = [
         ("unchanged", |_| {}, [""; 4]),
         ("advanced", |f| found(f).origin = origin("a", 8), ["Advanced!"; 4]),
-        ("advanced, but retired", |f| { found(f).origin = origin("a", 8); f.own.status = Status::Retired }, [""; 4]),
+        ("advanced, but retired", |f| { found(f).origin = origin("a", 8); f.own.status = BindingStatus::Retired }, [""; 4]),
         ("another lineage", |f| found(f).origin = origin("b", 1), ["NotImported!", "OtherLineage!", "OtherLineage!", "OtherLineage!"]),
         ("another owner", |f| found(f).owner = owner("other", None), ["", "OtherOwner!", "OtherOwner!", "OtherOwner!"]),
         ("which has handed it back", |f| found(f).owner = owner("other", Some(7)), [""; 4]),
-        ("unreadable", |f| f.terraform = Terraform::Unreadable("".into()), ["", "Unchecked", "Unchecked!", "Unchecked!"]),
-        ("and never seen", |f| { f.terraform = Terraform::Unreadable("".into()); f.own.status = Status::Unconfirmed }, ["", "Unchecked", "Unchecked", "Unchecked"]),
+        ("unreadable", |f| f.terraform = TfstateLookup::Unreadable("".into()), ["", "Unchecked", "Unchecked!", "Unchecked!"]),
+        ("and never seen", |f| { f.terraform = TfstateLookup::Unreadable("".into()); f.own.status = BindingStatus::Unconfirmed }, ["", "Unchecked", "Unchecked", "Unchecked"]),
         ("never imported", |f| f.own.imported = None, ["NotImported!", "", "", "NotImported!"]),
         ("another backend", |f| f.other_backend = other_backend(), ["OtherBackend!"; 4]),
     ];
@@ -187,10 +190,14 @@ fn the_state_that_was_imported() {
 fn an_import() {
     const MERGE: &str = "CatchUp { was_exported: false }";
     const MERGE_EXPORT: &str = "CatchUp { was_exported: true }";
-    type Case = (&'static str, fn(&mut Facts, &mut Candidate), &'static str);
+    type Case = (
+        &'static str,
+        fn(&mut StateFacts, &mut ImportCandidate),
+        &'static str,
+    );
     #[rustfmt::skip]
     let cases: [Case; 16] = [
-        ("the first", |f, c| (*f, c.meets_records) = (Facts::default(), false), "Add"),
+        ("the first", |f, c| (*f, c.meets_records) = (StateFacts::default(), false), "Add"),
         ("the same again", |_, _| {}, "Add"),
         ("an older one", |_, c| c.origin = origin("a", 6), "OlderSerial!"),
         ("a newer one", |_, c| c.origin = origin("a", 8), MERGE),
@@ -209,15 +216,15 @@ fn an_import() {
     ];
     for (name, edit, expected) in cases {
         let mut facts = imported();
-        let mut candidate = Candidate {
+        let mut candidate = ImportCandidate {
             origin: origin("a", 7),
             has_objects: true,
             meets_records: true,
-            ..Candidate::default()
+            ..ImportCandidate::default()
         };
         edit(&mut facts, &mut candidate);
         assert_eq!(
-            outcome(&facts, Purpose::Import(&candidate)),
+            outcome(&facts, CheckPurpose::Import(&candidate)),
             expected,
             "{name}"
         );

@@ -10,10 +10,10 @@ use super::Syncer;
 use crate::loader::backend::declared;
 use crate::loader::backend::init_file::InitFile;
 use crate::parameters::workspaces;
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::backend::{Backend, Source};
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::backend::{Backend, TfstateSource};
 use crate::tfstate::format::marker;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::{Error, Loader};
 
 const VARIABLE: &str = "PRAVO_SYNC_TFSTATE";
@@ -88,9 +88,9 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
         fetched => fetched?,
     };
 
-    let origin = text.as_deref().and_then(Origin::of_text);
+    let origin = text.as_deref().and_then(TfstateVersion::of_text);
     let is_wanted =
-        match origin.and_then(|origin| Some((Owner::read(&source, &origin).ok()??, origin))) {
+        match origin.and_then(|origin| Some((OwnerFile::read(&source, &origin).ok()??, origin))) {
             // Unless a store has handed the project back, it is ahead of this state.
             Some((owner, origin)) => owner.synced || (is_asked && owner.has_handed_back(&origin)),
             None if text.as_deref().is_some_and(marker::is_kept_current) => true,
@@ -114,7 +114,7 @@ pub(super) fn find(syncer: &Syncer) -> Result<Option<(Backend, Option<String>)>,
 /// read.
 fn has_synced_workspace(syncer: &Syncer, backend: &Backend) -> bool {
     let open = |name: &str| syncer.loader.open_backend(backend, name).ok();
-    let is_synced = |source: Source| Owner::says_synced(&source);
+    let is_synced = |source: TfstateSource| OwnerFile::says_synced(&source);
     let others = || open(&syncer.workspace).and_then(|source| source.other_workspaces().ok());
     syncer.workspace != workspaces::DEFAULT
         && (open(workspaces::DEFAULT).is_some_and(is_synced)

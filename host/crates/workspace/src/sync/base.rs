@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value as Json, json};
 
 use crate::Error;
-use crate::tfstate::format::document::{Document, Fields, Instance, field, text};
+use crate::tfstate::format::document::{Fields, TfstateDocument, TfstateEntry, field, text};
 use crate::tfstate::format::outputs;
 
 /// 96 bits of a hash, in hexadecimal. The default equals no hash.
@@ -29,7 +29,7 @@ impl Digest {
 
     /// The digest of an entry in Terraform's state. It covers every field, except for the defaults
     /// that only some versions of Terraform write.
-    pub(super) fn of_entry(entry: &Instance) -> Self {
+    pub(super) fn of_entry(entry: &TfstateEntry) -> Self {
         let mut objects = entry.objects.clone();
         for object in &mut objects {
             // Some versions write these in a random order.
@@ -42,7 +42,7 @@ impl Digest {
 
     /// The digest of an entry's shared fields and of `objects`, without the fields that have
     /// default values.
-    fn of_objects(entry: &Instance, mut objects: Vec<Fields>) -> Self {
+    fn of_objects(entry: &TfstateEntry, mut objects: Vec<Fields>) -> Self {
         let is_default = |value: &Json| is_empty(value) || *value == false || *value == 0;
         for object in &mut objects {
             object.retain(|_, value| !is_default(value));
@@ -81,7 +81,7 @@ impl Digest {
     }
 
     /// Like [`Digest::of_object`], for an entry.
-    pub(super) fn of_entry_object(entry: &Instance) -> Self {
+    pub(super) fn of_entry_object(entry: &TfstateEntry) -> Self {
         let object = entry.object("").or(entry.objects.first());
         let attributes = object.map_or(&Json::Null, |object| field(object, "attributes"));
         Self::of_identity(&entry.path.resource.type_name, attributes)
@@ -102,14 +102,14 @@ impl Digest {
 
 /// Digests of the entries, records and outputs from when the two states last agreed.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Base {
-    pub(super) entries: BTreeMap<Address, Agreed>,
+pub(super) struct SyncBase {
+    pub(super) entries: BTreeMap<Address, AgreedDigests>,
     pub(super) outputs: BTreeMap<String, Digest>,
 }
 
 /// The digests of an entry and of its record.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Agreed {
+pub(super) struct AgreedDigests {
     /// `None` for a data source that Terraform does not get.
     pub(super) entry: Option<Digest>,
     pub(super) record: Digest,
@@ -117,8 +117,8 @@ pub(super) struct Agreed {
     pub(super) object: Digest,
 }
 
-impl Agreed {
-    pub(super) fn new(entry: Option<&Instance>, record: &Record) -> Self {
+impl AgreedDigests {
+    pub(super) fn new(entry: Option<&TfstateEntry>, record: &Record) -> Self {
         Self {
             entry: entry.map(Digest::of_entry),
             record: Digest::of_record(record),
@@ -129,7 +129,7 @@ impl Agreed {
 
     /// The digests for an entry that is older than whatever pravo has at its address. They match no
     /// record, so the record counts as changed.
-    pub(super) fn outdated(entry: &Instance) -> Self {
+    pub(super) fn outdated(entry: &TfstateEntry) -> Self {
         Self {
             entry: Some(Digest::of_entry(entry)),
             object: Digest::of_entry_object(entry),
@@ -138,13 +138,13 @@ impl Agreed {
     }
 }
 
-impl Base {
+impl SyncBase {
     /// The base from which every difference counts as a change of pravo's.
-    pub(super) fn outdated(document: &Document) -> Self {
+    pub(super) fn outdated(document: &TfstateDocument) -> Self {
         let entries = document.entries.iter();
         Self {
             entries: entries
-                .map(|(address, entry)| (address.clone(), Agreed::outdated(entry)))
+                .map(|(address, entry)| (address.clone(), AgreedDigests::outdated(entry)))
                 .collect(),
             outputs: digests(&outputs::normalised(&document.outputs)),
         }
@@ -157,7 +157,7 @@ impl Base {
     }
 
     /// Whether the entry at `address`, or its absence, is the same as when the states last agreed.
-    pub(super) fn has_entry(&self, address: &Address, entry: Option<&Instance>) -> bool {
+    pub(super) fn has_entry(&self, address: &Address, entry: Option<&TfstateEntry>) -> bool {
         let agreed = self
             .entries
             .get(address)
@@ -207,7 +207,7 @@ pub(super) fn digests(outputs: &Fields) -> BTreeMap<String, Digest> {
 }
 
 /// Whether two states manage at least one object in common.
-pub(crate) fn share_an_object(one: &Document, other: &Document) -> bool {
+pub(crate) fn share_an_object(one: &TfstateDocument, other: &TfstateDocument) -> bool {
     let objects: HashSet<_> = one.resources().map(Digest::of_entry_object).collect();
     other
         .resources()
@@ -215,7 +215,7 @@ pub(crate) fn share_an_object(one: &Document, other: &Document) -> bool {
 }
 
 /// Whether an entry and a record have the same objects with the same values and status.
-pub(super) fn are_equivalent(entry: &Instance, record: &Record) -> bool {
+pub(super) fn are_equivalent(entry: &TfstateEntry, record: &Record) -> bool {
     let current = record.object.iter().map(|object| ("", object));
     let deposed = record
         .deposed
@@ -271,10 +271,10 @@ mod tests {
     #[test]
     fn format_1_is_read_and_written_and_matches_its_state() {
         let fixture = include_str!("../../../../../tests/fixtures/format-1.terraform-entries");
-        let base: Base = serde_json::from_str(fixture).unwrap();
+        let base: SyncBase = serde_json::from_str(fixture).unwrap();
         assert_eq!(serde_json::to_string(&base).unwrap(), fixture.trim_end());
         let state = include_str!("../../../../../tests/fixtures/format-1-synced.tfstate");
-        let document = Document::parse(state).unwrap();
+        let document = TfstateDocument::parse(state).unwrap();
         assert!(!document.entries.is_empty());
         assert!(
             document

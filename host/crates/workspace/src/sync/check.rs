@@ -17,7 +17,7 @@ use crate::Error;
 use crate::base::blocking::blocking;
 use crate::base::values::some_of;
 use crate::loader::project::is_plain_project;
-use crate::tfstate::format::document::Document;
+use crate::tfstate::format::document::TfstateDocument;
 use crate::tfstate::format::entries::unsettled;
 use crate::tfstate::format::spelling::Spelling;
 
@@ -115,7 +115,7 @@ fn require_unprotected(text: Option<&str>, plan: &Plan) -> Result<(), Error> {
     if destroyed.is_empty() {
         return Ok(());
     }
-    let Some(Ok(document)) = text.map(Document::parse) else {
+    let Some(Ok(document)) = text.map(TfstateDocument::parse) else {
         return Ok(());
     };
     let mut entries = destroyed.iter().filter_map(|change| {

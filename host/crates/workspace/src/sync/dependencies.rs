@@ -15,8 +15,8 @@ use pravo_terraform::tree::Tree;
 use serde_json::json;
 
 use super::base::Records;
-use crate::tfstate::format::document::{Document, field, text};
-use crate::tfstate::format::entries::Dependencies;
+use crate::tfstate::format::document::{TfstateDocument, field, text};
+use crate::tfstate::format::entries::BlockDependencies;
 use crate::tfstate::format::update::set;
 use crate::tfstate::format::{address, fields};
 
@@ -24,7 +24,7 @@ const FIELD: &str = "dependencies";
 
 /// What a push has done to the entries.
 #[derive(Default)]
-pub(super) struct Edits {
+pub(super) struct EntryEdits {
     /// The addresses whose objects have other values now.
     pub(super) rewritten: HashSet<Address>,
     /// The blocks from which instances have moved.
@@ -34,9 +34,9 @@ pub(super) struct Edits {
 /// Updates the `dependencies` of the managed entries in `document` as Terraform would after the
 /// state's last command. `tree` is the code that the command has applied, if any.
 pub(super) fn update(
-    document: &mut Document,
+    document: &mut TfstateDocument,
     records: &Records,
-    edits: &Edits,
+    edits: &EntryEdits,
     tree: Option<&Arc<Tree>>,
     view: &dyn StateView,
 ) -> Result<(), StateError> {
@@ -49,7 +49,7 @@ pub(super) fn update(
     let is_move = StateCommand::of(&current) == Some(StateCommand::Move);
 
     let entries = &mut document.entries;
-    let graph = Dependencies::new(
+    let graph = BlockDependencies::new(
         records.values(),
         entries
             .iter()

@@ -8,11 +8,11 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, StateError, StateView};
 
 use super::base::{Digest, Records};
-use super::snapshot::Snapshot;
-use crate::tfstate::format::origin::Origin;
+use super::snapshot::TfstateSnapshot;
+use crate::tfstate::format::origin::TfstateVersion;
 
 #[derive(PartialEq)]
-pub(super) enum Effects {
+pub(super) enum RunEffects {
     /// There is no earlier version to compare with, so the entries are taken as they are.
     FirstImport,
     /// The changed entries are read, and what they may have affected if the annotation lists them.
@@ -24,20 +24,20 @@ pub(super) enum Effects {
 /// Works out what a run of Terraform may have affected. `taken` are the addresses whose entries
 /// replace their `records`, and `has_other_outputs` says whether the run has changed outputs.
 pub(super) fn of_run(
-    snapshot: &Snapshot,
+    snapshot: &TfstateSnapshot,
     view: &dyn StateView,
     records: &Records,
     taken: &BTreeSet<Address>,
     has_other_outputs: bool,
-) -> Result<Effects, StateError> {
-    let serial = match (Origin::read(view)?, &snapshot.origin) {
-        (None, _) if records.is_empty() => return Ok(Effects::FirstImport),
+) -> Result<RunEffects, StateError> {
+    let serial = match (TfstateVersion::read(view)?, &snapshot.origin) {
+        (None, _) if records.is_empty() => return Ok(RunEffects::FirstImport),
         (Some(was), Some(is)) if was.lineage == is.lineage && was.serial < is.serial => is.serial,
-        _ => return Ok(Effects::Unknown),
+        _ => return Ok(RunEffects::Unknown),
     };
     // If only the serial has moved, an object was replaced by one with the same entry.
     if snapshot.was_restored || taken.is_empty() && !has_other_outputs {
-        return Ok(Effects::Unknown);
+        return Ok(RunEffects::Unknown);
     }
 
     let mut changes = ForeignChanges {
@@ -68,9 +68,9 @@ pub(super) fn of_run(
     }
 
     if changes.is_empty() {
-        return Ok(Effects::Known(None));
+        return Ok(RunEffects::Known(None));
     }
     Ok(changes
         .append(view)?
-        .map_or(Effects::Unknown, |list| Effects::Known(Some(list))))
+        .map_or(RunEffects::Unknown, |list| RunEffects::Known(Some(list))))
 }

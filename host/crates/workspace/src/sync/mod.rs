@@ -45,10 +45,10 @@ use pravo_model::state::{StateError, StateView, TransactionRecord};
 
 pub(crate) use self::adoption::{is_requested, record_choice, variable, with_choice};
 pub(crate) use self::base::share_an_object;
-pub(crate) use self::push::Code;
-pub(crate) use self::session::Session;
+pub(crate) use self::push::ProjectCode;
+pub(crate) use self::session::SyncSession;
 pub(crate) use self::setting::SyncSetting;
-pub(crate) use self::succession::Intent;
+pub(crate) use self::succession::SyncIntent;
 pub(crate) use self::syncer::{Syncer, current_view};
 use crate::Error;
 use crate::tfstate::backend::target::{CODE, refusal};

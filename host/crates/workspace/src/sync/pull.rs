@@ -15,11 +15,11 @@ use pravo_model::state::{Annotation, AnnotationKey, Change, IntentAction, Record
 use pravo_terraform::memory::Remembered;
 use pravo_terraform::tree::Tree;
 
-use super::base::{self, Agreed, Base, Digest, Records, are_equivalent, digests};
-use super::effects::{self, Effects};
-use super::snapshot::Snapshot;
-use crate::tfstate::format::document::{self, Document, Instance};
-use crate::tfstate::format::origin::Origin;
+use super::base::{self, AgreedDigests, Digest, Records, SyncBase, are_equivalent, digests};
+use super::effects::{self, RunEffects};
+use super::snapshot::TfstateSnapshot;
+use crate::tfstate::format::document::{self, TfstateDocument, TfstateEntry};
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{Tfstate, address, outputs};
 use crate::{Error, Loader};
 
@@ -42,7 +42,11 @@ impl Pulled {
 }
 
 /// What the two programs have done at an address whose entry has changed.
-fn compare(base: &Base, entry: Option<&Instance>, record: Option<&Record>) -> (Theirs, Ours) {
+fn classify_changes(
+    base: &SyncBase,
+    entry: Option<&TfstateEntry>,
+    record: Option<&Record>,
+) -> (Theirs, Ours) {
     let object = record.map(Digest::of_object);
     let theirs = match (entry, record) {
         (None, _) => Theirs::Removed,
@@ -66,7 +70,7 @@ fn compare(base: &Base, entry: Option<&Instance>, record: Option<&Record>) -> (T
 /// `tree` is the project's code, if it can be read. If `may_plan` is set, the records must be fit
 /// for a plan, and not only for reading.
 pub(super) fn pull(
-    snapshot: &mut Snapshot,
+    snapshot: &mut TfstateSnapshot,
     view: &dyn StateView,
     tree: Option<&Tree>,
     loader: &Loader,
@@ -80,11 +84,11 @@ pub(super) fn pull(
 
     // Even if all entries are the same, Terraform may have replaced an object.
     let has_run = !snapshot.is_unrecorded_write(view)?
-        && (!taken.is_empty() || snapshot.origin != Origin::read(view)?);
+        && (!taken.is_empty() || snapshot.origin != TfstateVersion::read(view)?);
     if taken.is_empty() && snapshot.is_new_from_terraform(view)? {
         pulled
             .annotations
-            .extend(memory(snapshot, None, view, tree, loader)?);
+            .extend(memory_annotation(snapshot, None, view, tree, loader)?);
     }
     if taken.is_empty() && !has_run {
         return Ok(pulled);
@@ -98,7 +102,7 @@ pub(super) fn pull(
             outputs != snapshot.base.outputs,
         )?
     } else {
-        Effects::Known(None)
+        RunEffects::Known(None)
     };
 
     // Replace or remove the record at each address whose entry is taken.
@@ -121,7 +125,7 @@ pub(super) fn pull(
             }
             continue;
         };
-        let mut record = convert(
+        let mut record = entry_to_record(
             &mut mirror,
             address,
             entry,
@@ -131,7 +135,7 @@ pub(super) fn pull(
         )
         .map_err(|why| snapshot.unusable(&format!("{}: {why}", entry.name())))?;
         if entry.is_managed() {
-            if effects == Effects::FirstImport {
+            if effects == RunEffects::FirstImport {
                 record.head = rule::assumed(record.head);
             }
             instances.insert(record.instance.clone());
@@ -140,7 +144,7 @@ pub(super) fn pull(
         snapshot
             .base
             .entries
-            .insert(address.clone(), Agreed::new(Some(entry), &record));
+            .insert(address.clone(), AgreedDigests::new(Some(entry), &record));
         pulled.changes.push(Change::Put(record.into()));
     }
 
@@ -156,7 +160,7 @@ pub(super) fn pull(
         .filter(|(address, _)| !taken.contains(*address))
     {
         let mut head = record.head.clone();
-        if effects == Effects::Unknown {
+        if effects == RunEffects::Unknown {
             head = rule::unread(head);
         }
         if let Some(one) = foreign.get(address)
@@ -186,13 +190,17 @@ pub(super) fn pull(
         .extend(outdated.map(|(address, _)| Change::RemoveInstance(address)));
     let settled = rule::settled_deletions(view, &pulled.forgotten)?;
     pulled.changes.extend(settled);
-    if let Effects::Known(list) = effects {
+    if let RunEffects::Known(list) = effects {
         pulled.annotations.extend(list);
     }
     if !taken.is_empty() {
-        pulled
-            .annotations
-            .extend(memory(snapshot, Some(&tfstate), view, tree, loader)?);
+        pulled.annotations.extend(memory_annotation(
+            snapshot,
+            Some(&tfstate),
+            view,
+            tree,
+            loader,
+        )?);
     }
     Ok(pulled)
 }
@@ -201,12 +209,12 @@ pub(super) fn pull(
 /// Terraform's version is taken, and updates the base where pravo's wins. Fails if there is a
 /// conflict.
 fn merge(
-    snapshot: &mut Snapshot,
+    snapshot: &mut TfstateSnapshot,
     records: &Records,
     view: &dyn StateView,
 ) -> Result<BTreeSet<Address>, Error> {
     let is_own_write = snapshot.is_unrecorded_write(view)?;
-    let Snapshot { base, document, .. } = snapshot;
+    let TfstateSnapshot { base, document, .. } = snapshot;
     let interrupted = rule::interruptions(view)?;
 
     let mut taken = BTreeSet::new();
@@ -228,13 +236,13 @@ fn merge(
         } else if record.is_some_and(|record| record.head.kind == Kind::Data) {
             Winner::Terraform
         } else {
-            let (theirs, ours) = compare(base, entry, record);
+            let (theirs, ours) = classify_changes(base, entry, record);
             rule::winner(theirs, ours, interrupted.get(&address).copied())
         };
         match (winner, entry) {
             (Winner::Terraform, _) => _ = taken.insert(address),
             (Winner::Pravo, Some(entry)) => {
-                _ = base.entries.insert(address, Agreed::outdated(entry))
+                _ = base.entries.insert(address, AgreedDigests::outdated(entry))
             }
             (Winner::Pravo, None) => _ = base.entries.remove(&address),
             (Winner::Conflict, _) => _ = conflicts.insert(address),
@@ -263,7 +271,7 @@ fn merge(
         return Ok(taken);
     }
     let errors = conflicts.iter().map(|address| {
-        conflict(
+        conflict_error(
             address,
             document,
             records,
@@ -275,15 +283,15 @@ fn merge(
 
 /// The error for an address that both programs have changed. `interrupted` is what a killed run of
 /// pravo was doing there.
-fn conflict(
+fn conflict_error(
     address: &Address,
-    document: &Document,
+    document: &TfstateDocument,
     records: &Records,
     interrupted: Option<IntentAction>,
 ) -> Diagnostic {
     let entry = document.entries.get(address);
     let record = records.get(address);
-    let name = entry.map_or_else(|| address.to_string(), Instance::name);
+    let name = entry.map_or_else(|| address.to_string(), TfstateEntry::name);
     let mut help = format!("to keep Terraform's version, run state rm '{name}' with pravo");
     if entry
         .zip(record)
@@ -307,10 +315,10 @@ fn conflict(
 }
 
 /// Converts an entry to a record. `foreign` is the same entry as the importer has decoded it.
-fn convert(
+fn entry_to_record(
     mirror: &mut Mirror<'_>,
     address: &Address,
-    entry: &Instance,
+    entry: &TfstateEntry,
     foreign: Option<&ForeignRecord>,
     tree: Option<&Tree>,
     may_plan: bool,
@@ -334,7 +342,7 @@ fn convert(
 /// Takes the outputs that Terraform has added, changed or removed, and updates the base. Returns
 /// the annotation that stores them, unless nothing has changed.
 fn pull_outputs(
-    snapshot: &mut Snapshot,
+    snapshot: &mut TfstateSnapshot,
     view: &dyn StateView,
 ) -> Result<Option<Annotation>, Error> {
     let stored = StoredOutputs::read(view)?;
@@ -362,8 +370,8 @@ fn pull_outputs(
 
 /// The annotation that updates the evaluation's memory with the program that has written the
 /// snapshot, and with `objects` if entries were taken. `None` if nothing changes.
-fn memory(
-    snapshot: &Snapshot,
+fn memory_annotation(
+    snapshot: &TfstateSnapshot,
     objects: Option<&Tfstate>,
     view: &dyn StateView,
     tree: Option<&Tree>,
@@ -373,7 +381,7 @@ fn memory(
     let stored: Option<Remembered> = KEY.read_json(view)?;
     let document = &snapshot.document;
     let earlier = stored.as_ref().map(Remembered::peer);
-    let providers = document.entries.values().map(Instance::provider);
+    let providers = document.entries.values().map(TfstateEntry::provider);
     let writer = loader.writer(document.version(), providers, tree, earlier);
     let mut remembered =
         stored.unwrap_or_else(|| Remembered::following(loader.peer_of_new_state()));

@@ -18,22 +18,22 @@ use pravo_terraform::peer::{Peer, Program};
 use pravo_terraform::tree::Tree;
 use serde_json::json;
 
-use super::base::{self, Agreed, Digest, digests};
-use super::dependencies::{self, Edits};
-use super::snapshot::Snapshot;
+use super::base::{self, AgreedDigests, Digest, digests};
+use super::dependencies::{self, EntryEdits};
+use super::snapshot::TfstateSnapshot;
 use super::{COMMAND, Syncer, refusal};
 use crate::Error;
 use crate::providers::records::Schemas;
-use crate::tfstate::format::document::{Document, Instance, field};
-use crate::tfstate::format::entries::{Entry, Naming};
+use crate::tfstate::format::document::{TfstateDocument, TfstateEntry, field};
+use crate::tfstate::format::entries::{NamedRecord, RecordNaming};
 use crate::tfstate::format::instance::data_types;
 use crate::tfstate::format::spelling::Spelling;
-use crate::tfstate::format::update::Update;
+use crate::tfstate::format::update::EntryUpdate;
 use crate::tfstate::format::{TERRAFORM_VERSION, address, marker, minor_version, outputs};
 
 /// The code of the current run. It says which values are sensitive, and which types dynamic
 /// attributes have.
-pub(crate) trait Code: Send + Sync {
+pub(crate) trait ProjectCode: Send + Sync {
     fn root(&self) -> &Root;
 
     /// Pairs the records with their resources. `None` if a variable has no value, or the code has
@@ -47,25 +47,25 @@ pub(crate) trait Code: Send + Sync {
 struct Push<'a> {
     syncer: &'a Syncer,
     view: &'a dyn StateView,
-    old: &'a Snapshot,
-    new: Snapshot,
-    edits: Edits,
+    old: &'a TfstateSnapshot,
+    new: TfstateSnapshot,
+    edits: EntryEdits,
 }
 
 /// Returns a copy of the snapshot `old` with the changes of pravo's state `view`. Nothing is
 /// written, and the copy's text and header are still the old ones.
 pub(super) fn push(
     syncer: &Syncer,
-    old: &Snapshot,
+    old: &TfstateSnapshot,
     view: &dyn StateView,
-) -> Result<Snapshot, Error> {
+) -> Result<TfstateSnapshot, Error> {
     let records = &base::records(view)?;
     let mut push = Push {
         syncer,
         view,
         old,
         new: old.clone(),
-        edits: Edits::default(),
+        edits: EntryEdits::default(),
     };
 
     let changed: BTreeSet<_> = old.base.unwritten(records).collect();
@@ -91,7 +91,7 @@ pub(super) fn push(
         if changed.contains(address) || entry != old.document.entries.get(address) {
             new.base
                 .entries
-                .insert(address.clone(), Agreed::new(entry, record));
+                .insert(address.clone(), AgreedDigests::new(entry, record));
         }
     }
     Ok(new)
@@ -101,7 +101,7 @@ pub(super) fn push(
 /// state keeps the version that it has.
 pub(super) fn version(
     syncer: &Syncer,
-    document: &Document,
+    document: &TfstateDocument,
     view: &dyn StateView,
 ) -> Result<String, Error> {
     let own = marker::unmarked(document.version());
@@ -120,7 +120,7 @@ pub(super) fn version(
 /// may be written again without variables, and Terraform replaces an object whose trigger has
 /// another type.
 pub(super) fn written_types(
-    document: &Document,
+    document: &TfstateDocument,
     view: &dyn StateView,
 ) -> Result<Option<Annotation>, Error> {
     const KEY: AnnotationKey = AnnotationKey::EvaluationMemory;
@@ -136,7 +136,7 @@ pub(super) fn written_types(
     Ok(KEY.update(view, serde_json::to_vec(&memory).ok())?)
 }
 
-fn is_opentofu(syncer: &Syncer, document: &Document) -> bool {
+fn is_opentofu(syncer: &Syncer, document: &TfstateDocument) -> bool {
     let mut sources = document
         .entries
         .values()
@@ -165,7 +165,7 @@ impl Push<'_> {
             None => (Exported::without_bodies(self.view)?, None),
         };
         let memory: Option<Remembered> = AnnotationKey::EvaluationMemory.read_json(self.view)?;
-        let naming = Naming {
+        let naming = RecordNaming {
             tree,
             spelling: Spelling::new(tree.clone(), self.view)?,
             inventory: inventory.as_ref(),
@@ -186,15 +186,15 @@ impl Push<'_> {
             code.and_then(|code| code.schema(package))
                 .or_else(|| cached.get(package))
         };
-        let earlier = Earlier::new(self.old, changed);
-        let sources = Sources::new(self.syncer, old);
+        let earlier = EarlierEntries::new(self.old, changed);
+        let sources = ProviderRegistries::new(self.syncer, old);
         let stores_schema_marks = minor_version(&version(self.syncer, old, self.view)?) >= 9;
 
         let mut blocks = HashMap::new();
         for new in &entries {
             let record = &new.exported.record;
             let (old, has_same_values) = earlier.of(record);
-            let update = Update {
+            let update = EntryUpdate {
                 new,
                 old,
                 has_same_values,
@@ -205,7 +205,7 @@ impl Push<'_> {
             if let Some(old) = old.filter(|old| old.path != entry.path) {
                 self.edits.moved.insert(address::block(&old.path));
             }
-            let values = |entry: &Instance| {
+            let values = |entry: &TfstateEntry| {
                 entry
                     .object("")
                     .map(|object| field(object, "attributes").clone())
@@ -271,14 +271,14 @@ impl Push<'_> {
 }
 
 /// Finds the entry that a changed record had, although it may have moved.
-struct Earlier<'a> {
-    snapshot: &'a Snapshot,
+struct EarlierEntries<'a> {
+    snapshot: &'a TfstateSnapshot,
     /// By the digests of their values, and by those of their objects.
-    changed: HashMap<&'a Digest, &'a Instance>,
+    changed: HashMap<&'a Digest, &'a TfstateEntry>,
 }
 
-impl<'a> Earlier<'a> {
-    fn new(snapshot: &'a Snapshot, changed: &BTreeSet<&Address>) -> Self {
+impl<'a> EarlierEntries<'a> {
+    fn new(snapshot: &'a TfstateSnapshot, changed: &BTreeSet<&Address>) -> Self {
         let known = changed.iter().filter_map(|address| {
             snapshot
                 .base
@@ -296,7 +296,7 @@ impl<'a> Earlier<'a> {
 
     /// The entry that `record` had before it changed, and whether that entry is known to have the
     /// record's values.
-    fn of(&self, record: &Record) -> (Option<&'a Instance>, bool) {
+    fn of(&self, record: &Record) -> (Option<&'a TfstateEntry>, bool) {
         let values = Digest::of_values(record);
         let object = Digest::of_object(record);
         let here = self.snapshot.document.entries.get(&record.address);
@@ -320,14 +320,14 @@ impl<'a> Earlier<'a> {
 }
 
 /// The registries of the providers in a state. pravo's own names of providers have none.
-struct Sources<'a> {
+struct ProviderRegistries<'a> {
     /// By `NAMESPACE/NAME`.
     hosts: HashMap<&'a str, &'a str>,
     is_opentofu: bool,
 }
 
-impl<'a> Sources<'a> {
-    fn new(syncer: &Syncer, document: &'a Document) -> Self {
+impl<'a> ProviderRegistries<'a> {
+    fn new(syncer: &Syncer, document: &'a TfstateDocument) -> Self {
         let sources = document
             .entries
             .values()
@@ -341,14 +341,14 @@ impl<'a> Sources<'a> {
     /// The address of an entry's provider configuration. The `old` spelling is kept if it names the
     /// same instance. Otherwise the registry is the one that the state already uses for the
     /// provider, unless the code names one.
-    fn provider(&self, new: &Entry<'_>, old: Option<&Instance>, tree: &Tree) -> String {
+    fn provider(&self, new: &NamedRecord<'_>, old: Option<&TfstateEntry>, tree: &Tree) -> String {
         let record = &new.exported.record;
         let is_same = |text: &&str| {
             address::provider(text, Some(tree)).is_some_and(|old| {
                 old.package == record.binding.package && old.instance == record.instance
             })
         };
-        if let Some(same) = old.map(Instance::provider).filter(is_same) {
+        if let Some(same) = old.map(TfstateEntry::provider).filter(is_same) {
             return same.to_owned();
         }
         match address::provider_source(&new.provider).and_then(|source| source.split_once('/')) {

@@ -9,37 +9,37 @@ use pravo_model::state::{
 use pravo_registry::ContentHash;
 use pravo_state::{Operator as _, Pending, State};
 
-use super::base::{self, Base};
+use super::base::{self, SyncBase};
 use super::pull::Pulled;
 use super::push::{self, push};
-use super::snapshot::Snapshot;
-use super::syncer::{Reading, StorePosition};
+use super::snapshot::TfstateSnapshot;
+use super::syncer::{StorePosition, TfstateReading};
 use super::writer::as_state_error;
-use super::{COMMAND, Intent, SyncSetting, Syncer, is_locked, refusal};
+use super::{COMMAND, SyncIntent, SyncSetting, Syncer, is_locked, refusal};
 use crate::Error;
 use crate::base::blocking::{block_on, blocking};
 use crate::base::values::some_of;
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::backend::target::Target;
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::backend::target::TfstateTarget;
 use crate::tfstate::backend::{Backend, BackendKind};
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{Tfstate, marker};
 
 /// Settling takes a round for the pull, one for the push, and one that finds nothing to do.
 const MAX_ROUNDS: usize = 10;
 
 /// Terraform's state while this run holds its lock. Dropping the session releases the lock.
-pub(crate) struct Session {
+pub(crate) struct SyncSession {
     pub(super) syncer: Arc<Syncer>,
     /// pravo's state as it is stored.
     pub(crate) state: State,
-    pub(crate) target: Target,
-    pub(super) snapshot: Snapshot,
+    pub(crate) target: TfstateTarget,
+    pub(super) snapshot: TfstateSnapshot,
     /// Whether the owner file says that this lineage is synced.
     is_announced: bool,
 }
 
-impl Session {
+impl SyncSession {
     /// Takes pravo's lock and, if the state is synced or is to be written, Terraform's. The session
     /// is `None` if only pravo's lock is needed. While this waits for Terraform's lock, it does not
     /// hold pravo's.
@@ -47,17 +47,17 @@ impl Session {
         syncer: &Arc<Syncer>,
         state: &State,
         command: &str,
-        intent: Intent,
+        intent: SyncIntent,
     ) -> Result<(Box<dyn StateLock>, Option<Self>), Error> {
         let operator = syncer.loader.state_operator();
         loop {
             let state = state.stored()?;
             let lock = state.lock(command)?;
             let view = state.view()?;
-            let backend = if intent == Intent::Write || SyncSetting::read(&*view)?.is_some() {
+            let backend = if intent == SyncIntent::Write || SyncSetting::read(&*view)?.is_some() {
                 syncer.backend(&*view)?
             } else {
-                let Reading {
+                let TfstateReading {
                     backend, problem, ..
                 } = syncer.read(&*view)?;
                 if backend.is_none()
@@ -81,13 +81,14 @@ impl Session {
         }
     }
 
-    /// Takes Terraform's lock. The session's snapshot is empty until [`Session::read`] is called.
+    /// Takes Terraform's lock. The session's snapshot is empty until [`SyncSession::read`] is
+    /// called.
     fn lock(
         syncer: &Arc<Syncer>,
         state: State,
         backend: Backend,
         view: &dyn StateView,
-        intent: Intent,
+        intent: SyncIntent,
     ) -> Result<Self, Error> {
         let target = syncer
             .loader
@@ -95,28 +96,29 @@ impl Session {
         // Locking a local state would create its workspace again.
         let source = &target.source;
         if source.remote().is_none() && !source.has_directory() {
-            Snapshot::parse(source, &syncer.workspace, None)?.compare(source, view, intent)?;
+            TfstateSnapshot::parse(source, &syncer.workspace, None)?
+                .compare(source, view, intent)?;
         }
         target.lock()?;
         Ok(Self {
             syncer: syncer.clone(),
             state,
             target,
-            snapshot: Snapshot::default(),
+            snapshot: TfstateSnapshot::default(),
             is_announced: false,
         })
     }
 
     /// Reads Terraform's state. Returns its text, and its owner if it has one.
-    pub(crate) fn read(&mut self) -> Result<(Option<&str>, Option<Owner>), Error> {
+    pub(crate) fn read(&mut self) -> Result<(Option<&str>, Option<OwnerFile>), Error> {
         let source = &self.target.source;
         self.snapshot =
-            Snapshot::parse(source, &self.syncer.workspace, blocking(|| source.find())?)?;
+            TfstateSnapshot::parse(source, &self.syncer.workspace, blocking(|| source.find())?)?;
         let owner = self
             .snapshot
             .origin
             .as_ref()
-            .map(|origin| blocking(|| Owner::read(source, origin)));
+            .map(|origin| blocking(|| OwnerFile::read(source, origin)));
         let owner = owner.transpose()?.flatten();
         self.is_announced = owner.as_ref().is_some_and(|owner| owner.synced);
         Ok((self.snapshot.text.as_deref(), owner))
@@ -139,7 +141,7 @@ impl Session {
         &mut self,
         mut lock: Box<dyn StateLock>,
         command: &str,
-        intent: Intent,
+        intent: SyncIntent,
     ) -> Result<(Box<dyn StateLock>, Pulled), Error> {
         let mut first = None;
         for _ in 0..MAX_ROUNDS {
@@ -151,7 +153,7 @@ impl Session {
                 .is_none_or(|known| known.file != Some(self.snapshot.digest()));
 
             if !pulled.is_empty()
-                || (intent == Intent::CatchUp && is_new && self.snapshot.text.is_some())
+                || (intent == SyncIntent::CatchUp && is_new && self.snapshot.text.is_some())
             {
                 if setting.is_none() {
                     self.keep_copy()?;
@@ -175,8 +177,8 @@ impl Session {
                     writer.finish(record).await
                 })??;
                 first.get_or_insert(pulled);
-            } else if let Some(next) = self.leftovers(&*view, intent, is_new)? {
-                self.write_alone(lock, next)?;
+            } else if let Some(next) = self.snapshot_to_write(&*view, intent, is_new)? {
+                self.write_in_own_transaction(lock, next)?;
             } else {
                 // Until a workspace has its row, its lock keeps Terraform out of the whole
                 // database.
@@ -201,7 +203,7 @@ impl Session {
 
     /// Reads Terraform's state, checks that pravo may go on from it, and computes the changes to
     /// take from it. Nothing is stored.
-    fn pull(&mut self, view: &dyn StateView, intent: Intent) -> Result<Pulled, Error> {
+    fn pull(&mut self, view: &dyn StateView, intent: SyncIntent) -> Result<Pulled, Error> {
         self.syncer.require_unencrypted()?;
         let (_, owner) = self.read()?;
         if let Some((owner, origin)) = owner.zip(self.snapshot.origin.as_ref())
@@ -229,16 +231,16 @@ impl Session {
     ///
     /// Unless a write was asked for, a failure to build the snapshot is ignored: the command may be
     /// meant to repair the cause, and reports the failure when it ends.
-    fn leftovers(
+    fn snapshot_to_write(
         &self,
         view: &dyn StateView,
-        intent: Intent,
+        intent: SyncIntent,
         is_new: bool,
-    ) -> Result<Option<Snapshot>, Error> {
+    ) -> Result<Option<TfstateSnapshot>, Error> {
         let is_behind = view
             .last_transaction()?
             .is_some_and(|last| last.id != self.snapshot.written);
-        if intent == Intent::Write && (is_behind || is_new || self.snapshot.text.is_none()) {
+        if intent == SyncIntent::Write && (is_behind || is_new || self.snapshot.text.is_none()) {
             return push(&self.syncer, &self.snapshot, view).map(Some);
         }
         if !is_behind {
@@ -249,7 +251,11 @@ impl Session {
     }
 
     /// Writes a snapshot, and records that in a transaction of its own.
-    fn write_alone(&mut self, mut lock: Box<dyn StateLock>, next: Snapshot) -> Result<(), Error> {
+    fn write_in_own_transaction(
+        &mut self,
+        mut lock: Box<dyn StateLock>,
+        next: TfstateSnapshot,
+    ) -> Result<(), Error> {
         let view = self.state.view()?;
         lock.rename(COMMAND);
         let writer = lock.write()?;
@@ -269,9 +275,13 @@ impl Session {
     }
 
     /// Replaces Terraform's state with an edited snapshot, unless that has the same contents.
-    pub(super) fn write(&mut self, mut next: Snapshot, view: &dyn StateView) -> Result<(), Error> {
+    pub(super) fn write(
+        &mut self,
+        mut next: TfstateSnapshot,
+        view: &dyn StateView,
+    ) -> Result<(), Error> {
         if next.text.is_none() || next.document != self.snapshot.document {
-            let origin = Origin::after(next.origin.take())?;
+            let origin = TfstateVersion::after(next.origin.take())?;
             let version = push::version(&self.syncer, &self.snapshot.document, view)?;
             next.document.set_header(
                 &origin,
@@ -309,14 +319,14 @@ impl Session {
     /// Tells this run's views that they need not fetch Terraform's state: while the locks are held,
     /// or else until another transaction follows this one.
     pub(super) fn publish(&self, transaction: Option<u64>) {
-        *self.syncer.last_reading() = Some(Reading {
+        *self.syncer.last_reading() = Some(TfstateReading {
             position: transaction.map(|id| StorePosition {
                 last_transaction: Some(id),
                 setting: Some(self.snapshot.setting()),
             }),
             backend: Some(self.target.backend.clone()),
             text: self.snapshot.text.as_deref().map(Arc::from),
-            ..Reading::default()
+            ..TfstateReading::default()
         });
     }
 
@@ -335,7 +345,7 @@ impl Session {
         let Some(origin) = &self.snapshot.origin else {
             return Ok(());
         };
-        let mut owner = Owner::new(origin, &self.state, view);
+        let mut owner = OwnerFile::new(origin, &self.state, view);
         owner.synced = handed_back.is_none();
         owner.exported = handed_back;
         blocking(|| owner.write(&self.target.source))
@@ -375,10 +385,10 @@ impl Session {
     /// Starts syncing a state that is ahead of the one that was [read](Self::read).
     pub(crate) fn turn_on(&mut self, lock: Box<dyn StateLock>) -> Result<(), Error> {
         let view = self.state.view()?;
-        self.snapshot.base = Base::outdated(&self.snapshot.document);
+        self.snapshot.base = SyncBase::outdated(&self.snapshot.document);
         let mut next = push(&self.syncer, &self.snapshot, &*view)?;
         // Colleagues may have seen a higher serial than that of a restored version.
-        next.origin = [Origin::read(&*view)?, next.origin]
+        next.origin = [TfstateVersion::read(&*view)?, next.origin]
             .into_iter()
             .flatten()
             .max_by_key(|origin| origin.serial);
@@ -400,7 +410,7 @@ impl Session {
             );
             self.syncer.loader.reporter.note(&note);
         }
-        self.write_alone(lock, next)
+        self.write_in_own_transaction(lock, next)
     }
 
     /// Tells the readers of Terraform's state that it is no longer synced. If the two states are
@@ -408,7 +418,7 @@ impl Session {
     pub(crate) fn turn_off(&mut self, is_settled: bool) -> Result<Vec<Annotation>, Error> {
         let view = self.state.view()?;
         self.read()?;
-        let Snapshot {
+        let TfstateSnapshot {
             text: Some(text),
             origin: Some(origin),
             ..
@@ -457,7 +467,7 @@ impl Session {
     }
 }
 
-impl Drop for Session {
+impl Drop for SyncSession {
     fn drop(&mut self) {
         self.syncer
             .last_reading()

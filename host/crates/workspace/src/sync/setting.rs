@@ -3,7 +3,7 @@
 use pravo_model::state::{AnnotationKey, StateError, StateView};
 use serde::{Deserialize, Serialize};
 
-use super::base::{Base, Digest, records};
+use super::base::{Digest, SyncBase, records};
 use super::contents;
 use crate::Error;
 
@@ -41,7 +41,7 @@ impl SyncSetting {
         if !self.is_behind(view)? {
             return Ok(false);
         }
-        let base: Option<Base> = AnnotationKey::TerraformEntries.read_json(view)?;
+        let base: Option<SyncBase> = AnnotationKey::TerraformEntries.read_json(view)?;
         let base = base.unwrap_or_default();
         let records = records(view)?;
         Ok(base.unwritten(&records).next().is_some())

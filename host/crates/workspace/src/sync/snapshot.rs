@@ -7,26 +7,26 @@ use pravo_model::json;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, AnnotationKey, StateError, StateView};
 
-use super::base::{Base, Digest, records};
-use super::succession::{self, Found, Intent, Stored, Verdict};
+use super::base::{Digest, SyncBase, records};
+use super::succession::{self, StoreContents, Succession, SuccessionVerdict, SyncIntent};
 use super::{COMMAND, SyncSetting, contents, upgrade};
 use crate::Error;
 use crate::parameters::workspaces;
-use crate::tfstate::backend::Source;
-use crate::tfstate::format::document::Document;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::backend::TfstateSource;
+use crate::tfstate::format::document::TfstateDocument;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{ENCRYPTED, Tfstate, marker};
 
 #[derive(Clone, Default)]
-pub(super) struct Snapshot {
+pub(super) struct TfstateSnapshot {
     pub(super) place: String,
     workspace: String,
     /// `None` if the backend has no state.
     pub(super) text: Option<String>,
-    pub(super) document: Document,
+    pub(super) document: TfstateDocument,
     /// The version that the next write continues, if any.
-    pub(super) origin: Option<Origin>,
-    pub(super) base: Base,
+    pub(super) origin: Option<TfstateVersion>,
+    pub(super) base: SyncBase,
     /// See [`SyncSetting::transaction`].
     pub(super) written: u64,
     /// Whether it is an earlier version than the last one that pravo has seen, or was edited.
@@ -35,10 +35,10 @@ pub(super) struct Snapshot {
     pub(super) warning: Option<Diagnostic>,
 }
 
-impl Snapshot {
+impl TfstateSnapshot {
     /// A snapshot without a base.
     pub(super) fn parse(
-        source: &Source,
+        source: &TfstateSource,
         workspace: &str,
         text: Option<String>,
     ) -> Result<Self, Error> {
@@ -48,7 +48,8 @@ impl Snapshot {
             ..Self::default()
         };
         if let Some(text) = &text {
-            snapshot.document = Document::parse(text).map_err(|why| snapshot.unusable(&why))?;
+            snapshot.document =
+                TfstateDocument::parse(text).map_err(|why| snapshot.unusable(&why))?;
         }
         snapshot.origin = snapshot.document.origin();
         snapshot.text = text;
@@ -60,48 +61,50 @@ impl Snapshot {
     /// is synced.
     pub(super) fn compare(
         &mut self,
-        source: &Source,
+        source: &TfstateSource,
         view: &dyn StateView,
-        intent: Intent,
+        intent: SyncIntent,
     ) -> Result<(), Error> {
         let Some(setting) = SyncSetting::read(view)? else {
             return Ok(());
         };
 
-        let recorded = Origin::read(view)?;
+        let recorded = TfstateVersion::read(view)?;
         let is_default = self.workspace == workspaces::DEFAULT;
         let found = self.classify(recorded.as_ref(), &setting, source, view)?;
 
         let heads = view.heads()?;
         let stored = if heads.iter().all(|(_, head)| head.kind != Kind::Resource) {
-            Stored::NoObjects
+            StoreContents::NoObjects
         } else if setting.has_unwritten(view)? {
-            Stored::UnwrittenResults
+            StoreContents::UnwrittenResults
         } else {
-            Stored::Objects
+            StoreContents::Objects
         };
         self.written = setting.transaction;
-        self.was_restored = matches!(found, Found::Restored { .. });
+        self.was_restored = matches!(found, Succession::Restored { .. });
 
         let verdict = succession::decide(found, intent, is_default, stored);
         self.warning =
-            (verdict == Verdict::FollowAndWarn).then(|| succession::warning(&self.place));
+            (verdict == SuccessionVerdict::FollowAndWarn).then(|| succession::warning(&self.place));
         match verdict {
-            Verdict::Refuse => {
+            SuccessionVerdict::Refuse => {
                 let error = succession::refusal(found, stored, &self.place, &self.workspace);
                 return Err(Error::of(error));
             }
-            Verdict::Rewrite => {
+            SuccessionVerdict::Rewrite => {
                 self.origin = self.origin.take().or(recorded);
                 if let (None, Some(origin), Some(version)) =
                     (&self.text, &self.origin, &setting.version)
                 {
                     self.document.set_header(origin, marker::unmarked(version));
                 }
-                self.base = Base::outdated(&self.document);
+                self.base = SyncBase::outdated(&self.document);
                 self.written = 0;
             }
-            Verdict::Follow | Verdict::FollowAndWarn if setting.file.is_none() => {
+            SuccessionVerdict::Follow | SuccessionVerdict::FollowAndWarn
+                if setting.file.is_none() =>
+            {
                 self.base = upgrade::base(
                     &setting,
                     self.text.as_deref().unwrap_or_default(),
@@ -109,7 +112,7 @@ impl Snapshot {
                     view,
                 )?;
             }
-            Verdict::Follow | Verdict::FollowAndWarn => {
+            SuccessionVerdict::Follow | SuccessionVerdict::FollowAndWarn => {
                 self.base = AnnotationKey::TerraformEntries
                     .read_json(view)?
                     .unwrap_or_default()
@@ -121,28 +124,28 @@ impl Snapshot {
     /// Works out how this version relates to the version that pravo has `recorded`.
     fn classify(
         &self,
-        recorded: Option<&Origin>,
+        recorded: Option<&TfstateVersion>,
         setting: &SyncSetting,
-        source: &Source,
+        source: &TfstateSource,
         view: &dyn StateView,
-    ) -> Result<Found, Error> {
+    ) -> Result<Succession, Error> {
         let is_default = self.workspace == workspaces::DEFAULT;
         Ok(match (recorded, &self.origin) {
-            (None, Some(_)) => Found::Later,
-            (None, None) => Found::NeverWritten,
-            (Some(_), None) if is_default => Found::NoState,
-            (Some(_), None) if !source.has_directory() => Found::NoWorkspace,
+            (None, Some(_)) => Succession::Later,
+            (None, None) => Succession::NeverWritten,
+            (Some(_), None) if is_default => Succession::NoState,
+            (Some(_), None) if !source.has_directory() => Succession::NoWorkspace,
             // Deleting a local workspace removes its directory, with the owner file.
-            (Some(_), None) if source.owner()?.is_some() => Found::NoState,
-            (Some(_), None) => Found::Empty,
+            (Some(_), None) if source.owner()?.is_some() => Succession::NoState,
+            (Some(_), None) => Succession::Empty,
             (Some(was), Some(is)) if was.lineage != is.lineage => self.other_lineage(view)?,
             (Some(was), Some(is)) if self.is_restored(setting, was.serial, is.serial, view)? => {
-                Found::Restored {
+                Succession::Restored {
                     was: was.serial,
                     is: is.serial,
                 }
             }
-            (Some(_), Some(_)) => Found::Later,
+            (Some(_), Some(_)) => Succession::Later,
         })
     }
 
@@ -172,7 +175,7 @@ impl Snapshot {
 
     /// Classifies a state with another lineage than the recorded one. It counts as a later version
     /// if it has all recorded objects.
-    fn other_lineage(&self, view: &dyn StateView) -> Result<Found, Error> {
+    fn other_lineage(&self, view: &dyn StateView) -> Result<Succession, Error> {
         let objects: HashSet<_> = self
             .document
             .resources()
@@ -183,9 +186,9 @@ impl Snapshot {
             .filter(|record| record.head.kind == Kind::Resource);
         let is_complete = own.all(|record| objects.contains(&Digest::of_object(&record)));
         Ok(match (is_complete, objects.is_empty()) {
-            (true, _) => Found::Later,
-            (false, true) => Found::Empty,
-            (false, false) => Found::Unrelated,
+            (true, _) => Succession::Later,
+            (false, true) => Succession::Empty,
+            (false, false) => Succession::Unrelated,
         })
     }
 

@@ -12,7 +12,7 @@ pub(super) const ABSENT: &str = "tfstate.absent";
 
 /// What the user has asked for, where that settles a doubt.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(crate) enum Intent {
+pub(crate) enum SyncIntent {
     #[default]
     Ordinary,
     /// Go on from Terraform's state, even if it was restored or replaced.
@@ -25,7 +25,7 @@ pub(crate) enum Intent {
 
 /// How the backend's state relates to the one that pravo has last seen.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Found {
+pub(super) enum Succession {
     /// It is the same or a later version, or has all recorded objects, or pravo has not seen any.
     Later,
     /// It is an earlier version, or has been edited without a new serial.
@@ -45,14 +45,14 @@ pub(super) enum Found {
 
 /// What pravo's store would lose with its records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Stored {
+pub(super) enum StoreContents {
     NoObjects,
     Objects,
     UnwrittenResults,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Verdict {
+pub(super) enum SuccessionVerdict {
     /// Terraform's state wins.
     Follow,
     FollowAndWarn,
@@ -64,27 +64,41 @@ pub(super) enum Verdict {
 /// Decides what to do with the state that was `found`. `is_default` says whether this is the
 /// default workspace. Any other workspace can be deleted and created again, which gives it another
 /// lineage.
-pub(super) fn decide(found: Found, intent: Intent, is_default: bool, stored: Stored) -> Verdict {
-    use Found::{Empty, Later, NeverWritten, NoState, NoWorkspace, Restored, Unrelated};
+pub(super) fn decide(
+    found: Succession,
+    intent: SyncIntent,
+    is_default: bool,
+    stored: StoreContents,
+) -> SuccessionVerdict {
+    use Succession::{Empty, Later, NeverWritten, NoState, NoWorkspace, Restored, Unrelated};
     match (found, intent, stored) {
-        (Later, ..) => Verdict::Follow,
-        (NeverWritten, ..) | (NoState | NoWorkspace | Empty, Intent::Write, _) => Verdict::Rewrite,
-        (NoState | NoWorkspace | Empty, _, Stored::NoObjects)
-        | (NoState | NoWorkspace | Empty, Intent::StartAfresh, Stored::Objects) => Verdict::Follow,
-        (Unrelated | Empty, ..) if !is_default => Verdict::FollowAndWarn,
-        (Restored { .. } | Unrelated, Intent::CatchUp, _) => Verdict::Follow,
-        _ => Verdict::Refuse,
+        (Later, ..) => SuccessionVerdict::Follow,
+        (NeverWritten, ..) | (NoState | NoWorkspace | Empty, SyncIntent::Write, _) => {
+            SuccessionVerdict::Rewrite
+        }
+        (NoState | NoWorkspace | Empty, _, StoreContents::NoObjects)
+        | (NoState | NoWorkspace | Empty, SyncIntent::StartAfresh, StoreContents::Objects) => {
+            SuccessionVerdict::Follow
+        }
+        (Unrelated | Empty, ..) if !is_default => SuccessionVerdict::FollowAndWarn,
+        (Restored { .. } | Unrelated, SyncIntent::CatchUp, _) => SuccessionVerdict::Follow,
+        _ => SuccessionVerdict::Refuse,
     }
 }
 
-/// The error for [`Verdict::Refuse`].
-pub(super) fn refusal(found: Found, stored: Stored, place: &str, workspace: &str) -> Diagnostic {
+/// The error for [`SuccessionVerdict::Refuse`].
+pub(super) fn refusal(
+    found: Succession,
+    stored: StoreContents,
+    place: &str,
+    workspace: &str,
+) -> Diagnostic {
     const CATCH_UP: &str =
         "to go on from it, run init -migrate-state or pravo state import-tfstate";
     const COMPARE: &str =
         "Compare the two before you choose: an apply creates again whatever the chosen one lacks.";
     let absent = |summary: String, command: &str| {
-        let afresh = if stored == Stored::UnwrittenResults {
+        let afresh = if stored == StoreContents::UnwrittenResults {
             format!(
                 "{command} cannot start afresh before that, because the records have results that were never written"
             )
@@ -97,19 +111,19 @@ pub(super) fn refusal(found: Found, stored: Stored, place: &str, workspace: &str
             .with_help(format!("if the state was lost, restore it, or write it from those records with pravo {COMMAND}\n{afresh}"))
     };
     match found {
-        Found::Restored { was, is } => {
+        Succession::Restored { was, is } => {
             Diagnostic::error("tfstate.advanced", format!("the Terraform state {place} has been restored or edited"))
                 .with_detail(format!("It has serial {is}, and is no successor of serial {was}, which pravo has last seen. {COMPARE}"))
                 .with_help(format!(
                     "{CATCH_UP}\nto overwrite it with pravo's records, run pravo {COMMAND} --off, and then pravo {COMMAND}"
                 ))
         }
-        Found::Unrelated => {
+        Succession::Unrelated => {
             Diagnostic::error("tfstate.lineage", format!("the Terraform state {place} has been replaced by one with another lineage"))
                 .with_detail(format!("It lacks objects that pravo has recorded. {COMPARE}"))
                 .with_help(format!("if that was a mistake, restore the earlier state\n{CATCH_UP}"))
         }
-        Found::NoWorkspace => absent(
+        Succession::NoWorkspace => absent(
             format!("the workspace {workspace:?} has been deleted: there is no Terraform state at {place}"),
             &format!("workspace new {workspace}"),
         ),
@@ -117,7 +131,7 @@ pub(super) fn refusal(found: Found, stored: Stored, place: &str, workspace: &str
     }
 }
 
-/// The warning for [`Verdict::FollowAndWarn`].
+/// The warning for [`SuccessionVerdict::FollowAndWarn`].
 pub(super) fn warning(place: &str) -> Diagnostic {
     Diagnostic::warning("tfstate.lineage", format!("the Terraform state {place} has been replaced, and lacks objects that pravo has recorded"))
         .with_help("unless the workspace was deleted and created again, restore the earlier state before you apply")
@@ -125,30 +139,40 @@ pub(super) fn warning(place: &str) -> Diagnostic {
 
 #[cfg(test)]
 mod tests {
-    use super::Intent::{CatchUp, Ordinary, StartAfresh, Write};
-    use super::Stored::{NoObjects, Objects, UnwrittenResults};
-    use super::Verdict::{Follow, FollowAndWarn as Warn, Refuse, Rewrite};
+    use super::StoreContents::{NoObjects, Objects, UnwrittenResults};
+    use super::SuccessionVerdict::{Follow, FollowAndWarn as Warn, Refuse, Rewrite};
+    use super::SyncIntent::{CatchUp, Ordinary, StartAfresh, Write};
     use super::*;
 
     #[test]
     fn recorded_objects_are_given_up_only_for_a_later_state_or_on_request() {
-        let restored = Found::Restored { was: 2, is: 1 };
+        let restored = Succession::Restored { was: 2, is: 1 };
         let missing = [Refuse, Refuse, Rewrite, Follow];
         let replaced = [Refuse, Follow, Refuse, Refuse];
         let kept = [Refuse, Refuse, Rewrite, Refuse];
         let dropped = [Follow, Follow, Rewrite, Follow];
         for (found, is_default, stored, expected) in [
-            (Found::Later, true, Objects, [Follow; 4]),
+            (Succession::Later, true, Objects, [Follow; 4]),
             (restored, false, Objects, replaced),
-            (Found::Unrelated, true, Objects, replaced),
-            (Found::Unrelated, false, Objects, [Warn; 4]),
-            (Found::NeverWritten, true, UnwrittenResults, [Rewrite; 4]),
-            (Found::Empty, true, Objects, missing),
-            (Found::Empty, false, Objects, [Warn, Warn, Rewrite, Follow]),
-            (Found::NoState, true, Objects, missing),
-            (Found::NoState, true, UnwrittenResults, kept),
-            (Found::NoWorkspace, false, Objects, missing),
-            (Found::NoWorkspace, false, NoObjects, dropped),
+            (Succession::Unrelated, true, Objects, replaced),
+            (Succession::Unrelated, false, Objects, [Warn; 4]),
+            (
+                Succession::NeverWritten,
+                true,
+                UnwrittenResults,
+                [Rewrite; 4],
+            ),
+            (Succession::Empty, true, Objects, missing),
+            (
+                Succession::Empty,
+                false,
+                Objects,
+                [Warn, Warn, Rewrite, Follow],
+            ),
+            (Succession::NoState, true, Objects, missing),
+            (Succession::NoState, true, UnwrittenResults, kept),
+            (Succession::NoWorkspace, false, Objects, missing),
+            (Succession::NoWorkspace, false, NoObjects, dropped),
         ] {
             let verdicts = [Ordinary, CatchUp, Write, StartAfresh]
                 .map(|intent| decide(found, intent, is_default, stored));

@@ -15,13 +15,13 @@ use pravo_state::{Pending, State, Upstream};
 
 use super::base::Digest;
 use super::pull::{CONFLICT, Pulled, pull};
-use super::snapshot::Snapshot;
+use super::snapshot::TfstateSnapshot;
 use super::writer::{SyncedLock, as_state_error};
-use super::{Code, Intent, Session, SyncSetting, adoption, has_code, succession};
+use super::{ProjectCode, SyncIntent, SyncSession, SyncSetting, adoption, has_code, succession};
 use crate::base::blocking::blocking;
-use crate::loader::backend::binding::{Binding, Status};
+use crate::loader::backend::binding::{BackendBinding, BindingStatus};
 use crate::loader::backend::{backend_of, initialised};
-use crate::tfstate::backend::{Backend, BackendKind, Source};
+use crate::tfstate::backend::{Backend, BackendKind, TfstateSource};
 use crate::{Error, Loader};
 
 /// Adds Terraform's changes to the views of a state, and Terraform's lock to its lock. It does
@@ -32,10 +32,10 @@ pub(crate) struct Syncer {
     pub(super) settings: StateSettings,
     /// The name of pravo's store, unless that is a file.
     shared_store: Option<String>,
-    code: OnceLock<Box<dyn Code>>,
+    code: OnceLock<Box<dyn ProjectCode>>,
     /// For a command without `code`. It is read once, when it is first needed.
     root: OnceLock<Option<Root>>,
-    reading: Mutex<Option<Reading>>,
+    reading: Mutex<Option<TfstateReading>>,
     /// See [`Syncer::skip_import`].
     skips_import: AtomicBool,
 }
@@ -49,7 +49,7 @@ pub(super) struct StorePosition {
 
 /// What the last view of pravo's state has found out about Terraform's.
 #[derive(Clone, Default)]
-pub(super) struct Reading {
+pub(super) struct TfstateReading {
     /// The last transaction and the sync setting of pravo's state for which this reading is valid.
     /// `None` means that it is valid for as long as this run has the locks.
     pub(super) position: Option<StorePosition>,
@@ -113,11 +113,11 @@ impl Syncer {
         self.skips_import.store(true, Ordering::Relaxed);
     }
 
-    pub(crate) fn set_code(&self, code: impl Code + 'static) {
+    pub(crate) fn set_code(&self, code: impl ProjectCode + 'static) {
         self.code.get_or_init(|| Box::new(code));
     }
 
-    pub(super) fn code(&self) -> Option<&dyn Code> {
+    pub(super) fn code(&self) -> Option<&dyn ProjectCode> {
         self.code.get().map(|code| &**code)
     }
 
@@ -131,7 +131,7 @@ impl Syncer {
                 .ok()
         };
         self.code()
-            .map(Code::root)
+            .map(ProjectCode::root)
             .or_else(|| self.root.get_or_init(parse).as_ref())
     }
 
@@ -151,15 +151,15 @@ impl Syncer {
         self.reading().text
     }
 
-    pub(super) fn reading(&self) -> Reading {
+    pub(super) fn reading(&self) -> TfstateReading {
         self.last_reading().clone().unwrap_or_default()
     }
 
-    pub(super) fn last_reading(&self) -> MutexGuard<'_, Option<Reading>> {
+    pub(super) fn last_reading(&self) -> MutexGuard<'_, Option<TfstateReading>> {
         self.reading.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    pub(super) fn source(&self, backend: &Backend) -> Result<Source, Error> {
+    pub(super) fn source(&self, backend: &Backend) -> Result<TfstateSource, Error> {
         self.loader
             .open_backend(backend, &self.workspace)
             .map_err(Error::of)
@@ -175,7 +175,7 @@ impl Syncer {
         {
             return Ok(Some(backend));
         }
-        Ok(Some(match (Binding::read(view)?, self.root()) {
+        Ok(Some(match (BackendBinding::read(view)?, self.root()) {
             (Some(binding), Some(root)) if binding.is_named(loader, root) => {
                 binding.current_backend(loader, root)?
             }
@@ -194,7 +194,7 @@ impl Syncer {
     ///
     /// Terraform's state is fetched after pravo's, so it is never older than the version that
     /// pravo's remembers.
-    pub(super) fn read(&self, view: &dyn StateView) -> Result<Reading, StateError> {
+    pub(super) fn read(&self, view: &dyn StateView) -> Result<TfstateReading, StateError> {
         let last = view.last_transaction()?.map(|last| last.id);
         let setting = SyncSetting::read(view)?;
         let position = Some(StorePosition {
@@ -207,9 +207,9 @@ impl Syncer {
         {
             return Ok(known);
         }
-        let mut reading = Reading {
+        let mut reading = TfstateReading {
             position,
-            ..Reading::default()
+            ..TfstateReading::default()
         };
         if setting.is_some()
             || (last.is_none() && pravo_terraform::tree::is_project(self.loader.directory()))
@@ -223,7 +223,7 @@ impl Syncer {
     /// Terraform's changes. `setting` is `None` for a new state, which may start as a synced state.
     fn fetch(
         &self,
-        reading: &mut Reading,
+        reading: &mut TfstateReading,
         setting: Option<SyncSetting>,
         view: &dyn StateView,
     ) -> Result<(), Error> {
@@ -245,8 +245,8 @@ impl Syncer {
             return Ok(());
         }
 
-        let mut snapshot = Snapshot::parse(&source, &self.workspace, text)?;
-        snapshot.compare(&source, view, Intent::Ordinary)?;
+        let mut snapshot = TfstateSnapshot::parse(&source, &self.workspace, text)?;
+        snapshot.compare(&source, view, SyncIntent::Ordinary)?;
         reading.warning = snapshot.warning.take();
         if self.skips_import.load(Ordering::Relaxed) {
             return Ok(());
@@ -265,7 +265,7 @@ impl Syncer {
 
     pub(super) fn pull(
         &self,
-        snapshot: &mut Snapshot,
+        snapshot: &mut TfstateSnapshot,
         view: &dyn StateView,
     ) -> Result<Pulled, Error> {
         pull(
@@ -281,7 +281,7 @@ impl Syncer {
     pub(super) fn import(
         &self,
         pulled: &mut Pulled,
-        snapshot: &mut Snapshot,
+        snapshot: &mut TfstateSnapshot,
         backend: &Backend,
         view: &dyn StateView,
     ) -> Result<Pending, Error> {
@@ -308,13 +308,15 @@ impl Syncer {
     /// What a state has to store in order to remember a snapshot and its backend.
     pub(super) fn annotations(
         &self,
-        snapshot: &Snapshot,
+        snapshot: &TfstateSnapshot,
         backend: &Backend,
         view: &dyn StateView,
     ) -> Result<Vec<Annotation>, StateError> {
         let mut annotations = snapshot.annotations(view)?;
         if let Some(root) = self.root() {
-            annotations.extend(Binding::new(root, backend, Status::Confirmed).annotation(view)?);
+            annotations.extend(
+                BackendBinding::new(root, backend, BindingStatus::Confirmed).annotation(view)?,
+            );
         }
         Ok(annotations)
     }
@@ -324,9 +326,9 @@ impl Syncer {
         self: &Arc<Self>,
         state: &State,
         command: &str,
-        intent: Intent,
+        intent: SyncIntent,
     ) -> Result<Box<dyn StateLock>, Error> {
-        let (lock, session) = Session::begin(self, state, command, intent)?;
+        let (lock, session) = SyncSession::begin(self, state, command, intent)?;
         let Some(mut session) = session else {
             return Ok(lock);
         };
@@ -348,7 +350,7 @@ impl Upstream for Syncer {
     /// state follows from its key, and lets a run take over a remote lock, so two private stores
     /// must not share it.
     fn key_material(&self, empty: &dyn StateView) -> Option<Vec<u8>> {
-        let Reading { backend, text, .. } = self.read(empty).ok()?;
+        let TfstateReading { backend, text, .. } = self.read(empty).ok()?;
         let is_local = backend?.kind == BackendKind::Local;
         let store = self
             .shared_store
@@ -366,7 +368,7 @@ impl Upstream for Syncer {
         state: &State,
         command: &str,
     ) -> Result<Box<dyn StateLock>, StateError> {
-        self.lock_with(state, command, Intent::Ordinary)
+        self.lock_with(state, command, SyncIntent::Ordinary)
             .map_err(as_state_error)
     }
 }

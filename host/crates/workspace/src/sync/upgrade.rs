@@ -5,10 +5,10 @@ use std::collections::{BTreeSet, HashMap};
 use pravo_model::state::{StateView, TransactionId};
 
 use super::SyncSetting;
-use super::base::{Agreed, Base, Digest, Records, are_equivalent, digests, records};
+use super::base::{AgreedDigests, Digest, Records, SyncBase, are_equivalent, digests, records};
 use crate::Error;
-use crate::tfstate::format::document::Document;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::document::TfstateDocument;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{marker, outputs};
 
 /// Reconstructs the base from pravo's history and from Terraform's state, which is given as `text`
@@ -16,10 +16,10 @@ use crate::tfstate::format::{marker, outputs};
 pub(super) fn base(
     setting: &SyncSetting,
     text: &str,
-    document: &Document,
+    document: &TfstateDocument,
     view: &dyn StateView,
-) -> Result<Base, Error> {
-    let recorded = Origin::read(view)?;
+) -> Result<SyncBase, Error> {
+    let recorded = TfstateVersion::read(view)?;
     let now = records(view)?;
     let is_seen = recorded
         .as_ref()
@@ -30,7 +30,7 @@ pub(super) fn base(
     let is_behind = setting.is_behind(view)?;
     let was_never_written = setting.transaction == 0 && document.origin() == recorded;
     if is_behind && (is_own || was_never_written) {
-        return Ok(Base::outdated(document));
+        return Ok(SyncBase::outdated(document));
     }
 
     let then = if is_behind {
@@ -38,10 +38,10 @@ pub(super) fn base(
     } else {
         &now
     };
-    let mut base = Base::default();
+    let mut base = SyncBase::default();
     for (address, record) in then {
         let entry = document.entries.get(address);
-        let mut agreed = Agreed::new(entry, record);
+        let mut agreed = AgreedDigests::new(entry, record);
         // That release overlooked some of Terraform's changes, so an entry is pulled unless that
         // would undo a change of pravo's.
         let is_unwritten = now.get(address) != Some(record);

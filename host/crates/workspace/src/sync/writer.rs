@@ -18,7 +18,7 @@ use pravo_model::state::{
 use tokio::runtime::Handle;
 
 use super::push::push;
-use super::{COMMAND, Session, is_locked};
+use super::{COMMAND, SyncSession, is_locked};
 use crate::Error;
 use crate::base::blocking::{STACK, block_on, blocking, no_thread};
 
@@ -30,7 +30,7 @@ const PAUSE_FACTOR: u32 = 5;
 
 /// The locks of both states.
 pub(super) struct SyncedLock {
-    pub(super) session: Session,
+    pub(super) session: SyncSession,
     pub(super) lock: Box<dyn StateLock>,
 }
 
@@ -39,7 +39,7 @@ struct SyncedWriter {
     /// The base of this transaction, which is stored with its first commit.
     opening: Mutex<Vec<Annotation>>,
     /// The thread has the session until the sender is dropped.
-    interim: Mutex<Option<(mpsc::Sender<()>, JoinHandle<Session>)>>,
+    interim: Mutex<Option<(mpsc::Sender<()>, JoinHandle<SyncSession>)>>,
 }
 
 impl StateLock for SyncedLock {
@@ -69,7 +69,7 @@ impl StateLock for SyncedLock {
 /// Writes Terraform's state at intervals whenever `writer` has new commits, until the sender of
 /// `stopped` is dropped.
 fn write_periodically(
-    session: &mut Session,
+    session: &mut SyncSession,
     writer: &dyn StateWriter,
     stopped: &mpsc::Receiver<()>,
 ) {
@@ -96,7 +96,7 @@ fn write_periodically(
 }
 
 /// Writes the results so far to Terraform's state if they change it, and stores the new base.
-fn write_interim(session: &mut Session, writer: &dyn StateWriter) -> Result<(), Error> {
+fn write_interim(session: &mut SyncSession, writer: &dyn StateWriter) -> Result<(), Error> {
     let view = own_view(session, writer.transaction().0)?;
     let next = push(&session.syncer, &session.snapshot, &*view)?;
     if next.document != session.snapshot.document {
@@ -108,7 +108,7 @@ fn write_interim(session: &mut Session, writer: &dyn StateWriter) -> Result<(), 
 }
 
 /// Writes all results to Terraform's state, and returns the annotations that record this.
-fn write_last(session: &mut Session, transaction: u64) -> Result<Vec<Annotation>, Error> {
+fn write_last(session: &mut SyncSession, transaction: u64) -> Result<Vec<Annotation>, Error> {
     let view = own_view(session, transaction)?;
     session.write(push(&session.syncer, &session.snapshot, &*view)?, &*view)?;
     session.complete(transaction, &*view)
@@ -116,7 +116,7 @@ fn write_last(session: &mut Session, transaction: u64) -> Result<Vec<Annotation>
 
 /// A view of pravo's state. Fails if a later transaction has begun, because a run that has lost its
 /// lease must leave Terraform's state to the run that has taken over.
-fn own_view(session: &Session, transaction: u64) -> Result<Box<dyn StateView>, Error> {
+fn own_view(session: &SyncSession, transaction: u64) -> Result<Box<dyn StateView>, Error> {
     let view = session.state.view()?;
     if view
         .last_transaction()?
@@ -132,13 +132,13 @@ fn own_view(session: &Session, transaction: u64) -> Result<Box<dyn StateView>, E
 
 impl SyncedWriter {
     /// Takes the annotations for the first commit. Later calls return none.
-    fn opening(&self) -> Vec<Annotation> {
+    fn take_opening_annotations(&self) -> Vec<Annotation> {
         std::mem::take(&mut self.opening.lock().unwrap_or_else(PoisonError::into_inner))
     }
 
     /// Stops the thread that writes periodically, and takes the session back from it. This waits
     /// for a write that is in progress. `None` if the session has been taken already.
-    fn take_session(&self) -> Option<Session> {
+    fn take_session(&self) -> Option<SyncSession> {
         let (stop, thread) = self
             .interim
             .lock()
@@ -158,7 +158,7 @@ impl Drop for SyncedWriter {
             session
                 .syncer
                 .loader
-                .warn(&Error::from(outdated(&session, error)).diagnostics);
+                .warn(&Error::from(outdated_error(&session, error)).diagnostics);
         }
     }
 }
@@ -170,7 +170,7 @@ impl StateWriter for SyncedWriter {
     }
 
     async fn commit(&self, changes: Vec<Change>) -> Result<(), StateError> {
-        let opening = self.opening();
+        let opening = self.take_opening_annotations();
         if !opening.is_empty() {
             self.writer.commit_annotated(Vec::new(), opening).await?;
         }
@@ -183,7 +183,10 @@ impl StateWriter for SyncedWriter {
         annotations: Vec<Annotation>,
     ) -> Result<(), StateError> {
         self.writer
-            .commit_annotated(changes, [self.opening(), annotations].concat())
+            .commit_annotated(
+                changes,
+                [self.take_opening_annotations(), annotations].concat(),
+            )
             .await
     }
 
@@ -216,8 +219,8 @@ impl StateWriter for SyncedWriter {
             return self.writer.finish_annotated(outcome, annotations).await;
         };
         let id = self.transaction().0;
-        let written =
-            blocking(|| write_last(&mut session, id)).map_err(|error| outdated(&session, error));
+        let written = blocking(|| write_last(&mut session, id))
+            .map_err(|error| outdated_error(&session, error));
         let annotations = [annotations, written.clone().unwrap_or_default()].concat();
         self.writer.finish_annotated(outcome, annotations).await?;
         session.publish(Some(id));
@@ -226,7 +229,7 @@ impl StateWriter for SyncedWriter {
 }
 
 /// The error for a failure to write Terraform's state, which is then out of date.
-fn outdated(session: &Session, cause: Error) -> StateError {
+fn outdated_error(session: &SyncSession, cause: Error) -> StateError {
     let StateError {
         kind,
         message,

@@ -17,16 +17,16 @@ use super::format::spelling::Spelling;
 /// loaded, and the records without a block when its state is read. An address that is declared in
 /// CUE has no translation.
 #[derive(Default)]
-pub struct TerraformAddresses(RwLock<Known>);
+pub struct TerraformAddresses(RwLock<KnownAddresses>);
 
 #[derive(Default)]
-struct Known {
+struct KnownAddresses {
     spelling: Option<Spelling>,
     undeclared: HashMap<Address, InstancePath>,
 }
 
 impl TerraformAddresses {
-    fn known(&self) -> RwLockReadGuard<'_, Known> {
+    fn known(&self) -> RwLockReadGuard<'_, KnownAddresses> {
         self.0.read().unwrap_or_else(PoisonError::into_inner)
     }
 

@@ -31,7 +31,7 @@ impl Guard {
     pub(super) fn check_binaries(&self, lock: &LockFile, trusted: &LockFile) -> Result<(), Error> {
         for entry in lock.binaries() {
             let name = entry.package.short();
-            let (reviewed, approved) = self.reviewed(&entry.package, trusted)?;
+            let (reviewed, approved) = self.reviewed_entry(&entry.package, trusted)?;
             let gateway = entry
                 .gateway
                 .as_ref()
@@ -116,7 +116,7 @@ impl Guard {
     }
 
     /// The target branch's entry of a binary, with its approvals behind the gateway.
-    fn reviewed<'l>(
+    fn reviewed_entry<'l>(
         &self,
         package: &Package,
         trusted: &'l LockFile,
@@ -233,7 +233,7 @@ impl Guard {
         }
         let trusted = self.trusted_lock()?;
         for package in resolver.binaries() {
-            self.reviewed(package, &trusted)?;
+            self.reviewed_entry(package, &trusted)?;
             if !resolver.keeps_source(package) {
                 return Err(needs_review(&format!(
                     "install the Terraform provider {} from a source that pravo.lock does not pin",

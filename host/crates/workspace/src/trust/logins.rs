@@ -104,7 +104,7 @@ struct LoginFile {
 
 /// Permission to open a state.
 #[must_use]
-pub(crate) enum Admission {
+pub(crate) enum StateAdmission {
     /// Opening the state does not start any program.
     InPlace,
     /// Cloud libraries may start login programs in the working directory of the process, and
@@ -115,7 +115,7 @@ pub(crate) enum Admission {
 
 impl Guard {
     /// Checks everything that opening a state would read or start.
-    pub(crate) fn admit_state(&self, state: &StateSettings) -> Result<Admission, Error> {
+    pub(crate) fn admit_state(&self, state: &StateSettings) -> Result<StateAdmission, Error> {
         if state
             .keys
             .iter()
@@ -124,12 +124,12 @@ impl Guard {
             return Err(needs_review("run a command for the key of a state"));
         }
         match &state.location {
-            Location::File(_) => Ok(Admission::InPlace),
+            Location::File(_) => Ok(StateAdmission::InPlace),
             Location::Postgres { url, .. } => {
                 pravo_state::postgres_files(url.as_deref(), &self.environment)
                     .iter()
                     .try_for_each(|file| self.check_unchanged(file))?;
-                Ok(Admission::InPlace)
+                Ok(StateAdmission::InPlace)
             }
             Location::S3(_) | Location::Gcs(_) | Location::Azure(_) => {
                 self.check_programs()?;
@@ -142,7 +142,7 @@ impl Guard {
                     );
                     return Err(refusal(&what, &format!("give {named_by} an absolute path")));
                 }
-                Ok(Admission::OutsideCheckout)
+                Ok(StateAdmission::OutsideCheckout)
             }
         }
     }

@@ -17,7 +17,7 @@ use pravo_model::capability::{Access, FileGrant, Grants};
 pub(crate) use self::binaries::without_gateway;
 pub(crate) use self::guard::Guard;
 use self::guard::needs_review;
-pub(crate) use self::logins::Admission;
+pub(crate) use self::logins::StateAdmission;
 use crate::Error;
 
 /// The working directory of programs that are started for a pull request.

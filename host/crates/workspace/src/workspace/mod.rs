@@ -20,10 +20,10 @@ use pravo_state::State;
 use crate::base::store::{commit_annotated, entry};
 use crate::loader::operator::StateOperator;
 use crate::root::UnlinkedRoot;
-use crate::root::roots::Roots;
+use crate::root::roots::OtherRoots;
 use crate::root::state::open_own_state;
 use crate::state_check::{self, StateCheck};
-use crate::sync::{Intent, Syncer, current_view};
+use crate::sync::{SyncIntent, Syncer, current_view};
 use crate::{Error, LoadedRoot, Loader};
 
 /// A root with its providers and its state, ready to be planned and applied. See [`Loader::open`].
@@ -36,7 +36,7 @@ pub struct Workspace {
     pub(crate) store: State,
     /// Waits for the lock on behalf of `store`.
     pub(crate) operator: Arc<StateOperator>,
-    pub(crate) roots: Roots,
+    pub(crate) roots: OtherRoots,
     provisioning: Provisioning,
     /// The hash of the lock file. A saved plan is stale if it has changed.
     pub(crate) lock_file_hash: String,
@@ -84,9 +84,9 @@ impl Loader {
         let operator = self.state_operator();
         let store = open_own_state(self, &unlinked.root, &settings.state, operator.clone())?;
         let roots = match self.purpose.scratch() {
-            Some(scratch) => Roots::given(settings, &scratch.roots)?,
-            None if is_destroy => Roots::read_for_destroy(self, settings, &store)?,
-            None => Roots::read(self, settings)?,
+            Some(scratch) => OtherRoots::given(settings, &scratch.roots)?,
+            None if is_destroy => OtherRoots::read_for_destroy(self, settings, &store)?,
+            None => OtherRoots::read(self, settings)?,
         };
         let loaded = unlinked.link(self, &roots)?;
         if let Some(syncer) = Syncer::of(&store)
@@ -252,7 +252,7 @@ impl Workspace {
         let last = self.store.view().and_then(|view| view.last_transaction());
         match Syncer::active(&self.store) {
             Some(syncer) if matches!(last, Ok(None)) || syncer.absence().is_some() => {
-                let lock = syncer.lock_with(&self.store, COMMAND, Intent::StartAfresh)?;
+                let lock = syncer.lock_with(&self.store, COMMAND, SyncIntent::StartAfresh)?;
                 commit_annotated(&*lock.write()?, Vec::new(), Vec::new(), entry(COMMAND)).await?;
             }
             _ => self.store.create().await?,

@@ -45,7 +45,7 @@ impl Loader {
         if let Some(root) = &root {
             check_backend(self, root, state.store(), &*view)?;
         }
-        let Some(shown) = Shown::read(&*view, root.as_ref())? else {
+        let Some(shown) = OutputView::read(&*view, root.as_ref())? else {
             return Ok(None);
         };
         let output = shown.at(path)?;
@@ -114,7 +114,7 @@ impl Workspace {
         if self.root().project().is_none() {
             return Ok(None);
         }
-        let shown = Shown::read(&*self.view()?, Some(self.root()))?;
+        let shown = OutputView::read(&*self.view()?, Some(self.root()))?;
         let shown = shown.filter(|shown| !shown.stored.0.is_empty());
         Ok(shown.map(|shown| shown.stored.to_struct()))
     }
@@ -125,7 +125,7 @@ impl Workspace {
         state: &dyn StateView,
         path: Option<&str>,
     ) -> Result<Output, Error> {
-        let Some(shown) = Shown::read(state, Some(self.root()))? else {
+        let Some(shown) = OutputView::read(state, Some(self.root()))? else {
             return self.evaluated_output(state, path).await;
         };
         if !self.loader.parameters.variables.is_empty() {
@@ -205,7 +205,7 @@ fn may_have_cue(directory: &std::path::Path) -> bool {
 }
 
 /// The stored outputs, and what the root's syntax says about them.
-struct Shown {
+struct OutputView {
     stored: StoredOutputs,
     /// The outputs that the project declares now.
     declared: BTreeSet<String>,
@@ -213,7 +213,7 @@ struct Shown {
     fields: BTreeSet<String>,
 }
 
-impl Shown {
+impl OutputView {
     /// `root` is `None` if it has errors.
     fn read(state: &dyn StateView, root: Option<&Root>) -> Result<Option<Self>, Error> {
         let project = root.and_then(|root| root.project()).map(|tree| &**tree);

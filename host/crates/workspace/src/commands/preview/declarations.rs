@@ -96,7 +96,7 @@ impl Preview {
             loaded
                 .root
                 .preview_conversation(&schemas, &purpose, Arc::default())?;
-        let declarations = collect(&mut *conversation)
+        let declarations = collect_declarations(&mut *conversation)
             .map_err(|errors| Error::new(errors, conversation.sources().clone()))?;
 
         // A plan would refuse a `$forget` that names something which is still declared.
@@ -123,7 +123,9 @@ impl Preview {
 
 /// Runs an evaluation to its end and collects the bodies and provider instances that it emits.
 /// Every question to a provider is answered with an unknown value.
-fn collect(conversation: &mut dyn Conversation) -> Result<Declarations, Vec<Diagnostic>> {
+fn collect_declarations(
+    conversation: &mut dyn Conversation,
+) -> Result<Declarations, Vec<Diagnostic>> {
     let mut declarations = Declarations::new();
     let mut instances = HashMap::new();
     let mut previous = BTreeSet::new();

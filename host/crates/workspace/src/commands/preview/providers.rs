@@ -25,12 +25,12 @@ impl Providers for SchemasOnly {
     }
 
     async fn start(&self, binding: &ProviderBinding) -> Result<Arc<dyn Provider>, ProviderFailure> {
-        Ok(Arc::new(Lenient(self.0.schema(&binding.package)?)))
+        Ok(Arc::new(LenientProvider(self.0.schema(&binding.package)?)))
     }
 }
 
 /// Accepts every configuration, and can do nothing else.
-struct Lenient(Arc<ProviderSchema>);
+struct LenientProvider(Arc<ProviderSchema>);
 
 fn not_running<T>() -> Result<T, ProviderFailure> {
     Err(ProviderFailure {
@@ -41,7 +41,7 @@ fn not_running<T>() -> Result<T, ProviderFailure> {
 }
 
 #[async_trait]
-impl Provider for Lenient {
+impl Provider for LenientProvider {
     async fn schema(&self) -> Result<Arc<ProviderSchema>, ProviderFailure> {
         Ok(self.0.clone())
     }

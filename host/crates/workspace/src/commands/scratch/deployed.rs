@@ -41,7 +41,7 @@ pub struct DeployedObject {
 
 /// The places in which a root may have a state.
 #[derive(Default)]
-struct Places {
+struct StateLocations {
     states: Vec<StateSettings>,
     backends: Vec<Backend>,
     workspaces: BTreeSet<String>,
@@ -54,7 +54,7 @@ impl Deployed {
         loader
             .trust()
             .require_review("read the states of all stages")?;
-        let places = Places::find(loader, stages)?;
+        let places = StateLocations::find(loader, stages)?;
         let mut deployed = Self {
             unreadable: places.unreadable,
             ..Self::default()
@@ -152,7 +152,7 @@ impl Deployed {
     }
 }
 
-impl Places {
+impl StateLocations {
     /// Collects every store, backend and workspace in which the root may have a state. `stages` are
     /// parameters to try besides the loader's.
     fn find(loader: &Loader, stages: &[Parameters]) -> Result<Self, Error> {

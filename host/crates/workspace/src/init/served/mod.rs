@@ -22,8 +22,8 @@ use pravo_registry::{
     VerifiedComponent,
 };
 
-use self::source::Source;
-use self::usage::Usage;
+use self::source::ComponentSource;
+use self::usage::ProjectUsage;
 use super::{InitOptions, component_schema, resolution};
 use crate::providers::{inventory, wasm_host};
 use crate::{Error, Loader};
@@ -55,7 +55,7 @@ pub struct ServedInstallation {
     provider: ResolvedProvider,
     component: VerifiedComponent,
     launcher: Launcher,
-    usage: Usage,
+    usage: ProjectUsage,
     /// The new text of each `.terraform.lock.hcl` that changes, with its directory.
     terraform_locks: Vec<(PathBuf, String)>,
 }
@@ -85,8 +85,8 @@ impl ServedInstallation {
         options: &ServedOptions,
     ) -> Result<Self, Error> {
         let lock = LockFile::read(loader.directory())?.unwrap_or_default();
-        let source = Source::find(loader, &lock, source)?;
-        let usage = Usage::find(loader, &source.package);
+        let source = ComponentSource::find(loader, &lock, source)?;
+        let usage = ProjectUsage::find(loader, &source.package);
         let mut installation = Self::of(loader, lock, source, usage, options).await?;
         installation.terraform_locks = installation.updated_terraform_locks()?;
         Ok(installation)
@@ -120,8 +120,8 @@ impl ServedInstallation {
         let installation = Self::of(
             loader,
             lock,
-            Source::locked(package),
-            Usage::default(),
+            ComponentSource::locked(package),
+            ProjectUsage::default(),
             &options,
         )
         .await?;
@@ -137,8 +137,8 @@ impl ServedInstallation {
     async fn of(
         loader: &Loader,
         previous: LockFile,
-        source: Source,
-        usage: Usage,
+        source: ComponentSource,
+        usage: ProjectUsage,
         options: &ServedOptions,
     ) -> Result<Self, Error> {
         let package = &source.package;
@@ -274,8 +274,8 @@ impl ServedInstallation {
 async fn resolve(
     loader: &Loader,
     lock: &LockFile,
-    source: &Source,
-    usage: &Usage,
+    source: &ComponentSource,
+    usage: &ProjectUsage,
     allow: &Allow,
     upgrade: bool,
 ) -> Result<Resolution, Error> {

@@ -8,7 +8,7 @@ use crate::base::blocking::blocking;
 use crate::providers::inventory;
 use crate::{Error, Loader};
 
-pub(super) struct Source {
+pub(super) struct ComponentSource {
     pub(super) package: Package,
     /// `None` keeps the one in the lock file.
     pub(super) origin: Option<Origin>,
@@ -16,7 +16,7 @@ pub(super) struct Source {
     pub(super) version: Option<String>,
 }
 
-impl Source {
+impl ComponentSource {
     pub(super) fn locked(package: &Package) -> Self {
         Self {
             package: package.clone(),

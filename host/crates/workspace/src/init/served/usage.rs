@@ -13,7 +13,7 @@ use super::units;
 use crate::Loader;
 
 #[derive(Default)]
-pub(super) struct Usage {
+pub(super) struct ProjectUsage {
     /// The root, and the units of Terragrunt that share its installation.
     pub(super) roots: Vec<PathBuf>,
     pub(super) constraints: Vec<String>,
@@ -21,7 +21,7 @@ pub(super) struct Usage {
     pub(super) hosts: BTreeSet<String>,
 }
 
-impl Usage {
+impl ProjectUsage {
     /// Reads the roots, their local modules, and those that `terraform init` has downloaded.
     pub(super) fn find(loader: &Loader, package: &Package) -> Self {
         let root = loader.directory();

@@ -61,19 +61,19 @@ const CONNECTION: &str = "conn_str";
 
 /// The Terraform backend that a state stands for. It is stored in an annotation of the state.
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Binding {
+pub(crate) struct BackendBinding {
     /// The backend, with what `-backend-config` has added.
     pub(crate) backend: Backend,
     /// The `backend` block when the state was bound. It differs from `backend` where
     /// `-backend-config` has overridden it.
     block: Option<Backend>,
-    pub(crate) status: Status,
+    pub(crate) status: BindingStatus,
 }
 
 /// What is known about Terraform's state in the backend.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Status {
+pub(crate) enum BindingStatus {
     /// Nothing has been imported, or only a file that has not been seen in the backend.
     #[default]
     Unconfirmed,
@@ -83,8 +83,8 @@ pub(crate) enum Status {
     Retired,
 }
 
-impl Binding {
-    pub(crate) fn new(root: &Root, backend: &Backend, status: Status) -> Self {
+impl BackendBinding {
+    pub(crate) fn new(root: &Root, backend: &Backend, status: BindingStatus) -> Self {
         Self {
             backend: storable(backend),
             block: declared(root).as_ref().map(storable),
@@ -297,8 +297,8 @@ mod tests {
     fn format_1_is_read_and_written() {
         let fixture =
             include_str!("../../../../../../tests/fixtures/format-1.terraform-backend").trim_end();
-        let binding: Binding = serde_json::from_str(fixture).unwrap();
-        assert_eq!(binding.status, Status::Confirmed);
+        let binding: BackendBinding = serde_json::from_str(fixture).unwrap();
+        assert_eq!(binding.status, BindingStatus::Confirmed);
         assert_eq!(serde_json::to_string(&binding).unwrap(), fixture);
     }
 

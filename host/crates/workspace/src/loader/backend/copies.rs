@@ -8,15 +8,15 @@ use pravo_registry::ContentHash;
 use serde_json::Value as Json;
 
 use crate::parameters::workspaces;
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::backend::{Backend, BackendKind, Source};
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::backend::{Backend, BackendKind, TfstateSource};
 use crate::{Error, Loader};
 
 const FOLDER: &str = ".pravo-imports";
 
 impl Loader {
     /// Where the second owner file of the state `text` is, if pravo's state follows a bucket's key.
-    pub(crate) fn source_by_content(&self, text: &str) -> Result<Option<Source>, Error> {
+    pub(crate) fn source_by_content(&self, text: &str) -> Result<Option<TfstateSource>, Error> {
         let Some(Backend { kind, mut settings }) = self.followed_backend()? else {
             return Ok(None);
         };
@@ -38,7 +38,10 @@ impl Loader {
     /// Reads the second owner file of the Terraform state `text`, and returns it with its name. A
     /// file that cannot be read counts as missing, because a role for only the project's own folder
     /// has no access to it.
-    pub(crate) fn owner_by_content(&self, text: &str) -> Result<Option<(Owner, String)>, Error> {
+    pub(crate) fn owner_by_content(
+        &self,
+        text: &str,
+    ) -> Result<Option<(OwnerFile, String)>, Error> {
         Ok(self.source_by_content(text)?.and_then(|source| {
             let owner = serde_json::from_slice(&source.owner().ok()??).ok()?;
             Some((owner, source.owner_name()))

@@ -22,12 +22,12 @@ const COPY: &str = "pravo-init.json";
 pub(crate) struct InitFile {
     #[serde(default)]
     version: u64,
-    backend: Option<Saved>,
+    backend: Option<SavedBackend>,
     pub(crate) pravo: Option<Extension>,
 }
 
 #[derive(Serialize, Deserialize)]
-struct Saved {
+struct SavedBackend {
     #[serde(rename = "type")]
     kind: BackendKind,
     config: Option<Map<String, Json>>,
@@ -47,7 +47,7 @@ impl InitFile {
     pub(crate) fn new(block: Option<Backend>, backend: Backend) -> Self {
         Self {
             version: VERSION,
-            backend: block.is_some().then_some(Saved {
+            backend: block.is_some().then_some(SavedBackend {
                 kind: backend.kind,
                 config: Some(backend.settings),
             }),
@@ -115,7 +115,7 @@ impl InitFile {
     }
 
     pub(crate) fn backend(&self) -> Option<Backend> {
-        let Saved { kind, config } = self
+        let SavedBackend { kind, config } = self
             .backend
             .as_ref()
             .filter(|saved| !saved.kind.name().is_empty())?;

@@ -25,8 +25,8 @@ use serde_json::Value as Json;
 
 use self::init_file::InitFile;
 use crate::base::values::to_json;
-use crate::tfstate::backend::target::Target;
-use crate::tfstate::backend::{Backend, BackendKind, Source};
+use crate::tfstate::backend::target::TfstateTarget;
+use crate::tfstate::backend::{Backend, BackendKind, TfstateSource};
 use crate::{Error, Loader};
 
 pub(crate) const MAX_SETTINGS_BYTES: u64 = 1 << 20;
@@ -50,7 +50,7 @@ impl Loader {
         &self,
         backend: &Backend,
         workspace: &str,
-    ) -> Result<Source, Diagnostic> {
+    ) -> Result<TfstateSource, Diagnostic> {
         let environment = self
             .environment()
             .clone()
@@ -64,9 +64,9 @@ impl Loader {
         backend: Backend,
         workspace: &str,
         state: &str,
-    ) -> Result<Target, Error> {
+    ) -> Result<TfstateTarget, Error> {
         let open = |backend: &Backend| self.open_backend(backend, workspace);
-        Target::open(backend, open, state, self.environment())
+        TfstateTarget::open(backend, open, state, self.environment())
     }
 
     /// Like [`Loader::open_backend`], with another environment for the login.
@@ -75,7 +75,7 @@ impl Loader {
         environment: &Environment,
         backend: &Backend,
         workspace: &str,
-    ) -> Result<Source, Diagnostic> {
+    ) -> Result<TfstateSource, Diagnostic> {
         backend.open(
             workspace,
             self.directory(),

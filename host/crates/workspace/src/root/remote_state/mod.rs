@@ -22,10 +22,10 @@ use crate::providers::builtin;
 use crate::providers::builtin::remote_state::schema;
 use crate::state_check::unimported;
 use crate::sync::SyncSetting;
-use crate::tfstate::backend::owner::Owner;
-use crate::tfstate::backend::{Backend, BackendKind, STATE_FILE, Source};
+use crate::tfstate::backend::owner::OwnerFile;
+use crate::tfstate::backend::{Backend, BackendKind, STATE_FILE, TfstateSource};
 use crate::tfstate::format::marker::is_kept_current;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 use crate::tfstate::format::{self, Tfstate};
 use crate::{DEFAULT_STATE, Error, Loader};
 
@@ -39,14 +39,14 @@ const SELECTORS: [&str; 3] = ["backend", "config", "workspace"];
 
 /// The outputs that were read from a state, by name.
 #[derive(Default)]
-struct Outputs {
+struct RemoteOutputs {
     plain: Entries,
     sensitive: Entries,
     types: Entries,
     warning: Option<Diagnostic>,
 }
 
-impl Outputs {
+impl RemoteOutputs {
     fn add(&mut self, name: &str, value: Value, is_sensitive: bool) {
         let entries = if is_sensitive {
             &mut self.sensitive
@@ -66,8 +66,8 @@ pub(super) fn builtin_provider(loader: &Loader) -> Arc<dyn Provider> {
 /// Returns `config`, which is complete and known, with the outputs filled in. The mount adds the
 /// defaults, because it knows their types.
 fn read(loader: &Loader, config: &Value) -> Reply<Value> {
-    match blocking(|| outputs(loader, config)) {
-        Ok(Outputs {
+    match blocking(|| read_outputs(loader, config)) {
+        Ok(RemoteOutputs {
             plain,
             sensitive,
             types,
@@ -104,7 +104,7 @@ fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
 }
 
 /// Reads the outputs of the state that the configuration of a `terraform_remote_state` selects.
-fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
+fn read_outputs(loader: &Loader, config: &Value) -> Result<RemoteOutputs, Error> {
     if let Some(name) = ["config", "defaults"]
         .into_iter()
         .find(|name| !matches!(config.attribute(name), Value::Null | Value::Map(_)))
@@ -125,7 +125,7 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
         .as_str()
         .unwrap_or(TerraformBackend::DEFAULT_WORKSPACE);
     if backend.kind.name() == ROOT_BACKEND {
-        return of_root(loader, &backend, workspace);
+        return outputs_of_root(loader, &backend, workspace);
     }
 
     let ty = schema().block.value_type();
@@ -148,8 +148,8 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     let mut warning = None;
     let mut is_outdated = text.as_deref().is_none_or(Tfstate::is_empty);
     let unmarked = text.as_deref().filter(|text| !is_kept_current(text));
-    if let Some(origin) = unmarked.and_then(Origin::of_text) {
-        match Owner::read(&source, &origin) {
+    if let Some(origin) = unmarked.and_then(TfstateVersion::of_text) {
+        match OwnerFile::read(&source, &origin) {
             Ok(Some(owner)) => {
                 warning = owner.warning(&source, &origin);
                 if !owner.synced {
@@ -162,17 +162,19 @@ fn outputs(loader: &Loader, config: &Value) -> Result<Outputs, Error> {
     }
 
     // A reader's credentials need not cover pravo's state until that has taken over.
-    if is_outdated && let Some(outputs) = of_adjacent(loader, &backend, workspace, &source)? {
+    if is_outdated
+        && let Some(outputs) = outputs_of_adjacent_state(loader, &backend, workspace, &source)?
+    {
         return Ok(outputs);
     }
-    let outputs = of_tfstate(&text.ok_or_else(|| source.absent())?)
+    let outputs = outputs_of_tfstate(&text.ok_or_else(|| source.absent())?)
         .map_err(|what| Error::message(CODE, format!("{}: {what}", source.place())))?;
-    Ok(Outputs { warning, ..outputs })
+    Ok(RemoteOutputs { warning, ..outputs })
 }
 
 /// The warning for an owner file that cannot be read. It can be turned off, because a reader's
 /// credentials often cover nothing but the state itself.
-fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
+fn unknown_owner(loader: &Loader, source: &TfstateSource) -> Option<Diagnostic> {
     let is_off = matches!(loader.environment().text(WARN), Some("false" | "0"));
     let summary = format!(
         "pravo cannot tell whether the outputs in {} are current",
@@ -188,18 +190,18 @@ fn unknown_owner(loader: &Loader, source: &Source) -> Option<Diagnostic> {
 
 /// In Terraform mode, reads the outputs from pravo's state next to the backend's. `None` if
 /// Terraform's state is the current one, or if pravo's has no outputs.
-fn of_adjacent(
+fn outputs_of_adjacent_state(
     loader: &Loader,
     backend: &Backend,
     workspace: &str,
-    source: &Source,
-) -> Result<Option<Outputs>, Error> {
+    source: &TfstateSource,
+) -> Result<Option<RemoteOutputs>, Error> {
     if loader.followed_backend()?.is_none() {
         return Ok(None);
     }
     let mut state = loader.adjacent_state(backend, workspace, StateSettings::default())?;
     // A project without a backend block keeps the default file in its directory.
-    if let Source::Local { written, .. } = source
+    if let TfstateSource::Local { written, .. } = source
         && written.ends_with(STATE_FILE)
         && workspace == TerraformBackend::DEFAULT_WORKSPACE
         && state.view()?.last_transaction()?.is_none()
@@ -218,8 +220,8 @@ fn of_adjacent(
     Ok(StoredOutputs::read(&*view)?.map(of_project))
 }
 
-fn of_tfstate(text: &str) -> Result<Outputs, String> {
-    let mut outputs = Outputs::default();
+fn outputs_of_tfstate(text: &str) -> Result<RemoteOutputs, String> {
+    let mut outputs = RemoteOutputs::default();
     for (name, output) in format::outputs(text)? {
         let output = output
             .decode()
@@ -235,7 +237,11 @@ fn of_tfstate(text: &str) -> Result<Outputs, String> {
 
 /// Reads what a root in `$settings.roots` publishes, or else the stored outputs of its Terraform
 /// project.
-fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Outputs, Error> {
+fn outputs_of_root(
+    loader: &Loader,
+    backend: &Backend,
+    workspace: &str,
+) -> Result<RemoteOutputs, Error> {
     let invalid =
         |summary: String, help: &str| Error::of(Diagnostic::error(CODE, summary).with_help(help));
     let name = backend.settings.get("root").and_then(|name| name.as_str());
@@ -274,7 +280,7 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
             .ok_or_else(unpublished);
     };
 
-    let mut outputs = Outputs::default();
+    let mut outputs = RemoteOutputs::default();
     for (name, value) in published.value.as_map().into_iter().flatten() {
         let covers = |mark: &Path| {
             mark.steps().first().is_none_or(
@@ -288,8 +294,8 @@ fn of_root(loader: &Loader, backend: &Backend, workspace: &str) -> Result<Output
 
 /// Converts the stored outputs of a project. As in Terraform, an output that is null does not
 /// exist.
-fn of_project(StoredOutputs(stored): StoredOutputs) -> Outputs {
-    let mut outputs = Outputs::default();
+fn of_project(StoredOutputs(stored): StoredOutputs) -> RemoteOutputs {
+    let mut outputs = RemoteOutputs::default();
     for (name, output) in stored
         .into_iter()
         .filter(|(_, output)| !output.value.is_null())

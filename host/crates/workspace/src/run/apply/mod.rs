@@ -19,14 +19,14 @@ use pravo_model::state::{StateLock, StateStore as _, StateWriter as _};
 use pravo_terraform::memory::Memory;
 
 use self::publisher::Publisher;
-use self::rounds::Review;
+use self::rounds::FollowUpReview;
 pub use self::rounds::{AutoApprove, FollowUp, Reviewer};
 pub use self::undo::Undo;
 use self::undone_outputs::UndoneOutputs;
 use super::plan::{PlanUse, provenance};
 use crate::base::blocking::{STACK, blocking};
 use crate::base::values::some_of;
-use crate::loader::gitignore::Rules;
+use crate::loader::gitignore::RulePlacement;
 use crate::root::policies::Policies;
 use crate::{CheckedPlan, Error, PlanOptions, Workspace};
 
@@ -68,11 +68,11 @@ pub struct LockedWorkspace<'w> {
 pub struct PendingApply<'w> {
     locked: LockedWorkspace<'w>,
     plan: CheckedPlan,
-    origin: Origin<'w>,
+    origin: PlanOrigin<'w>,
 }
 
 /// Where a plan came from, together with the front end that is evaluated when the plan is applied.
-enum Origin<'w> {
+enum PlanOrigin<'w> {
     Planned(Box<dyn FrontEnd>),
     Saved(Box<dyn FrontEnd>),
     Undo(&'w pravo_engine::Undo),
@@ -133,7 +133,7 @@ impl Workspace {
         );
         Ok(PendingApply {
             locked,
-            origin: Origin::Saved(self.front_end_for_apply(&plan)),
+            origin: PlanOrigin::Saved(self.front_end_for_apply(&plan)),
             plan,
         })
     }
@@ -173,7 +173,7 @@ impl<'w> LockedWorkspace<'w> {
     pub async fn plan(self, options: &PlanOptions) -> Result<PendingApply<'w>, Error> {
         let plan = self.workspace.plan_for(PlanUse::Apply, options).await?;
         Ok(PendingApply {
-            origin: Origin::Planned(self.workspace.front_end_for_apply(&plan)),
+            origin: PlanOrigin::Planned(self.workspace.front_end_for_apply(&plan)),
             locked: self,
             plan,
         })
@@ -214,17 +214,17 @@ impl PendingApply<'_> {
         }
 
         let binding = workspace.state_check().claim_predecessor(&plan.plan)?;
-        let review = Review {
+        let review = FollowUpReview {
             workspace,
             reviewer,
             first: &plan,
             origin: &origin,
         };
         let undone = match origin {
-            Origin::Undo(_) => UndoneOutputs::before(workspace, plan.document()).await?,
+            PlanOrigin::Undo(_) => UndoneOutputs::before(workspace, plan.document()).await?,
             _ => None,
         };
-        *workspace.operator.rules() = Rules::for_plan(&plan.plan);
+        *workspace.operator.rules() = RulePlacement::for_plan(&plan.plan);
 
         let memory = workspace.memory_annotation(Memory::before_apply)?;
         let publisher = Publisher::new(lock.write()?, memory);
@@ -233,8 +233,8 @@ impl PendingApply<'_> {
             .outdated_reads(&*workspace.view()?)?;
 
         let front_end: &dyn FrontEnd = match &origin {
-            Origin::Planned(front_end) | Origin::Saved(front_end) => &**front_end,
-            Origin::Undo(undo) => *undo,
+            PlanOrigin::Planned(front_end) | PlanOrigin::Saved(front_end) => &**front_end,
+            PlanOrigin::Undo(undo) => *undo,
         };
         let policies = plan.policies.for_engine();
         let engine = workspace.engine(front_end).with_policies(&policies);

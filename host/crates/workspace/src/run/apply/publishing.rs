@@ -5,8 +5,8 @@ use pravo_diag::Diagnostic;
 use pravo_engine::{PUBLISH, Plan, Publication, PublishAction};
 
 use super::publisher::Publisher;
-use super::rounds::Review;
-use super::{Operation, Origin};
+use super::rounds::FollowUpReview;
+use super::{Operation, PlanOrigin};
 use crate::base::values::{require_known, some_of};
 use crate::root::published;
 use crate::{Error, Workspace};
@@ -15,19 +15,19 @@ use crate::{Error, Workspace};
 /// After an incomplete apply, the previously published values are kept, because the new values may
 /// be wrong.
 pub(super) async fn run(
-    review: &Review<'_>,
+    review: &FollowUpReview<'_>,
     publisher: &Publisher,
     operation: Operation,
     is_complete: bool,
 ) -> Result<(), Error> {
     let workspace = review.workspace;
     let plan = &review.first.plan;
-    if !publisher.has_transaction() || matches!(review.origin, Origin::Undo(_)) {
+    if !publisher.has_transaction() || matches!(review.origin, PlanOrigin::Undo(_)) {
         return Ok(());
     }
 
     let is_evaluated = operation != Operation::Import
-        && (!plan.is_empty() || matches!(review.origin, Origin::Planned(_)));
+        && (!plan.is_empty() || matches!(review.origin, PlanOrigin::Planned(_)));
     publisher
         .remember_evaluation(workspace, is_complete && is_evaluated && !plan.is_partial())
         .await?;
@@ -40,7 +40,9 @@ pub(super) async fn run(
         plan.publication().is_some() || (plan.provenance().is_none() && !plan.is_partial());
     if !is_complete || !publishes {
         if is_complete && !plan.is_empty() {
-            workspace.loader.warn(outdated(workspace).await?.as_slice());
+            workspace
+                .loader
+                .warn(outdated_warning(workspace).await?.as_slice());
         }
         return Ok(());
     }
@@ -55,7 +57,7 @@ pub(super) async fn run(
         (view.key(), published::read(&*view)?)
     };
     let mut planned = plan.publication().cloned();
-    if let (Some(planned), Origin::Saved(_)) = (&mut planned, review.origin)
+    if let (Some(planned), PlanOrigin::Saved(_)) = (&mut planned, review.origin)
         && !publisher.is_first_transaction()
     {
         planned.merge(&key, before.as_ref(), &mut values);
@@ -81,7 +83,7 @@ pub(super) async fn run(
 }
 
 /// Warns if other roots still read values that a partial apply has made outdated.
-async fn outdated(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
+async fn outdated_warning(workspace: &Workspace) -> Result<Option<Diagnostic>, Error> {
     let Some(published) = published::read(&*workspace.view()?)? else {
         return Ok(None);
     };

@@ -3,7 +3,7 @@
 use async_trait::async_trait;
 use pravo_engine::Plan;
 
-use super::Origin;
+use super::PlanOrigin;
 use crate::{CheckedPlan, Workspace};
 
 /// The reason why an apply needs another plan after the first.
@@ -39,14 +39,14 @@ impl Reviewer for AutoApprove {
 }
 
 /// Wraps a [`Reviewer`], and enforces the rules that apply regardless of its answer.
-pub(super) struct Review<'a> {
+pub(super) struct FollowUpReview<'a> {
     pub(super) workspace: &'a Workspace,
     pub(super) reviewer: &'a dyn Reviewer,
     pub(super) first: &'a CheckedPlan,
-    pub(super) origin: &'a Origin<'a>,
+    pub(super) origin: &'a PlanOrigin<'a>,
 }
 
-impl Review<'_> {
+impl FollowUpReview<'_> {
     pub(super) async fn approve_publication(&self, plan: Plan) -> bool {
         self.ask(
             FollowUp::Publication,
@@ -59,17 +59,17 @@ impl Review<'_> {
     /// so its follow-ups are never approved.
     async fn ask(&self, reason: FollowUp, plan: &CheckedPlan) -> bool {
         self.reviewer.show(reason, plan);
-        !matches!(self.origin, Origin::Saved(_))
+        !matches!(self.origin, PlanOrigin::Saved(_))
             && !plan.is_refused()
             && self.reviewer.approve(plan).await
     }
 }
 
 #[async_trait]
-impl pravo_engine::Reviewer for Review<'_> {
+impl pravo_engine::Reviewer for FollowUpReview<'_> {
     async fn approve(&self, round: usize, plan: &Plan) -> bool {
         // An undo checks `prevent_destroy` itself.
-        if let Origin::Undo(undo) = self.origin
+        if let PlanOrigin::Undo(undo) = self.origin
             && let Err(refusal) = undo.review(&mut plan.clone())
         {
             self.workspace

@@ -11,7 +11,7 @@ use pravo_model::purged::is_purged;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateView, TransactionId};
 
-use super::{LockedWorkspace, Origin, PendingApply};
+use super::{LockedWorkspace, PendingApply, PlanOrigin};
 use crate::root::policies::Policies;
 use crate::root::state::history::existing;
 use crate::{CheckedPlan, Error, Workspace};
@@ -39,7 +39,7 @@ impl Workspace {
         self.state_check().report(&*view)?;
         let inner = self
             .quiet_engine(&self.loaded.front_end())
-            .prepare_undo(&*view, undoable(&*view, transaction)?, excludes)
+            .prepare_undo(&*view, require_undoable(&*view, transaction)?, excludes)
             .await?;
         Ok(Undo {
             workspace: self,
@@ -84,7 +84,7 @@ impl Undo<'_> {
             .with_consent(*consent)
             .run()
             .await
-            .map_err(with_way_out)?;
+            .map_err(with_undo_advice)?;
         inner.review(&mut plan)?;
         plan.document.warnings.extend(later.clone());
         Ok(CheckedPlan::new(
@@ -103,7 +103,7 @@ impl Undo<'_> {
         PendingApply {
             locked,
             plan,
-            origin: Origin::Undo(&self.inner),
+            origin: PlanOrigin::Undo(&self.inner),
         }
     }
 
@@ -147,7 +147,7 @@ fn later_transactions(view: &dyn StateView, first: u64) -> Result<Option<Diagnos
 
 /// Adds advice to the changes that a provider has rejected, because the provider's own advice is
 /// meant for an apply.
-fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
+fn with_undo_advice(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
     for error in failure
         .diagnostics
         .iter_mut()
@@ -162,7 +162,7 @@ fn with_way_out(mut failure: pravo_engine::Failure) -> pravo_engine::Failure {
 
 /// Checks that a transaction exists, and that no secret has been purged from any of the records
 /// that would be restored.
-fn undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
+fn require_undoable(view: &dyn StateView, transaction: u64) -> Result<TransactionId, Error> {
     let before = TransactionId(transaction.saturating_sub(1));
     let transaction = existing(view, transaction)?;
     let changed: BTreeSet<_> = view

@@ -12,7 +12,7 @@ use pravo_specification::load::has_package_file_name;
 use pravo_state::Keys;
 use pravo_terraform::tree::is_source_name;
 
-use crate::loader::gitignore::Rules;
+use crate::loader::gitignore::RulePlacement;
 use crate::{CheckedPlan, Error, Loader, Workspace};
 
 const MAX_BYTES: u64 = 2 << 30;
@@ -75,7 +75,7 @@ impl Workspace {
                 self.loader.reporter.note(&note);
             }
         }
-        let rules = Rules::for_plan(&plan);
+        let rules = RulePlacement::for_plan(&plan);
         let bytes = plan
             .into_bytes()
             .map_err(|error| Error::message("plan.file", error.to_string()))?;

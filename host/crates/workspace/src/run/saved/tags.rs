@@ -15,7 +15,7 @@ use pravo_specification::load::{TagDefaults, Tags};
 use super::codec;
 use crate::parameters::saved::SavedVariables;
 use crate::parameters::tags;
-use crate::parameters::workspaces::Selection;
+use crate::parameters::workspaces::WorkspaceSelection;
 use crate::root::{protected, settings};
 use crate::{Error, LoadedRoot, Loader, Parameters, Workspace};
 
@@ -39,7 +39,7 @@ fn with_saved_variables(loader: &Loader, saved: SavedVariables) -> Result<Loader
     let Some(planned) = &saved.workspace else {
         return Ok(loader.clone());
     };
-    if let Some(Selection { name, by, .. }) = loader
+    if let Some(WorkspaceSelection { name, by, .. }) = loader
         .selected_workspace()?
         .filter(|selected| selected.name != *planned)
     {
@@ -133,7 +133,7 @@ async fn open(loader: &Loader, plan: &mut Plan, tags: &[String]) -> Result<Works
     }
 
     let changed: Vec<_> = changed.into_iter().collect();
-    let comparison = Comparison {
+    let comparison = CredentialCheck {
         workspace: &workspace,
         plan,
         changed: &changed,
@@ -199,13 +199,13 @@ impl Parameter {
 
 /// Finds out whether the parameters that have changed since a plan was saved only supply
 /// credentials.
-struct Comparison<'a> {
+struct CredentialCheck<'a> {
     workspace: &'a Workspace,
     plan: &'a Plan,
     changed: &'a [Parameter],
 }
 
-impl Comparison<'_> {
+impl CredentialCheck<'_> {
     /// Fails unless every changed parameter changes credentials and nothing else. Each is checked
     /// on its own, so that a credential cannot mask a change in another parameter.
     async fn check(&self, saved: &Tags, now: &Tags) -> Result<(), Error> {

@@ -1,4 +1,5 @@
-//! Terraform's backends. A `Source` fetches a state file, and a `Target` locks and replaces it.
+//! Terraform's backends. A `TfstateSource` fetches a state file, and a `TfstateTarget` locks and
+//! replaces it.
 
 pub(crate) mod kind;
 pub(crate) mod local;
@@ -29,7 +30,7 @@ pub(crate) struct Backend {
 }
 
 /// The state of one workspace.
-pub(crate) enum Source {
+pub(crate) enum TfstateSource {
     /// `written` is relative to the root, unless it is absolute.
     Local {
         written: PathBuf,
@@ -73,19 +74,21 @@ impl Backend {
         scope: impl FnOnce() -> Scope,
         logins: &Logins,
         environment: &Environment,
-    ) -> Result<Source, Diagnostic> {
+    ) -> Result<TfstateSource, Diagnostic> {
         let source = match &self.kind {
             _ if !is_workspace(workspace) => {
                 Err(format!("{workspace:?} is not the name of a workspace"))
             }
-            BackendKind::Local => self.local_path(workspace).map(|written| Source::Local {
-                path: root.join(&written),
-                written,
-                scope: scope(),
-            }),
+            BackendKind::Local => self
+                .local_path(workspace)
+                .map(|written| TfstateSource::Local {
+                    path: root.join(&written),
+                    written,
+                    scope: scope(),
+                }),
             kind => {
                 TerraformBackend::new(kind.name(), &self.settings, workspace, logins, environment)
-                    .map(Source::Remote)
+                    .map(TfstateSource::Remote)
             }
         };
         source.map_err(|why| {
@@ -127,7 +130,7 @@ fn is_workspace(name: &str) -> bool {
         && !name.contains(|c: char| c == '/' || c == '\\' || c.is_control())
 }
 
-impl Source {
+impl TfstateSource {
     pub(crate) fn remote(&self) -> Option<&TerraformBackend> {
         match self {
             Self::Local { .. } => None,
@@ -174,7 +177,7 @@ impl Source {
         })
     }
 
-    /// Like [`Source::find`], but fails if there is no state.
+    /// Like [`TfstateSource::find`], but fails if there is no state.
     pub(crate) fn fetch(&self) -> Result<String, Error> {
         self.find()?.ok_or_else(|| self.absent())
     }
@@ -264,7 +267,7 @@ pub(crate) fn lock_info_path(state: &Path) -> PathBuf {
 }
 
 /// Fails while Terraform may be changing the state. Returns a warning if that cannot be checked.
-pub(crate) fn check_lock(source: &Source) -> Result<Option<Diagnostic>, Error> {
+pub(crate) fn check_lock(source: &TfstateSource) -> Result<Option<Diagnostic>, Error> {
     match source.lock_holder() {
         Ok(None) => Ok(None),
         Ok(Some(holder)) => {

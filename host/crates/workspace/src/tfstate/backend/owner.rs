@@ -8,12 +8,12 @@ use pravo_model::state::StateView;
 use pravo_state::State;
 use serde::{Deserialize, Serialize};
 
-use super::Source;
+use super::TfstateSource;
 use crate::Error;
-use crate::tfstate::format::origin::Origin;
+use crate::tfstate::format::origin::TfstateVersion;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
-pub(crate) struct Owner {
+pub(crate) struct OwnerFile {
     /// The lineage of Terraform's state.
     lineage: String,
     /// The ID of pravo's state.
@@ -27,8 +27,8 @@ pub(crate) struct Owner {
     pub(crate) synced: bool,
 }
 
-impl Owner {
-    pub(crate) fn new(origin: &Origin, state: &State, view: &dyn StateView) -> Self {
+impl OwnerFile {
+    pub(crate) fn new(origin: &TfstateVersion, state: &State, view: &dyn StateView) -> Self {
         Self {
             lineage: origin.lineage.clone(),
             state: view.project_id(),
@@ -39,7 +39,10 @@ impl Owner {
     }
 
     /// The owner of the state `origin`. A file that is left from another lineage does not count.
-    pub(crate) fn read(source: &Source, origin: &Origin) -> Result<Option<Self>, Error> {
+    pub(crate) fn read(
+        source: &TfstateSource,
+        origin: &TfstateVersion,
+    ) -> Result<Option<Self>, Error> {
         // A malformed file matches no state, so it stops every checkout until somebody deletes it.
         let unknown = |_| Self {
             lineage: origin.lineage.clone(),
@@ -55,24 +58,28 @@ impl Owner {
     }
 
     /// Whether the file can be read, and says that a state of any lineage is synced.
-    pub(crate) fn says_synced(source: &Source) -> bool {
+    pub(crate) fn says_synced(source: &TfstateSource) -> bool {
         let bytes = source.owner().ok().flatten().unwrap_or_default();
         serde_json::from_slice(&bytes).is_ok_and(|owner: Self| owner.synced)
     }
 
-    pub(crate) fn write(&self, source: &Source) -> Result<(), Error> {
+    pub(crate) fn write(&self, source: &TfstateSource) -> Result<(), Error> {
         source.set_owner(format!("{}\n", serde_json::json!(self)))
     }
 
     /// Whether pravo has exported the project, and Terraform's state `origin` has reached the
     /// export's serial.
-    pub(crate) fn has_handed_back(&self, origin: &Origin) -> bool {
+    pub(crate) fn has_handed_back(&self, origin: &TfstateVersion) -> bool {
         self.exported.is_some_and(|serial| origin.serial >= serial)
     }
 
     /// A warning for readers of the outputs if pravo has taken this state over and does not keep it
     /// current.
-    pub(crate) fn warning(&self, source: &Source, origin: &Origin) -> Option<Diagnostic> {
+    pub(crate) fn warning(
+        &self,
+        source: &TfstateSource,
+        origin: &TfstateVersion,
+    ) -> Option<Diagnostic> {
         let summary = format!(
             "the outputs in {} may be out of date: that root has moved to pravo, with its \
              state at {}",
@@ -102,7 +109,7 @@ mod tests {
                 (None, true),
             ),
         ] {
-            let owner: Owner = serde_json::from_str(fixture).unwrap();
+            let owner: OwnerFile = serde_json::from_str(fixture).unwrap();
             assert_eq!((owner.exported, owner.synced), expected);
             assert_eq!(serde_json::json!(owner).to_string(), fixture.trim_end());
         }

@@ -7,15 +7,15 @@ use pravo_files::Environment;
 use pravo_state::TerraformLock;
 
 use super::local::LocalLock;
-use super::{Backend, Source};
+use super::{Backend, TfstateSource};
 use crate::Error;
 use crate::base::blocking::blocking;
 
 pub(crate) const CODE: &str = "tfstate.sync";
 
-pub(crate) struct Target {
+pub(crate) struct TfstateTarget {
     pub(crate) backend: Backend,
-    pub(crate) source: Source,
+    pub(crate) source: TfstateSource,
     lock: Lock,
 }
 
@@ -24,12 +24,12 @@ enum Lock {
     Remote(TerraformLock),
 }
 
-impl Target {
+impl TfstateTarget {
     /// Prepares to lock and write the state that `open` finds in `backend`. `state` is the ID of
     /// pravo's state, which identifies the lock's holder. Nothing is locked yet.
     pub(crate) fn open(
         backend: Backend,
-        open: impl FnOnce(&Backend) -> Result<Source, Diagnostic>,
+        open: impl FnOnce(&Backend) -> Result<TfstateSource, Diagnostic>,
         state: &str,
         environment: &Environment,
     ) -> Result<Self, Error> {
@@ -48,11 +48,11 @@ impl Target {
         }
         let source = open(&backend).map_err(Error::of)?;
         let lock = match &source {
-            Source::Local { written, path, .. } => {
+            TfstateSource::Local { written, path, .. } => {
                 let description = TerraformLock::description(state, &source.place(), environment)?;
                 Lock::Local(LocalLock::new(path, written, description))
             }
-            Source::Remote(remote) => Lock::Remote(
+            TfstateSource::Remote(remote) => Lock::Remote(
                 remote
                     .lock_for(state, environment)?
                     .ok_or_else(unsupported)?,

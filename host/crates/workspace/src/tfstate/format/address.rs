@@ -186,13 +186,13 @@ pub(crate) fn key(segment: &Segment) -> Option<Key> {
 }
 
 /// One way to split an address into the modules and the instance of a block.
-pub(crate) struct Reading<'a> {
+pub(crate) struct AddressReading<'a> {
     pub(crate) modules: &'a [Segment],
     pub(crate) resource: ResourceName,
     key: Option<Key>,
 }
 
-impl Reading<'_> {
+impl AddressReading<'_> {
     pub(crate) fn in_module(&self, module: ModulePath) -> InstancePath {
         InstancePath {
             module,
@@ -208,7 +208,7 @@ pub(crate) fn readings<'a>(
     segments: &'a [Segment],
     kind: Kind,
     type_name: &str,
-) -> Vec<Reading<'a>> {
+) -> Vec<AddressReading<'a>> {
     let reading = |keys: usize| {
         let (block, last) = segments.split_at(segments.len().checked_sub(keys)?);
         let resource = ResourceName {
@@ -218,7 +218,7 @@ pub(crate) fn readings<'a>(
         };
         let own_segments: Vec<_> = resource.segments().collect();
         let modules = block.strip_suffix(own_segments.as_slice())?;
-        Some(Reading {
+        Some(AddressReading {
             modules,
             resource,
             key: last.first().and_then(key),

@@ -8,24 +8,24 @@ use pravo_model::{Address, json};
 use pravo_terraform::address::{InstancePath, Key, ResourceName};
 use serde_json::{Map, Value as Json, json};
 
-use super::origin::Origin;
+use super::origin::TfstateVersion;
 use super::{VERSION, fields};
 
 pub(crate) type Fields = Map<String, Json>;
 
 #[derive(Clone, Default, PartialEq)]
-pub(crate) struct Document {
+pub(crate) struct TfstateDocument {
     /// The fields of the file, apart from the values of `outputs` and `resources`.
     header: Fields,
     pub(crate) outputs: Fields,
-    pub(crate) entries: BTreeMap<Address, Instance>,
+    pub(crate) entries: BTreeMap<Address, TfstateEntry>,
     /// The resources that have no objects to manage.
     others: Vec<Fields>,
 }
 
 /// One instance of a resource or of a data source.
 #[derive(Clone, PartialEq)]
-pub(crate) struct Instance {
+pub(crate) struct TfstateEntry {
     pub(crate) path: InstancePath,
     /// The fields that it shares with the other instances of its block.
     pub(crate) resource: Fields,
@@ -56,7 +56,7 @@ pub(crate) fn objects(list: Option<Json>) -> Option<Vec<Fields>> {
     }
 }
 
-impl Document {
+impl TfstateDocument {
     pub(crate) fn parse(text: &str) -> Result<Self, String> {
         super::file(text)?;
         let Ok(Json::Object(mut header)) = json::parse(text.as_bytes()) else {
@@ -108,7 +108,7 @@ impl Document {
             };
 
             let address = path.address(None).map_err(|_| MALFORMED)?;
-            let entry = self.entries.entry(address).or_insert_with(|| Instance {
+            let entry = self.entries.entry(address).or_insert_with(|| TfstateEntry {
                 path: path.clone(),
                 resource: resource.clone(),
                 objects: Vec::new(),
@@ -125,8 +125,8 @@ impl Document {
     }
 
     /// `None` if the state has never been written.
-    pub(crate) fn origin(&self) -> Option<Origin> {
-        Some(Origin {
+    pub(crate) fn origin(&self) -> Option<TfstateVersion> {
+        Some(TfstateVersion {
             lineage: field(&self.header, "lineage").as_str()?.to_owned(),
             serial: field(&self.header, "serial").as_u64()?,
         })
@@ -137,7 +137,7 @@ impl Document {
         text(&self.header, "terraform_version")
     }
 
-    pub(crate) fn set_header(&mut self, origin: &Origin, version: &str) {
+    pub(crate) fn set_header(&mut self, origin: &TfstateVersion, version: &str) {
         let fields = [
             ("version", json!(VERSION)),
             ("terraform_version", json!(version)),
@@ -149,7 +149,7 @@ impl Document {
     }
 
     /// The instances of managed resources.
-    pub(crate) fn resources(&self) -> impl Iterator<Item = &Instance> {
+    pub(crate) fn resources(&self) -> impl Iterator<Item = &TfstateEntry> {
         self.entries.values().filter(|entry| entry.is_managed())
     }
 
@@ -187,7 +187,7 @@ impl Document {
     }
 }
 
-impl Instance {
+impl TfstateEntry {
     /// Its address in Terraform, for messages.
     pub(crate) fn name(&self) -> String {
         super::address::printable(&self.path.to_string())
@@ -252,6 +252,6 @@ mod tests {
             "check_results": null,
         });
         let text = format!("{file:#}\n").replace('<', "\\u003c");
-        assert_eq!(Document::parse(&text).unwrap().to_text(), text);
+        assert_eq!(TfstateDocument::parse(&text).unwrap().to_text(), text);
     }
 }

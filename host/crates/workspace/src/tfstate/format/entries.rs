@@ -22,7 +22,7 @@ use pravo_terraform::tree::Tree;
 use pravo_terraform::values::hcl_type;
 use serde_json::{Value as Json, json};
 
-use super::document::Document;
+use super::document::TfstateDocument;
 use super::spelling::Spelling;
 use super::{address, attributes};
 use crate::Error;
@@ -31,7 +31,7 @@ use crate::Error;
 pub(crate) type SchemaSource<'a> = &'a dyn Fn(&str) -> Option<Arc<ProviderSchema>>;
 
 /// A record with its addresses in Terraform.
-pub(crate) struct Entry<'a> {
+pub(crate) struct NamedRecord<'a> {
     pub(crate) exported: &'a Exported,
     pub(crate) path: InstancePath,
     pub(crate) provider: String,
@@ -40,26 +40,26 @@ pub(crate) struct Entry<'a> {
 }
 
 /// What decides the addresses of records.
-pub(crate) struct Naming<'a> {
+pub(crate) struct RecordNaming<'a> {
     pub(crate) tree: &'a Tree,
     pub(crate) spelling: Spelling,
     /// `None` if the project could not be evaluated.
     pub(crate) inventory: Option<&'a Inventory>,
     /// The state that the entries are for, if that is synced. A record that is about to move then
     /// keeps its address, because the move may be in only one branch.
-    pub(crate) synced: Option<&'a Document>,
+    pub(crate) synced: Option<&'a TfstateDocument>,
     /// Whether the root has CUE code that may declare resources.
     pub(crate) has_cue: bool,
     pub(crate) remembered_types: ObjectTypes,
 }
 
-impl Naming<'_> {
+impl RecordNaming<'_> {
     /// The records that Terraform gets, in its order. It reads data sources again, so those without
     /// a block are left out.
     pub(crate) fn entries<'r>(
         &self,
         records: impl Iterator<Item = &'r Exported>,
-    ) -> Result<Vec<Entry<'r>>, Vec<Diagnostic>> {
+    ) -> Result<Vec<NamedRecord<'r>>, Vec<Diagnostic>> {
         let mut entries = Vec::new();
         let mut errors = Vec::new();
         let mut defaults = HashMap::new();
@@ -95,7 +95,7 @@ impl Naming<'_> {
                 .path(exported, is_declared)
                 .and_then(|path| Ok((path, provider.ok_or(UNCERTAIN)?)))
             {
-                Ok((path, provider)) => entries.push(Entry {
+                Ok((path, provider)) => entries.push(NamedRecord {
                     exported,
                     path,
                     provider,
@@ -237,15 +237,15 @@ const UNCERTAIN: Obstacle = Obstacle {
 /// Builds the `resources` of a state file from sorted entries, with one element for each block.
 /// Fails if the instances of a block have different provider configurations.
 pub(crate) fn resources(
-    entries: &[Entry<'_>],
-    dependencies: &Dependencies,
+    entries: &[NamedRecord<'_>],
+    dependencies: &BlockDependencies,
     schemas: SchemaSource<'_>,
 ) -> Result<Vec<Json>, Error> {
     let mut resources = Vec::new();
     for instances in entries.chunk_by(|one, other| {
         (&one.path.module, &one.path.resource) == (&other.path.module, &other.path.resource)
     }) {
-        let Some(Entry { path, provider, .. }) = instances.first() else {
+        let Some(NamedRecord { path, provider, .. }) = instances.first() else {
             continue;
         };
         if let Some(other) = instances.iter().find(|other| other.provider != *provider) {
@@ -275,7 +275,7 @@ pub(crate) fn resources(
     Ok(resources)
 }
 
-impl Entry<'_> {
+impl NamedRecord<'_> {
     pub(super) fn has_configured_type(&self, attribute: &str) -> bool {
         self.types
             .as_ref()
@@ -409,30 +409,30 @@ pub(crate) fn addresses(Exported { record, body }: &Exported) -> impl Iterator<I
 
 /// The dependency graph in Terraform's terms. Terraform records dependencies between blocks, and
 /// includes indirect dependencies, which may lead through records that are left out of its state.
-pub(crate) struct Dependencies {
-    direct: HashMap<Node, HashSet<Node>>,
+pub(crate) struct BlockDependencies {
+    direct: HashMap<DependencyNode, HashSet<DependencyNode>>,
 }
 
 #[derive(Clone, PartialEq, Eq, Hash)]
-enum Node {
+enum DependencyNode {
     Block(String),
     LeftOut(Address),
 }
 
-impl Dependencies {
+impl BlockDependencies {
     pub(crate) fn new<'a>(
         records: impl IntoIterator<Item = &'a Record>,
         paths: impl IntoIterator<Item = (&'a Address, &'a InstancePath)>,
     ) -> Self {
-        let nodes: HashMap<&Address, Node> = paths
+        let nodes: HashMap<&Address, DependencyNode> = paths
             .into_iter()
-            .map(|(address, path)| (address, Node::Block(address::block(path))))
+            .map(|(address, path)| (address, DependencyNode::Block(address::block(path))))
             .collect();
         let node = |address: &Address| {
             nodes
                 .get(address)
                 .cloned()
-                .unwrap_or_else(|| Node::LeftOut(address.clone()))
+                .unwrap_or_else(|| DependencyNode::LeftOut(address.clone()))
         };
         let mut direct = HashMap::<_, HashSet<_>>::new();
         let mut seen = HashMap::new();
@@ -454,8 +454,8 @@ impl Dependencies {
         let reached = self.reached(block).into_iter();
         reached
             .filter_map(|node| match node {
-                Node::Block(name) => Some(name.as_str()),
-                Node::LeftOut(_) => None,
+                DependencyNode::Block(name) => Some(name.as_str()),
+                DependencyNode::LeftOut(_) => None,
             })
             .collect()
     }
@@ -469,8 +469,8 @@ impl Dependencies {
     }
 
     /// All nodes that can be reached from `block`, except for the block itself.
-    fn reached(&self, block: String) -> HashSet<&Node> {
-        let Some((start, _)) = self.direct.get_key_value(&Node::Block(block)) else {
+    fn reached(&self, block: String) -> HashSet<&DependencyNode> {
+        let Some((start, _)) = self.direct.get_key_value(&DependencyNode::Block(block)) else {
             return HashSet::new();
         };
         let mut found = HashSet::new();

@@ -39,7 +39,7 @@ use serde::Deserialize;
 use serde::de::IgnoredAny;
 use serde_json::value::RawValue;
 
-use self::origin::Origin;
+use self::origin::TfstateVersion;
 
 /// The field is required. Terraform has ignored its value since this version.
 pub(crate) const TERRAFORM_VERSION: &str = "1.0.0";
@@ -58,7 +58,7 @@ pub struct Tfstate {
     pub(crate) providers: HashMap<String, String>,
     /// The names of the records that have `skip_destroy`.
     pub(crate) kept: HashSet<String>,
-    pub(crate) origin: Option<Origin>,
+    pub(crate) origin: Option<TfstateVersion>,
     /// The version of the program that wrote it. It may be empty.
     pub(crate) version: String,
     /// They are decoded only for a project.
@@ -172,7 +172,7 @@ impl Tfstate {
             resources,
             ..
         } = file(text)?;
-        let mut reader = Reader::default();
+        let mut reader = RecordCollector::default();
         check_fields(text, fields::OF_FILE, "it")?;
 
         for (index, entry) in resources.into_iter().flatten().enumerate() {
@@ -193,7 +193,7 @@ impl Tfstate {
         Ok(Self {
             origin: lineage
                 .zip(serial)
-                .map(|(lineage, serial)| Origin { lineage, serial }),
+                .map(|(lineage, serial)| TfstateVersion { lineage, serial }),
             version: terraform_version.unwrap_or_default(),
             outputs: outputs
                 .into_iter()
@@ -328,12 +328,12 @@ pub(crate) fn parse<'a, T: Deserialize<'a>>(part: &'a RawValue) -> Result<T, Str
 
 /// Gathers the current and the deposed objects of each address.
 #[derive(Default)]
-struct Reader {
+struct RecordCollector {
     state: Tfstate,
     by_name: HashMap<String, usize>,
 }
 
-impl Reader {
+impl RecordCollector {
     /// Adds one element of a resource's `instances` to the record at its address, which is created
     /// if it is new. A malformed element makes that record's objects an error.
     fn add(&mut self, resource: &Resource<'_>, entry: &RawValue) {

@@ -9,12 +9,12 @@ use crate::Error;
 
 /// The lineage and the serial, which identify one version of a Terraform state.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
-pub(crate) struct Origin {
+pub(crate) struct TfstateVersion {
     pub(crate) lineage: String,
     pub(crate) serial: u64,
 }
 
-impl Origin {
+impl TfstateVersion {
     /// Reads the lineage and serial of a state file. OpenTofu leaves them readable in an encrypted
     /// file.
     pub(crate) fn of_text(text: &str) -> Option<Self> {
@@ -94,11 +94,14 @@ mod tests {
     fn format_1_is_read_and_written() {
         let fixture =
             include_str!("../../../../../../tests/fixtures/format-1.terraform-state").trim_end();
-        let origin = Origin {
+        let origin = TfstateVersion {
             lineage: "5f0b6c1e-7d0f-4d55-9d39-6a8f4f6f1a11".to_owned(),
             serial: 7,
         };
         assert_eq!(serde_json::to_string(&origin).unwrap(), fixture);
-        assert_eq!(serde_json::from_str::<Origin>(fixture).unwrap(), origin);
+        assert_eq!(
+            serde_json::from_str::<TfstateVersion>(fixture).unwrap(),
+            origin
+        );
     }
 }

@@ -15,7 +15,7 @@ use pravo_terraform::config::Repetition;
 use pravo_terraform::memory::Remembered;
 use pravo_terraform::tree::Tree;
 
-use super::address::{self, Reading};
+use super::address::{self, AddressReading};
 use crate::Error;
 
 const ANY_KEY: &str = "*";
@@ -104,7 +104,7 @@ impl Spelling {
     }
 
     /// The path of a reading whose block is in the project.
-    fn declared(&self, reading: &Reading<'_>) -> Option<InstancePath> {
+    fn declared(&self, reading: &AddressReading<'_>) -> Option<InstancePath> {
         let mut tree = &self.tree;
         let mut module = ModulePath::default();
         let mut segments = reading.modules.iter();
@@ -122,7 +122,7 @@ impl Spelling {
     }
 
     /// The paths that a reading may have had in earlier versions of the project.
-    fn former(&self, reading: &Reading<'_>) -> Vec<InstancePath> {
+    fn former(&self, reading: &AddressReading<'_>) -> Vec<InstancePath> {
         let patterns = self.remembered.iter();
         let mut modules: Vec<_> = patterns
             .filter_map(|one| matched(one, reading.modules))

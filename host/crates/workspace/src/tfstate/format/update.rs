@@ -9,8 +9,8 @@ use pravo_model::specification::Kind;
 use pravo_model::{Path, PathStep, Type, json};
 use serde_json::{Value as Json, json};
 
-use super::document::{Fields, Instance, field, objects, text};
-use super::entries::{Entry, SchemaSource};
+use super::document::{Fields, TfstateEntry, field, objects, text};
+use super::entries::{NamedRecord, SchemaSource};
 use super::{attributes, fields};
 use crate::Error;
 
@@ -18,10 +18,10 @@ const ATTRIBUTES: &str = "attributes";
 const MARKS: &str = "sensitive_attributes";
 
 /// The inputs for rewriting one entry of Terraform's state.
-pub(crate) struct Update<'a> {
-    pub(crate) new: &'a Entry<'a>,
+pub(crate) struct EntryUpdate<'a> {
+    pub(crate) new: &'a NamedRecord<'a>,
     /// The entry as it was, here or at the address from which the record has moved.
-    pub(crate) old: Option<&'a Instance>,
+    pub(crate) old: Option<&'a TfstateEntry>,
     /// Whether the record is known to have the attributes of that entry.
     pub(crate) has_same_values: bool,
     pub(crate) provider: String,
@@ -29,9 +29,9 @@ pub(crate) struct Update<'a> {
     pub(crate) stores_schema_marks: bool,
 }
 
-impl Update<'_> {
+impl EntryUpdate<'_> {
     /// The new entry. Its objects have the dependencies that they had before.
-    pub(crate) fn apply(&self, schemas: SchemaSource<'_>) -> Result<Instance, Error> {
+    pub(crate) fn apply(&self, schemas: SchemaSource<'_>) -> Result<TfstateEntry, Error> {
         let record = &self.new.exported.record;
         let path = &self.new.path;
         let provider = schemas(&record.binding.package);
@@ -62,7 +62,7 @@ impl Update<'_> {
         ] {
             set(&mut resource, fields::OF_RESOURCE, name, value);
         }
-        Ok(Instance {
+        Ok(TfstateEntry {
             path: path.clone(),
             resource,
             objects,
