@@ -270,7 +270,7 @@ impl ComponentPackage {
         self.with_servers(Some(location), allow, &schema, config)
     }
 
-    /// Adds the servers that an instance may connect to to its location. The hosts that are granted
+    /// Extends an instance's location by the servers that it may reach. The hosts that are granted
     /// to a bundled provider, such as `http`, are left out, because they say nothing about where
     /// its objects are.
     fn with_servers(
