@@ -86,11 +86,11 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
         "component-dev"
     };
     let target = target_directory(out);
-    let own = env::var_os("PRAVO_WASM_CARGO");
-    if own.is_none() && !has_target() {
+    let custom_cargo = env::var_os("PRAVO_WASM_CARGO");
+    if custom_cargo.is_none() && !has_target() {
         return Err(MISSING.into());
     }
-    let mut command = Command::new(own.as_deref().unwrap_or("cargo".as_ref()));
+    let mut command = Command::new(custom_cargo.as_deref().unwrap_or("cargo".as_ref()));
     for (name, _) in env::vars_os() {
         if belongs_to_outer_build(&name.to_string_lossy()) {
             command.env_remove(name);

@@ -36,10 +36,8 @@ fn run() -> Result<(), Box<dyn Error>> {
         let file = out.join(components::short_name(component.name));
         let sha256 = format!("{:x}", Sha256::digest(&component.bytes));
         // Compiling takes seconds, so an entry is kept until its component or this script changes.
-        let (entry, key) = (
-            file.with_extension("rs"),
-            format!("// {sha256} {script_built:?}\n"),
-        );
+        let entry = file.with_extension("rs");
+        let key = format!("// {sha256} {script_built:?}\n");
         if !fs::read_to_string(&entry).is_ok_and(|entry| entry.ends_with(&key)) {
             // If the build is interrupted, the old entry must not vouch for the new files.
             fs::write(&entry, "")?;

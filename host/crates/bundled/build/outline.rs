@@ -8,7 +8,8 @@ const MANIFEST: &str = "pravo:manifest";
 /// A component with only the manifests of this one, from any depth, and its own imports. It can be
 /// parsed, but it is not valid.
 pub fn of(component: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
-    let (mut outline, mut depth) = (Component::new(), 0);
+    let mut outline = Component::new();
+    let mut depth = 0;
     for payload in Parser::new(0).parse_all(component) {
         let payload = payload?;
         match &payload {
@@ -21,7 +22,7 @@ pub fn of(component: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
             Payload::ComponentImportSection(_) => depth == 1,
             _ => false,
         };
-        if let Some((id, range)) = payload.as_section().filter(|_| is_kept) {
+        if is_kept && let Some((id, range)) = payload.as_section() {
             outline.section(&RawSection {
                 id,
                 data: &component[range],

@@ -51,15 +51,12 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
         render_label(&mut out, label, sources, style, color);
     }
     for line in clean(&diagnostic.detail).lines() {
-        let _ = writeln!(
-            out,
-            "{}",
-            if line.is_empty() {
-                String::new()
-            } else {
-                format!("  {line}")
-            }
-        );
+        let indented = if line.is_empty() {
+            String::new()
+        } else {
+            format!("  {line}")
+        };
+        let _ = writeln!(out, "{}", indented);
     }
     for (i, line) in clean(&diagnostic.help).lines().enumerate() {
         let head = if i == 0 {

@@ -125,10 +125,8 @@ fn collect(
 
 fn invalid(encoding: &str, before: &str) -> io::Error {
     let lines = || before.trim_start_matches('\u{feff}').rsplit('\n');
-    let (line, column) = (
-        lines().count(),
-        lines().next().map_or(0, |last| last.chars().count()) + 1,
-    );
+    let line = lines().count();
+    let column = lines().next().map_or(0, |last| last.chars().count()) + 1;
     io::Error::new(
         ErrorKind::InvalidData,
         format!("it is not {encoding} text (line {line}, column {column}): save it as UTF-8"),

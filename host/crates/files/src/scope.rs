@@ -143,9 +143,10 @@ impl Scope {
     /// Where a real path has the contents that providers see. Code, settings and approvals must
     /// never be read from there.
     pub fn current(&self, real: &Path) -> PathBuf {
-        self.scratch_copy()
-            .filter(|_| self.is_in_checkout(real))
-            .map_or_else(|| real.to_owned(), |copy| copy.mirror(real))
+        match self.scratch_copy() {
+            Some(copy) if self.is_in_checkout(real) => copy.mirror(real),
+            _ => real.to_owned(),
+        }
     }
 
     /// As [`read_bytes`](crate::read_bytes), within the scope.

@@ -87,7 +87,9 @@ impl ScratchCopy {
     }
 
     fn fill(&self, checkout: &Path, is_copied: &dyn Fn(&Path) -> bool) -> io::Result<()> {
-        let (mut directories, mut entries, mut bytes) = (vec![checkout.to_owned()], 0, 0_u64);
+        let mut directories = vec![checkout.to_owned()];
+        let mut entries = 0;
+        let mut bytes = 0_u64;
         while let Some(directory) = directories.pop() {
             for entry in directory.read_dir().map_err(at(&directory))? {
                 let path = entry?.path();
@@ -103,7 +105,9 @@ impl ScratchCopy {
                     )));
                 }
                 self.add(checkout, &path, &metadata).map_err(at(&path))?;
-                directories.extend(metadata.is_dir().then_some(path));
+                if metadata.is_dir() {
+                    directories.push(path);
+                }
             }
         }
         Ok(())
@@ -111,10 +115,8 @@ impl ScratchCopy {
 
     /// Modes and times are kept, because they end up in archives. Pipes and sockets are left out.
     fn add(&self, checkout: &Path, path: &Path, metadata: &Metadata) -> io::Result<()> {
-        let (copy, mode) = (
-            self.mirror(path),
-            metadata.permissions().mode() & ACCESS_BITS,
-        );
+        let copy = self.mirror(path);
+        let mode = metadata.permissions().mode() & ACCESS_BITS;
         if metadata.is_symlink() {
             symlink(direct_target(checkout, path)?, copy)?;
         } else if metadata.is_dir() {

@@ -84,15 +84,12 @@ fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<(
         Err(error) => return Err(error),
     };
     let target = follow_links(path)?;
-    let temporary = write_beside(
-        &target,
-        contents,
-        if existing.is_some() {
-            PRIVATE
-        } else {
-            mode.unwrap_or(ORDINARY)
-        },
-    )?;
+    let initial_mode = if existing.is_some() {
+        PRIVATE
+    } else {
+        mode.unwrap_or(ORDINARY)
+    };
+    let temporary = write_beside(&target, contents, initial_mode)?;
     let file = temporary.as_file();
     if let (Some(existing), None) = (existing, mode) {
         // Only root can change a file's owner, and only a member of a group can assign a file to

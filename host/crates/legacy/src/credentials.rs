@@ -43,7 +43,9 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) 
         match &attribute.kind {
             _ if attribute.sensitive => paths.push(Path::attribute(name.clone())),
             AttributeKind::Type(kind) => {
-                paths.extend(is_credential(name, kind).then(|| Path::attribute(name.clone())))
+                if is_credential(name, kind) {
+                    paths.push(Path::attribute(name.clone()));
+                }
             }
             AttributeKind::Nested(nesting, inner) => {
                 paths.extend(in_nested(

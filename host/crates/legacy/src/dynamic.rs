@@ -27,17 +27,15 @@ fn is_computed_dynamic(attribute: &Attribute) -> bool {
 
 /// The types in a response. It must have been decoded before, which limits its depth.
 pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<Types> {
-    block
-        .attributes
-        .values()
-        .find(|attribute| is_computed_dynamic(attribute))?;
+    if !block.attributes.values().any(is_computed_dynamic) {
+        return None;
+    }
     let mut rest = answer.msgpack.as_slice();
     let mut types = Types::new();
     for _ in 0..read::read_map_len(&mut rest).ok()? {
         let name: Name = rmp_serde::from_read(&mut rest).ok()?;
-        if let Some(mut pair) = rest
-            .strip_prefix(&[PAIR])
-            .filter(|_| block.attributes.get(&name).is_some_and(is_computed_dynamic))
+        if let Some(mut pair) = rest.strip_prefix(&[PAIR])
+            && block.attributes.get(&name).is_some_and(is_computed_dynamic)
         {
             let length = usize::try_from(read::read_bin_len(&mut pair).ok()?).ok()?;
             types.insert(name, json::decode_type_bytes(pair.get(..length)?).ok()?);
@@ -55,15 +53,13 @@ pub(crate) fn encode(object: &Value, kind: &Type, types: &Types) -> Result<Optio
         }
         _ => None,
     };
-    typed.map_or_else(
-        || wire::encode(object, kind),
-        |msgpack| {
-            Ok(Some(DynamicValue {
-                msgpack,
-                json: Vec::new(),
-            }))
-        },
-    )
+    match typed {
+        Some(msgpack) => Ok(Some(DynamicValue {
+            msgpack,
+            json: Vec::new(),
+        })),
+        None => wire::encode(object, kind),
+    }
 }
 
 fn encode_attributes(object: &Value, attributes: &Types, types: &Types) -> Option<Vec<u8>> {
@@ -72,10 +68,10 @@ fn encode_attributes(object: &Value, attributes: &Types, types: &Types) -> Optio
     for (name, declared) in attributes {
         let value = object.attribute(name);
         let plain = wire::encode(value, declared).ok()??.msgpack;
-        let typed = types
-            .get(name)
-            .filter(|_| *declared == Type::Dynamic)
-            .and_then(|kind| encode_pair(value, kind));
+        let typed = match types.get(name) {
+            Some(kind) if *declared == Type::Dynamic => encode_pair(value, kind),
+            _ => None,
+        };
         // A type that belongs to another value could add attributes or merge elements.
         let meaning = |encoded: &[u8]| msgpack::decode(encoded, declared, Limits::default());
         write::write_str(&mut bytes, name).ok()?;

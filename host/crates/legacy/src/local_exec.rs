@@ -83,7 +83,7 @@ impl LocalExec {
                  init"
             )));
         }
-        let words = Vec::from_iter(command.words().map(String::as_str));
+        let words: Vec<_> = command.words().map(String::as_str).collect();
         let mut lost = lost_by_words(&words, &command.directory, &policy);
         lost.retain(|name| !command.environment.contains_key(*name));
         if lost.is_empty() {
@@ -108,7 +108,8 @@ impl LocalExec {
         print: Arc<dyn Fn(String) + Send + Sync>,
     ) -> Result<(), Diagnostic> {
         let last = Arc::new(Mutex::new(VecDeque::new()));
-        let (kept, visibility) = (Arc::clone(&last), command.visibility);
+        let kept = Arc::clone(&last);
+        let visibility = command.visibility;
         let on_line = move |line: &str| {
             if visibility != Visibility::Nothing {
                 print(line.to_owned());
@@ -144,10 +145,10 @@ impl LocalExec {
         on_line: impl Fn(&str) + Send + 'static,
     ) -> Result<ExitStatus, String> {
         let mut words = command.words();
-        let interpreter = words
-            .next()
-            .filter(|_| !command.text.is_empty())
-            .ok_or("`command` is empty")?;
+        let interpreter = match words.next() {
+            Some(interpreter) if !command.text.is_empty() => interpreter,
+            _ => return Err("`command` is empty".to_owned()),
+        };
         let policy = Policy::new(&self.program, &self.allow, &Block::default(), &Value::Null)
             .map_err(|error| format!("it {}", error.message))?;
         let directory = self.program.root.join(&command.directory);

@@ -87,7 +87,10 @@ pub(crate) fn has_attributes(kind: &Type) -> bool {
 /// that check is left to the provider.
 fn make_optional(block: &mut Block) {
     for attribute in block.attributes.values_mut() {
-        attribute.optional |= std::mem::take(&mut attribute.required);
+        if attribute.required {
+            attribute.required = false;
+            attribute.optional = true;
+        }
     }
     block
         .blocks
@@ -109,13 +112,8 @@ fn named<K: Ord + AsRef<str> + Clone, A, B>(
                 one_line(name, MAX_NAME)
             ));
         }
-        if converted
-            .insert(
-                key.clone(),
-                convert(entry).map_err(|problem| format!("{name}: {problem}"))?,
-            )
-            .is_some()
-        {
+        let item = convert(entry).map_err(|problem| format!("{name}: {problem}"))?;
+        if converted.insert(key.clone(), item).is_some() {
             return Err(format!("{name} is declared twice"));
         }
     }
@@ -155,11 +153,9 @@ impl Reader {
                 .into_iter()
                 .map(|nested| (Name::new(&nested.type_name), nested)),
             |nested| {
-                let (nesting, min_items, max_items) = (
-                    nesting(nested.nesting())?,
-                    count(nested.min_items)?,
-                    count(nested.max_items)?,
-                );
+                let nesting = nesting(nested.nesting())?;
+                let min_items = count(nested.min_items)?;
+                let max_items = count(nested.max_items)?;
                 Ok(NestedBlock {
                     nesting,
                     block: self.deeper()?.block(nested.block.unwrap_or_default())?,
@@ -231,10 +227,8 @@ fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
             .iter()
             .map(|attribute| (Name::new(&attribute.name), attribute)),
         |attribute| {
-            let (required, kind) = (
-                attribute.required_for_import,
-                AttributeKind::Type(value_type(&attribute.r#type)?),
-            );
+            let required = attribute.required_for_import;
+            let kind = AttributeKind::Type(value_type(&attribute.r#type)?);
             Ok(Attribute {
                 required,
                 optional: !required,
@@ -275,7 +269,9 @@ fn function(function: proto::Function) -> Result<FunctionSchema> {
             description: prose(&parameter.description),
         });
     }
-    if let Some(rest) = parameters.pop_if(|_| function.variadic_parameter.is_some()) {
+    if function.variadic_parameter.is_some()
+        && let Some(rest) = parameters.pop()
+    {
         parameters.push(Parameter {
             kind: Type::List(Box::new(rest.kind)),
             allow_null: true,

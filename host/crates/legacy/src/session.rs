@@ -173,7 +173,8 @@ impl Session {
         config: Value,
         recorder: Option<Arc<Recorder>>,
     ) -> Self {
-        let (slot, alive) = (tokio::sync::Mutex::default(), watch::Sender::new(()));
+        let slot = tokio::sync::Mutex::default();
+        let alive = watch::Sender::new(());
         let inputs = Inputs::new(
             &program.name,
             &program.root,
@@ -316,22 +317,24 @@ impl Session {
     pub(crate) fn warned<T>(&self, running: &Running, mut reply: Reply<T>) -> Reply<T> {
         running.explain_errors(&mut reply);
         self.note_revocations(&mut reply.diagnostics);
-        reply
-            .diagnostics
-            .extend(running.policy.gateway.as_ref().and_then(|setup| {
-                self.disclosure
-                    .warning(&self.program.name, setup.gateway.gate())
-            }));
+        if let Some(setup) = &running.policy.gateway {
+            let warning = self
+                .disclosure
+                .warning(&self.program.name, setup.gateway.gate());
+            reply.diagnostics.extend(warning);
+        }
         reply
     }
 
     /// Fails if the result of a provider behind the gateway contains a placeholder or a masked
     /// credential.
     pub(crate) fn check_result(&self, result: &Value) -> Result<()> {
-        self.is_behind_gateway()
-            .then(|| placeholder::error_in(result))
-            .flatten()
-            .map_or(Ok(()), Err)
+        if self.is_behind_gateway()
+            && let Some(error) = placeholder::error_in(result)
+        {
+            return Err(error);
+        }
+        Ok(())
     }
 
     pub(crate) fn is_behind_gateway(&self) -> bool {
@@ -373,12 +376,18 @@ impl Session {
         let is_limited = running.policy.confines_files()
             && !running.plugin.is_reattached()
             && !is_revoked(self.allow.fs.as_ref());
-        let Some(directory) = self.program.input_directory.as_ref().filter(|_| is_limited) else {
+        if !is_limited {
+            return Ok(running);
+        }
+        let Some(directory) = &self.program.input_directory else {
             return Ok(running);
         };
-        let wanted = Vec::from_iter(values.iter().flat_map(|value| {
-            inputs::unopened_inputs(&self.inputs, owner, value, &running.policy, directory)
-        }));
+        let wanted: Vec<_> = values
+            .iter()
+            .flat_map(|value| {
+                inputs::unopened_inputs(&self.inputs, owner, value, &running.policy, directory)
+            })
+            .collect();
         if wanted.is_empty() {
             return Ok(running);
         }
@@ -489,7 +498,8 @@ impl Session {
 
     /// The gateway has its own logins, and an unconfined process needs no help.
     fn delegate_logins(&self, policy: &mut Policy) -> Result<Option<Logins>> {
-        let (program, is_configured) = (&self.program, !self.config.is_null());
+        let program = &self.program;
+        let is_configured = !self.config.is_null();
         let is_confined =
             policy.confines_files() && !is_reattached_in(&program.name, &program.environment);
         if !is_configured || !is_confined || self.is_behind_gateway() {

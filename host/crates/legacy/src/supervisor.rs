@@ -105,7 +105,9 @@ impl Supervisor {
         let _ = kill_process_group(self.group, Signal::KILL);
         let _ = self.child.start_kill();
         let status = self.child.wait().await;
-        self.link.iter().for_each(|link| link.close());
+        if let Some(link) = &self.link {
+            link.close();
+        }
         drop(self.directory);
         if let Some(mut watchdog) = self.watchdog {
             let _ = watchdog.kill().await;

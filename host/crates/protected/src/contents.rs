@@ -45,8 +45,10 @@ pub fn start(path: &Path) -> Vec<u8> {
 
 /// The text of a regular file. The tool that needs the file reports it if it cannot be read.
 pub fn text(path: &Path) -> Option<String> {
-    let read = || pravo_files::read_text(path, MAX_TEXT).ok();
-    path.is_file().then(read)?
+    if !path.is_file() {
+        return None;
+    }
+    pravo_files::read_text(path, MAX_TEXT).ok()
 }
 
 /// What the file at `path` is, given its [`start`].
@@ -92,7 +94,7 @@ fn of_json(start: &[u8]) -> Option<Kind> {
     // This removes indentation, a byte order mark, and the zeros of UTF-16, which PowerShell writes.
     let mut visible = start.iter().filter(|byte| byte.is_ascii_graphic());
     visible.next().filter(|first| **first == b'{')?;
-    let text = String::from_iter(visible.map(|byte| char::from(*byte)));
+    let text: String = visible.map(|byte| char::from(*byte)).collect();
     let has = |key: &str| text.contains(&format!("\"{key}\":"));
     let has_lineage = text
         .split_once(r#""lineage":""#)

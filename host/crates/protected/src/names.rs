@@ -31,7 +31,11 @@ const EXAMPLE_EXTENSIONS: [&str; 10] = [
 pub fn kind(name: &OsStr) -> Option<Kind> {
     let folded = fold(name);
     // Backups and editors add to a name: `terraform.tfstate.1700000000.backup`, `#prod.tfvars#`.
-    let extensions = Vec::from_iter(folded.trim_end_matches(['~', '#']).split('.').skip(1));
+    let extensions: Vec<_> = folded
+        .trim_end_matches(['~', '#'])
+        .split('.')
+        .skip(1)
+        .collect();
     let is_example = extensions
         .last()
         .is_some_and(|last| EXAMPLE_EXTENSIONS.contains(last));
@@ -91,7 +95,7 @@ pub(crate) fn kind_within(directory: &OsStr, name: &OsStr) -> Option<Kind> {
 /// Whether a path is that of a package in a mirror: `HOST/NAMESPACE/TYPE/terraform-provider-TYPE…`, with
 /// or without `VERSION/PLATFORM` before the last name.
 pub(crate) fn is_in_mirror(path: &Path) -> bool {
-    let steps = Vec::from_iter(path.iter().rev().take(6).map(fold));
+    let steps: Vec<_> = path.iter().rev().take(6).map(fold).collect();
     let Some(package) = steps
         .first()
         .and_then(|name| name.strip_prefix("terraform-provider-"))

@@ -72,11 +72,10 @@ impl Project {
                 .map(|(path, kind)| (real(path), kind))
                 .filter(|(path, _)| !root.starts_with(path))
                 .collect(),
-            grants: Vec::from_iter(
-                grants
-                    .into_iter()
-                    .map(|(path, access)| (real(path), access)),
-            ),
+            grants: grants
+                .into_iter()
+                .map(|(path, access)| (real(path), access))
+                .collect(),
             root,
             roots: Mutex::default(),
         }
@@ -84,7 +83,9 @@ impl Project {
 
     /// Checks the use of an absolute path whose directories are not links.
     pub fn check(&self, path: &Path, access: Access) -> Result<(), Refusal> {
-        let is_named = (self.grants.iter()).any(|grant| grant.0 == path && grant.1 >= access);
+        let is_named = self.grants.iter().any(|(granted_path, granted_access)| {
+            granted_path == path && *granted_access >= access
+        });
         for kind in self.kinds(path) {
             let remedy = match kind {
                 Kind::Code => continue,
@@ -125,7 +126,9 @@ impl Project {
             let directory = step.parent().and_then(Path::file_name).unwrap_or_default();
             kinds.extend(names::kind(name).or_else(|| names::kind_within(directory, name)));
         }
-        kinds.extend(names::is_in_mirror(path).then_some(Kind::Plugin));
+        if names::is_in_mirror(path) {
+            kinds.push(Kind::Plugin);
+        }
 
         let linked = file.filter(|file| file.nlink() > 1);
         let is_hard_link_to = |other: &Path| {
@@ -135,7 +138,9 @@ impl Project {
             })
         };
         for (named, kind) in &self.named {
-            kinds.extend((path.starts_with(named) || is_hard_link_to(named)).then_some(*kind));
+            if path.starts_with(named) || is_hard_link_to(named) {
+                kinds.push(*kind);
+            }
         }
         kinds
     }

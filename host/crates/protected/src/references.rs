@@ -32,7 +32,7 @@ fn sources<'t>(file: &Body, text: &'t str) -> Vec<&'t str> {
         let content = body.content(|name| (name == kind).then_some(labels));
         let all = content.iter().flat_map(|content| &content.blocks);
         let wanted = all.filter(|block| &*block.kind.text == kind);
-        Vec::from_iter(wanted.map(|block| block.body.clone()))
+        wanted.map(|block| block.body.clone()).collect::<Vec<_>>()
     };
     let source = |body: Body| {
         let content = body.content(|_| None).ok()?;

@@ -59,7 +59,9 @@ pub(crate) fn named_by_settings(root: &Path, environment: &Environment) -> Vec<(
     let installed = ["providers", "pravo", "environment", "modules/modules.json"];
     named.extend(installed.map(|name| (data.join(name), Kind::Plugin)));
     for variable in ["TF_CLI_CONFIG_FILE", "TF_PLUGIN_CACHE_DIR"] {
-        named.extend((environment.path(variable)).map(|path| (root.join(path), Kind::Plugin)));
+        if let Some(path) = environment.path(variable) {
+            named.push((root.join(path), Kind::Plugin));
+        }
     }
 
     let initialised = json(&data.join("terraform.tfstate"));
@@ -97,7 +99,9 @@ pub fn named_by_options<'a>(
         };
         let value = parts.next().or_else(|| words.next()).unwrap_or_default();
         let path = root.join(value.trim_matches(['"', '\'']));
-        named.extend((!path.is_dir()).then_some((path, kind)));
+        if !path.is_dir() {
+            named.push((path, kind));
+        }
     }
     named
 }

@@ -37,8 +37,11 @@ pub(crate) struct Included {
 impl Included {
     pub(crate) fn by(unit: &Path) -> Self {
         let mut included = Self::default();
+        if !is_unit(unit) {
+            return included;
+        }
+
         let mut pending = Vec::from(UNIT_FILES.map(PathBuf::from));
-        pending.retain(|_| is_unit(unit));
         while let Some(path) = pending.pop() {
             included.names.extend(path.file_name().map(fold));
             for above in unit.ancestors() {

@@ -248,9 +248,13 @@ fn is_among(word: &str, list: &[&str]) -> bool {
 
 fn snake_case(name: &str) -> String {
     let mut words = String::new();
-    for (previous, next) in std::iter::once('_').chain(name.chars()).zip(name.chars()) {
-        words.extend((previous.is_lowercase() && next.is_uppercase()).then_some('_'));
+    let mut previous = '_';
+    for next in name.chars() {
+        if previous.is_lowercase() && next.is_uppercase() {
+            words.push('_');
+        }
         words.extend(next.to_lowercase());
+        previous = next;
     }
     words
 }

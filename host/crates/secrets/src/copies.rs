@@ -93,14 +93,12 @@ impl Copies {
             // A value that follows its key shows that the document was copied, whichever of its
             // values is the secret.
             let entry = [skeleton(part.key).as_slice(), &value].concat();
-            if !part.key.is_empty()
-                && entry.len()
-                    >= if part.secrecy == Secrecy::Certain {
-                        SHORTEST_ENTRY
-                    } else {
-                        FRAGMENT
-                    }
-            {
+            let min_length = if part.secrecy == Secrecy::Certain {
+                SHORTEST_ENTRY
+            } else {
+                FRAGMENT
+            };
+            if !part.key.is_empty() && entry.len() >= min_length {
                 self.add_long(entry, part.secrecy.max(Secrecy::Possible));
             }
             match part.secrecy {
@@ -149,7 +147,7 @@ fn skeleton(text: &str) -> Vec<u8> {
 /// A secret may itself look like an escape, and is then escaped once more than its original. So
 /// percent signs are decoded twice.
 fn unescaped(text: &str) -> String {
-    let once = Vec::from_iter(percent_decode(without_backslashes(text).as_bytes()));
+    let once: Vec<_> = percent_decode(without_backslashes(text).as_bytes()).collect();
     without_backslashes(&percent_decode(&once).decode_utf8_lossy())
 }
 

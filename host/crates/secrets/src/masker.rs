@@ -23,9 +23,10 @@ pub struct Masker {
 impl Masker {
     /// Masks these secrets from now on, whether they are plain, escaped or encoded.
     pub fn learn(&mut self, secrets: &Secrets) {
-        BTreeSet::from_iter(&secrets.0)
-            .into_iter()
-            .for_each(|secret| self.learn_one(secret));
+        let distinct: BTreeSet<_> = secrets.0.iter().collect();
+        for secret in distinct {
+            self.learn_one(secret);
+        }
     }
 
     /// Like [`Masker::learn`], for a string that other outputs need not hear of.
@@ -70,7 +71,9 @@ impl Masker {
         if self.fragments.is_empty() && self.short.is_empty() {
             return text.to_owned();
         }
-        let (mut shown, mut hidden_until, mut was_hidden) = (String::new(), 0, false);
+        let mut shown = String::new();
+        let mut hidden_until = 0;
+        let mut was_hidden = false;
         for (offset, character) in text.char_indices() {
             for start in offset..offset + character.len_utf8() {
                 let rest = text.as_bytes().get(start..).unwrap_or_default();
@@ -162,7 +165,8 @@ pub fn replace<M: AsRef<str>>(
     if places.is_empty() {
         return None;
     }
-    let (mut masked, mut copied) = (Vec::with_capacity(bytes.len()), 0);
+    let mut masked = Vec::with_capacity(bytes.len());
+    let mut copied = 0;
     for (start, (end, mask)) in places {
         masked.extend_from_slice(bytes.get(copied..start).unwrap_or_default());
         masked.extend_from_slice(mask.as_ref().as_bytes());

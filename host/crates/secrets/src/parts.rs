@@ -42,10 +42,8 @@ pub(crate) fn parts(text: &str) -> Vec<Part<'_>> {
 
 fn plain_parts<'t>(text: &'t str, found: &mut Vec<Part<'t>>) {
     for (at, separator) in text.match_indices([':', '=']) {
-        let (before, after) = (
-            text.get(..at).unwrap_or_default(),
-            text.get(at + 1..).unwrap_or_default(),
-        );
+        let before = text.get(..at).unwrap_or_default();
+        let after = text.get(at + 1..).unwrap_or_default();
         // The colons in a URL, an ARN or a time do not follow a key.
         if separator == "=" || before.ends_with(is_quote) || after.starts_with(char::is_whitespace)
         {
@@ -92,13 +90,12 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
     if rest.starts_with(['{', '[']) {
         return;
     }
-    let (line, secrecy) = (
-        rest.trim_start_matches(is_quote)
-            .lines()
-            .next()
-            .unwrap_or_default(),
-        secrecy_of(key),
-    );
+    let line = rest
+        .trim_start_matches(is_quote)
+        .lines()
+        .next()
+        .unwrap_or_default();
+    let secrecy = secrecy_of(key);
     let is_url = line
         .split([' ', ';', '&', ',', '"'])
         .next()

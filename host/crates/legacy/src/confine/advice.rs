@@ -11,13 +11,16 @@ const NO_MOVES: &str = "Before Linux 5.19, a confined program cannot move or lin
 
 /// Advice for an error of a provider.
 pub(crate) fn hint(error: &str) -> Option<String> {
-    let grant = if is_forbidden_move(error, support()) {
+    if is_forbidden_move(error, support()) {
         return Some(format!(
             "pravo confines this provider. {NO_MOVES}, or name the provider in {UNCONFINED}."
         ));
-    } else if !is_denial(error) || support() == Support::None {
+    }
+    if !is_denial(error) || support() == Support::None {
         return None;
-    } else if error.contains("dial tcp") {
+    }
+
+    let grant = if error.contains("dial tcp") {
         "To allow a port, write $allow: net: [\"HOST:PORT\"]".to_owned()
     } else if let Some((cause, grant)) = shared_directory(error) {
         format!("{cause} To allow it, write $allow: {grant}")

@@ -113,16 +113,16 @@ pub fn default_grants(name: &str) -> String {
             .collect::<Vec<_>>()
             .join(", ")
     });
+    let ports = match ports {
+        None => "all TCP ports".to_owned(),
+        Some(ports) if name == LOCAL_EXEC => format!("TCP ports {ports}"),
+        Some(ports) => format!("TCP ports {ports} and those that its settings name"),
+    };
     let mut parts = vec![
         "the system's programs, certificates, name service and proxy".to_owned(),
-        ports.map_or_else(
-            || "all TCP ports".to_owned(),
-            |ports| match name {
-                LOCAL_EXEC => format!("TCP ports {ports}"),
-                _ => format!("TCP ports {ports} and those that its settings name"),
-            },
-        ),
+        ports,
     ];
+
     let shown = |list| {
         words(name, list)
             .map(|word| {

@@ -116,10 +116,9 @@ impl<'a> Files<'a> {
                 self.caches
                     .extend(caches.filter_map(|path| self.places.resolve(path)));
             }
-            usual
-                .helpers
-                .split_whitespace()
-                .for_each(|command| helpers.add(command));
+            for command in usual.helpers.split_whitespace() {
+                helpers.add(command);
+            }
             self.add_script_tools(usual, &mut helpers);
         }
         helper_words(settings).for_each(|command| helpers.add(command));
@@ -153,10 +152,9 @@ impl<'a> Files<'a> {
     /// verifies it.
     pub(super) fn add_own_logins(&mut self, variables: &Variables) {
         let first = self.grants.len();
-        profile::of(&self.program.name)
-            .grants
-            .iter()
-            .for_each(|usual| self.add_listed(usual.read, Access::Read));
+        for usual in profile::of(&self.program.name).grants {
+            self.add_listed(usual.read, Access::Read);
+        }
         self.add_named_by(variables);
         self.add_named_by(&matching(
             &self.program.environment,
@@ -190,10 +188,9 @@ impl<'a> Files<'a> {
 
     fn add_helpers(&mut self, helpers: Helpers<'_>) {
         self.has_shims = helpers.has_shims;
-        helpers
-            .into_paths(&self.program.root)
-            .iter()
-            .for_each(|path| self.add_derived(path, Access::Read));
+        for path in helpers.into_paths(&self.program.root) {
+            self.add_derived(&path, Access::Read);
+        }
     }
 
     /// The files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`,
@@ -227,9 +224,10 @@ impl<'a> Files<'a> {
 
     /// The paths in the value of a variable.
     pub(super) fn paths_in(&self, value: &str) -> Vec<PathBuf> {
-        let list = Some(value.trim_start_matches("unix://"))
-            .filter(|list| !list.contains("://"))
-            .unwrap_or_default();
+        let list = value.trim_start_matches("unix://");
+        if list.contains("://") {
+            return Vec::new();
+        }
         list.split(':')
             .filter(|path| !path.is_empty())
             .filter_map(|path| self.places.resolve(path))

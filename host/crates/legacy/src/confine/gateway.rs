@@ -100,9 +100,9 @@ pub(super) fn files<'a>(
 ) -> Result<Files<'a>> {
     let mut files = Files::of_system(program, NULL_DEVICE);
     let system = std::mem::take(&mut files.grants);
-    system
-        .iter()
-        .try_for_each(|(path, _)| check_system(&real(path), program, options, secrets))?;
+    for (path, _) in &system {
+        check_system(&real(path), program, options, secrets)?;
+    }
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
         files.add_inputs();
@@ -110,15 +110,16 @@ pub(super) fn files<'a>(
             files.add_own_logins(&setup.redacted.variables);
         }
         let mut remainder = Remainder::default();
-        files
-            .grants
-            .iter()
-            .for_each(|(path, access)| remainder.add(&real(path), *access, secrets));
-        (files.grants, files.narrowed, files.listings) =
-            (remainder.grants, remainder.narrowed, remainder.listings);
+        for (path, access) in &files.grants {
+            remainder.add(&real(path), *access, secrets);
+        }
+        files.grants = remainder.grants;
+        files.narrowed = remainder.narrowed;
+        files.listings = remainder.listings;
     }
     for grant in allow.fs.iter().flatten() {
-        check(grant, &files.add_allowed(grant)?, secrets, &files.places)?;
+        let real_path = files.add_allowed(grant)?;
+        check(grant, &real_path, secrets, &files.places)?;
     }
     drop_within_writable(&mut files.grants);
     if !options.is_reviewed {

@@ -122,12 +122,12 @@ impl<'a> Helpers<'a> {
 
     fn add_file(&mut self, file: PathBuf) {
         if is_program(&file) {
-            file.parent()
-                .into_iter()
-                .for_each(|directory| self.add_directory(directory));
-            interpreter(&file)
-                .into_iter()
-                .for_each(|interpreter| self.add(&interpreter));
+            if let Some(directory) = file.parent() {
+                self.add_directory(directory);
+            }
+            if let Some(interpreter) = interpreter(&file) {
+                self.add(&interpreter);
+            }
         }
         self.paths.insert(file);
     }
@@ -143,10 +143,11 @@ impl<'a> Helpers<'a> {
     /// If the directory holds a version manager's shims, adds the manager and all that it has
     /// installed.
     fn add_manager(&mut self, directory: &Path) -> bool {
-        let Some(manager) = directory
-            .parent()
-            .filter(|_| directory.ends_with("shims") || directory.ends_with(".volta/bin"))
-        else {
+        let has_shims = directory.ends_with("shims") || directory.ends_with(".volta/bin");
+        if !has_shims {
+            return false;
+        }
+        let Some(manager) = directory.parent() else {
             return false;
         };
         self.has_shims = true;

@@ -16,7 +16,8 @@ struct Cloud {
     /// The variables that such a login needs too.
     companions: &'static str,
     /// The variable and the value that rule out the machine's identity.
-    guard: (&'static str, &'static str),
+    guard_variable: &'static str,
+    guard_value: &'static str,
 }
 
 const NO_METADATA: &str = "AWS_EC2_METADATA_DISABLED";
@@ -27,18 +28,21 @@ const CLOUDS: [Cloud; 3] = [
                  AWS_SHARED_CREDENTIALS_FILE AWS_WEB_IDENTITY_TOKEN_FILE AWS_CONTAINER_CREDENTIALS_* \
                  AWS_EC2_METADATA_SERVICE_ENDPOINT",
         companions: "AWS_SECRET_ACCESS_KEY AWS_SESSION_TOKEN AWS_ROLE_ARN AWS_CONTAINER_AUTHORIZATION_*",
-        guard: (NO_METADATA, "true"),
+        guard_variable: NO_METADATA,
+        guard_value: "true",
     },
     Cloud {
         logins: "GOOGLE_APPLICATION_CREDENTIALS",
         companions: "",
-        guard: ("GOOGLE_APPLICATION_CREDENTIALS", "/withheld-by-pravo"),
+        guard_variable: "GOOGLE_APPLICATION_CREDENTIALS",
+        guard_value: "/withheld-by-pravo",
     },
     Cloud {
         logins: "AZURE_CLIENT_ID",
         companions: "AZURE_TENANT_ID AZURE_CLIENT_SECRET AZURE_CLIENT_CERTIFICATE_* \
                      AZURE_FEDERATED_TOKEN_FILE",
-        guard: ("AZURE_TOKEN_CREDENTIALS", "EnvironmentCredential"),
+        guard_variable: "AZURE_TOKEN_CREDENTIALS",
+        guard_value: "EnvironmentCredential",
     },
 ];
 
@@ -57,7 +61,10 @@ pub(super) fn guards(environment: &Environment, withheld: &BTreeSet<String>) -> 
             .filter(is_set)
             .any(|name| is_among(name, cloud.logins))
     };
-    let guards = CLOUDS.iter().filter(is_hidden).map(|cloud| cloud.guard);
+    let guards = CLOUDS
+        .iter()
+        .filter(is_hidden)
+        .map(|cloud| (cloud.guard_variable, cloud.guard_value));
     // The operator's own switch reveals nothing.
     let own = environment
         .text(NO_METADATA)

@@ -51,11 +51,9 @@ impl Narrowed {
 
     /// The cause and the remedy.
     pub(super) fn explain(&self, places: &Places) -> String {
-        let (rule, directory, file) = (
-            self.cause.rule(places),
-            places.describe(&self.directory),
-            places.spell(&self.cause.path, ""),
-        );
+        let rule = self.cause.rule(places);
+        let directory = places.describe(&self.directory);
+        let file = places.spell(&self.cause.path, "");
         if self.is_within_cause() {
             return format!("Behind the gateway it {rule}. Keep the provider's files elsewhere.");
         }
@@ -87,9 +85,9 @@ impl Remainder {
             .narrowed
             .iter()
             .any(|known| known.would_permit(path, access));
-        if let Some(cause) = secrets
-            .exposed_by(path, access)
-            .filter(|_| is_new && path.is_dir())
+        if let Some(cause) = secrets.exposed_by(path, access)
+            && is_new
+            && path.is_dir()
         {
             self.narrowed.push(Narrowed::new(path, access, cause));
         }

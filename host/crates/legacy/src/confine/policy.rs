@@ -69,16 +69,14 @@ impl Policy {
         schema: &Block,
         config: &Value,
     ) -> Result<Self> {
-        match &program.gateway {
-            Some(options) => Self::behind_gateway(
-                program,
-                options,
-                allow,
-                Setup::new(program, options, allow, schema, config)?,
-            ),
-            None => Self::unprepared(program, allow, config),
-        }?
-        .prepared(program, allow)
+        let policy = match &program.gateway {
+            Some(options) => {
+                let setup = Setup::new(program, options, allow, schema, config)?;
+                Self::behind_gateway(program, options, allow, setup)?
+            }
+            None => Self::unprepared(program, allow, config)?,
+        };
+        policy.prepared(program, allow)
     }
 
     fn behind_gateway(
@@ -112,7 +110,8 @@ impl Policy {
 
     /// Computes a policy without changing anything on disk.
     pub(crate) fn unprepared(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
-        let (environment, mut files) = (&program.environment, Files::new(program));
+        let environment = &program.environment;
+        let mut files = Files::new(program);
         if is_unconfined(environment, &program.name) {
             return Ok(Self {
                 is_exempt: true,
@@ -128,11 +127,9 @@ impl Policy {
             files.add_named_by(&variables);
             files.add_inputs();
         }
-        allow
-            .fs
-            .iter()
-            .flatten()
-            .try_for_each(|grant| files.add_allowed(grant).map(drop))?;
+        for grant in allow.fs.iter().flatten() {
+            files.add_allowed(grant)?;
+        }
         let named_by_variables = named_files(&variables, &files);
 
         let mut ports: Option<BTreeSet<u16>> = match &allow.net {
@@ -219,19 +216,18 @@ impl Policy {
             self.watched.clear();
             self.caches.clear();
         }
-        for grant in allow
-            .fs
-            .iter()
-            .flatten()
-            .filter(|grant| grant.access == Access::Write && !self.is_exempt)
-        {
-            if let Some(path) = self
-                .places
-                .resolve(grant.path.as_str())
-                .filter(|path| self.may_write(&real(path)))
-                .map(|path| self.as_seen(path))
-                .filter(|path| !path.exists())
-            {
+        for grant in allow.fs.iter().flatten() {
+            if grant.access != Access::Write || self.is_exempt {
+                continue;
+            }
+            let Some(path) = self.places.resolve(grant.path.as_str()) else {
+                continue;
+            };
+            if !self.may_write(&real(&path)) {
+                continue;
+            }
+            let path = self.as_seen(path);
+            if !path.exists() {
                 std::fs::create_dir_all(path)
                     .map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
             }
@@ -242,10 +238,8 @@ impl Policy {
                 tracing::debug!(cache = %cache.display(), %error, "cannot create a provider's cache");
             }
         }
-        let (watched, listings) = (
-            std::mem::take(&mut self.watched),
-            std::mem::take(&mut self.listings),
-        );
+        let watched = std::mem::take(&mut self.watched);
+        let listings = std::mem::take(&mut self.listings);
         let watched: Vec<_> = watched
             .into_iter()
             .map(|path| self.as_seen(path))
@@ -291,7 +285,10 @@ impl Policy {
 
     /// The file that a bare name stands for on the process's `PATH`.
     pub(crate) fn find_program(&self, name: &str) -> Option<PathBuf> {
-        let directories = self.variables.get("PATH").filter(|_| !name.contains('/'))?;
+        if name.contains('/') {
+            return None;
+        }
+        let directories = self.variables.get("PATH")?;
         std::env::split_paths(directories)
             .map(|directory| directory.join(name))
             .find(|file| file.is_file())

@@ -17,13 +17,13 @@ pub(super) fn in_text(text: &str) -> impl Iterator<Item = u16> {
 /// The ports in a variable or an attribute. If its name ends in `port`, the whole value counts as
 /// one.
 pub(super) fn in_setting(name: &str, text: &str) -> Vec<u16> {
-    in_text(text)
-        .chain(
-            text.parse()
-                .ok()
-                .filter(|_| name.to_lowercase().ends_with("port")),
-        )
-        .collect()
+    let mut ports: Vec<u16> = in_text(text).collect();
+    if let Ok(port) = text.parse()
+        && name.to_lowercase().ends_with("port")
+    {
+        ports.push(port);
+    }
+    ports
 }
 
 pub(super) fn in_value(name: &str, value: &Value) -> Vec<u16> {

@@ -58,7 +58,8 @@ impl Replaceable {
     /// subdirectory to another and keep its name, which is how Kubernetes renews a token.
     pub(super) fn resolve(&self, path: &Path) -> Option<PathBuf> {
         let name = path.file_name()?;
-        let (candidates, directory) = (self.0.get(name)?, directory_of(path)?);
+        let candidates = self.0.get(name)?;
+        let directory = directory_of(path)?;
         let granted = candidates
             .iter()
             .find(|granted| granted.directory == directory)?;

@@ -72,31 +72,26 @@ impl Secrets {
     /// The approvals count too, because they include the credentials of the provider's other
     /// instances, and because a process that is not configured has no grants.
     pub(super) fn of(program: &Program, options: &GatewayOptions, setup: &Setup) -> Self {
-        let (mut secrets, places) = (
-            Self::default(),
-            Places::new(&program.root, &program.environment),
-        );
-        let usual = defaults::credential_locations(&program.name)
-            .filter(|_| !setup.keeps_credentials)
-            .filter_map(|path| places.resolve(path));
-        secrets.stores.extend(
-            usual
-                .chain(
-                    setup
-                        .redacted
-                        .secret_files
-                        .iter()
-                        .map(|file| program.root.join(file)),
-                )
-                .flat_map(spellings),
-        );
+        let mut secrets = Self::default();
+        let places = Places::new(&program.root, &program.environment);
+        if !setup.keeps_credentials {
+            let default_locations = defaults::credential_locations(&program.name)
+                .filter_map(|path| places.resolve(path));
+            secrets.stores.extend(default_locations.flat_map(spellings));
+        }
+        for file in &setup.redacted.secret_files {
+            secrets.stores.extend(spellings(program.root.join(file)));
+        }
         secrets.add_files(&setup.login_files);
         secrets.add(&options.approved, program);
-        // An approval stays after its grant is gone, so it gives way if the code now asks for the variable.
-        for name in setup.grants.env.iter().filter(|_| options.is_reviewed) {
-            secrets.variables.remove(name.as_str());
+        // An approval stays after its grant is gone, so it gives way if the code now asks for the
+        // variable.
+        if options.is_reviewed {
+            for name in &setup.grants.env {
+                secrets.variables.remove(name.as_str());
+            }
         }
-        let mut others = Vec::from_iter(&options.others);
+        let mut others: Vec<_> = options.others.iter().collect();
         if let Some(own) = others.iter().position(|other| **other == options.approved) {
             others.remove(own);
         }
@@ -171,7 +166,7 @@ impl Secrets {
     /// What a grant must not reach, but would. Credentials come first, so if the result is
     /// readable, so is all of the grant.
     pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<Protected> {
-        let (granted, is_write) = (real(granted), access == Access::Write);
+        let granted = real(granted);
         let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);
         let protected = |kind| {
             move |path: &PathBuf| Protected {
@@ -185,12 +180,17 @@ impl Secrets {
             .iter()
             .filter(overlaps)
             .partition(|script| script.exists());
-        let credentials = self
+        let mut credentials = self
             .stores
             .iter()
             .filter(overlaps)
             .chain(scripts)
             .map(protected(Kind::Credentials));
+        if access != Access::Write {
+            return credentials.next();
+        }
+
+        // Code and certificates only have to be protected from changes.
         let code = self
             .code
             .iter()
@@ -202,9 +202,7 @@ impl Secrets {
             .iter()
             .filter(overlaps)
             .map(protected(Kind::Authority));
-        credentials
-            .chain(code.chain(authorities).filter(|_| is_write))
-            .next()
+        credentials.chain(code).chain(authorities).next()
     }
 }
 

@@ -18,11 +18,17 @@ pub(super) struct Watch {
 }
 
 /// A directory whose entries are granted one by one, and when they last changed.
-pub(super) struct Listing(PathBuf, Option<SystemTime>);
+pub(super) struct Listing {
+    directory: PathBuf,
+    modified: Option<SystemTime>,
+}
 
 impl Listing {
     pub(super) fn of(directory: &Path) -> Self {
-        Self(directory.to_owned(), modified(directory))
+        Self {
+            directory: directory.to_owned(),
+            modified: modified(directory),
+        }
     }
 }
 
@@ -41,7 +47,7 @@ impl Watch {
             || self
                 .listings
                 .iter()
-                .any(|Listing(directory, before)| modified(directory) != *before)
+                .any(|listing| modified(&listing.directory) != listing.modified)
     }
 }
 

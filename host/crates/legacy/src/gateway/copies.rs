@@ -13,7 +13,13 @@ use crate::location::Settings;
 
 /// The credentials that are known without running a command or sending a request, each in all its
 /// spellings and with where it comes from.
-pub(super) struct Credentials(Vec<(String, String)>);
+pub(super) struct Credentials(Vec<KnownSecret>);
+
+struct KnownSecret {
+    spelling: String,
+    /// Where the credential comes from, for the error message.
+    origin: String,
+}
 
 impl Credentials {
     pub(super) fn of(
@@ -31,11 +37,14 @@ impl Credentials {
         match &login.secret {
             Secret::Bearer(source) => sources.push(source),
             // The other headers of a login name the account.
-            Secret::Headers(headers) => (headers
-                .iter()
-                .map(|(name, value)| (name.to_ascii_lowercase(), value)))
-            .filter(|(name, _)| name == "authorization" || name.ends_with("key"))
-            .for_each(|(_, value)| credentials.add(value, "its login")),
+            Secret::Headers(headers) => {
+                for (name, value) in headers {
+                    let name = name.to_ascii_lowercase();
+                    if name == "authorization" || name.ends_with("key") {
+                        credentials.add(value, "its login");
+                    }
+                }
+            }
             Secret::Vault(vault) => match &vault.token {
                 Some(VaultToken::Given(token)) => credentials.add(token, "its login"),
                 Some(VaultToken::Source(source)) => sources.push(source),
@@ -70,17 +79,18 @@ impl Credentials {
         ]
         .into_iter();
         let real = secrets.filter(|secret| secret.len() >= MIN_HIDDEN && !is_placeholder(secret));
-        self.0.extend(
-            real.flat_map(spellings)
-                .map(|spelling| (spelling, origin.to_owned())),
-        );
+        self.0
+            .extend(real.flat_map(spellings).map(|spelling| KnownSecret {
+                spelling,
+                origin: origin.to_owned(),
+            }));
     }
 
     fn origin_in(&self, text: &str) -> Option<&str> {
         self.0
             .iter()
-            .find(|(secret, _)| text.contains(secret))
-            .map(|(_, origin)| origin.as_str())
+            .find(|secret| text.contains(&secret.spelling))
+            .map(|secret| secret.origin.as_str())
     }
 
     /// Takes the copies out of a configuration, which can then still be validated. Returns why it
@@ -103,7 +113,7 @@ impl Credentials {
 
     fn concealed(&self, value: &Value) -> Value {
         let conceal =
-            |text: &str| replace_text(text, self.0.iter().map(|(secret, _)| secret), |_| MARK);
+            |text: &str| replace_text(text, self.0.iter().map(|secret| &secret.spelling), |_| MARK);
         match value {
             Value::String(text) => Value::String(conceal(text)),
             Value::List(elements) => Value::List(

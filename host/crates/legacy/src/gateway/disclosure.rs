@@ -79,20 +79,21 @@ impl Disclosure {
     /// The warning that the provider has been given a credential, the first time that this is
     /// known.
     pub(crate) fn warning(&self, provider: &str, gate: &Gate) -> Option<ProviderDiagnostic> {
-        (gate.has_disclosed_credential() && !self.has_warned.swap(true, Ordering::Relaxed)).then(
-            || ProviderDiagnostic {
-                error: false,
-                summary: format!(
-                    "the specification passes the credential that pravo logs in with to provider \
+        if !gate.has_disclosed_credential() || self.has_warned.swap(true, Ordering::Relaxed) {
+            return None;
+        }
+        Some(ProviderDiagnostic {
+            error: false,
+            summary: format!(
+                "the specification passes the credential that pravo logs in with to provider \
                      {provider}"
-                ),
-                detail: "The configuration or the record of one of this instance's objects, not \
+            ),
+            detail: "The configuration or the record of one of this instance's objects, not \
                          necessarily this one, contains it, so the gateway cannot hide it from \
                          the provider. To keep it hidden, log in with another credential."
-                    .to_owned(),
-                path: pravo_model::Path::root(),
-            },
-        )
+                .to_owned(),
+            path: pravo_model::Path::root(),
+        })
     }
 }
 

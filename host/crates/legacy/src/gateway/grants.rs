@@ -69,15 +69,13 @@ fn with_revocations(host: &Host, allow: &Allow) -> Host {
 /// A well-known provider's own hosts count as its manifest. Any other provider has none, so its
 /// `$allow` may name any wildcard.
 fn check_wildcards(own: &Needs, allow: &Allow) -> Result<(), String> {
+    if own.is_empty() {
+        return Ok(());
+    }
+
     let is_foreign =
         |host: &&Host| host.is_wildcard() && !own.net.iter().any(|service| service.includes(host));
-    match allow
-        .net
-        .iter()
-        .flatten()
-        .find(is_foreign)
-        .filter(|_| !own.is_empty())
-    {
+    match allow.net.iter().flatten().find(is_foreign) {
         Some(host) => Err(format!(
             "$allow has the wildcard {host}, which is wider than the provider's own hosts; list \
              each host instead"
@@ -145,7 +143,8 @@ pub(super) fn with_services(mut grants: Grants, own: &Needs) -> Grants {
             continue;
         };
         let mut terms = grant.terms().clone();
-        (terms.credential, terms.extended) = (None, server.terms().extended.clone());
+        terms.credential = None;
+        terms.extended = server.terms().extended.clone();
         grants.net.insert(grant.with_terms(terms));
     }
     grants
@@ -158,10 +157,12 @@ fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
         return vec![host.clone()];
     }
     let merged = |name: &Host, service: &Host| {
-        let (mut terms, written) = (service.terms().clone(), host.terms().clone());
+        let mut terms = service.terms().clone();
+        let written = host.terms().clone();
         terms.private |= written.private;
         terms.requests = written.requests;
-        (terms.authority, terms.rate) = (written.authority, written.rate);
+        terms.authority = written.authority;
+        terms.rate = written.rate;
         name.with_terms(terms)
     };
     let services = own.net.iter().filter(|service| !service.terms().tcp);

@@ -83,7 +83,8 @@ impl Setup {
     ) -> Result<Self> {
         unreviewed::check_settings(program, allow, schema, config)
             .map_err(Error::gateway_refuses)?;
-        let (service, asked) = (profile::of(&program.name).gateway, allow.asked());
+        let service = profile::of(&program.name).gateway;
+        let asked = allow.asked();
         let instance = instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() {
             Ok(Default::default())
@@ -97,27 +98,13 @@ impl Setup {
             granted(&program.environment, &program.name, allow),
         );
         // Unreviewed code does not choose which files are read.
-        let (trusted, anonymous) = (
-            if options.is_reviewed {
-                &asked
-            } else {
-                &options.approved
-            },
-            Login::default(),
-        );
-        // Nor does it learn the length of any variable that it names.
-        let is_approved = |host: &&Host| {
-            options.is_reviewed
-                || options
-                    .approved
-                    .net
-                    .iter()
-                    .any(|approved| approved.covers(host))
+        let trusted = if options.is_reviewed {
+            &asked
+        } else {
+            &options.approved
         };
-        let bound = Grants {
-            net: asked.net.iter().filter(is_approved).cloned().collect(),
-            ..Grants::default()
-        };
+        let anonymous = Login::default();
+        let bound = approved_hosts(&asked, options);
         let placeholders = Placeholders::new(&bound, service.proposed_secrets(&instance));
         placeholders.conceal_settings(config, &mut redacted.config);
         let variables = placeholders.variables(&program.environment).into_iter();
@@ -137,7 +124,10 @@ impl Setup {
             });
         }
         let copy = credentials.remove_from(&mut redacted.config);
-        let access = access.and_then(|access| copy.map_or(Ok(access), Err));
+        let access = match copy {
+            Some(reason) if access.is_ok() => Err(reason),
+            _ => access,
+        };
         let obstacle = access.as_ref().err().map(|reason| match reason.as_str() {
             NOT_APPROVED => Error::unavailable(reason),
             _ => Error::gateway_refuses(reason),
@@ -167,6 +157,23 @@ impl Setup {
     }
 }
 
+/// The requested hosts whose secrets may get placeholders. For unreviewed code, those are only the
+/// approved hosts, so that the code cannot learn the length of any variable that it names.
+fn approved_hosts(asked: &Needs, options: &GatewayOptions) -> Grants {
+    let is_approved = |host: &&Host| {
+        options.is_reviewed
+            || options
+                .approved
+                .net
+                .iter()
+                .any(|approved| approved.covers(host))
+    };
+    Grants {
+        net: asked.net.iter().filter(is_approved).cloned().collect(),
+        ..Grants::default()
+    }
+}
+
 /// What an instance with this configuration needs to have approved.
 pub(crate) fn needs(
     program: &Program,
@@ -175,18 +182,9 @@ pub(crate) fn needs(
     config: &Value,
 ) -> Result<Needs, String> {
     unreviewed::check_settings(program, allow, schema, config)?;
-    grants::needs(
-        profile::of(&program.name).gateway.needs(&instance(
-            program,
-            allow,
-            &allow.asked(),
-            schema,
-            config,
-        ))?,
-        allow,
-        config,
-        &program.environment,
-    )
+    let service = profile::of(&program.name).gateway;
+    let service_needs = service.needs(&instance(program, allow, &allow.asked(), schema, config))?;
+    grants::needs(service_needs, allow, config, &program.environment)
 }
 
 pub(crate) fn exposed_settings(
@@ -195,7 +193,8 @@ pub(crate) fn exposed_settings(
     schema: &Block,
     config: &Value,
 ) -> Vec<Path> {
-    let (service, asked) = (profile::of(&program.name).gateway, allow.asked());
+    let service = profile::of(&program.name).gateway;
+    let asked = allow.asked();
     service.exposed_settings(&instance(program, allow, &asked, schema, config))
 }
 
@@ -243,12 +242,11 @@ pub(crate) fn login_files(
 ) -> CredentialFiles {
     let asked = allow.asked();
     let instance = instance(program, allow, &asked, schema, config);
-    let login = program
+    let (_, login) = program
         .gateway
         .as_ref()
         .and_then(|options| access(program, options, allow, &instance).ok())
-        .unwrap_or_default()
-        .1;
+        .unwrap_or_default();
     let mut files = CredentialFiles::of_login(&login, &program.root, &program.environment);
     let redacted = profile::of(&program.name).gateway.redact(
         &instance,
@@ -321,14 +319,10 @@ fn access(
     instance: &Instance<'_>,
 ) -> Result<(Grants, Login), String> {
     let service = profile::of(&program.name).gateway;
-    let (config, own) = (instance.settings.config, service.needs(instance)?);
-    let grants = grants::approved(
-        grants::needs(own.clone(), allow, config, &program.environment)?,
-        allow,
-        config,
-        &program.environment,
-        options,
-    )?;
+    let config = instance.settings.config;
+    let own = service.needs(instance)?;
+    let needs = grants::needs(own.clone(), allow, config, &program.environment)?;
+    let grants = grants::approved(needs, allow, config, &program.environment, options)?;
     // A recording is played back without credentials.
     let is_playing = options.network.cassette().is_some_and(Cassette::is_playing);
     let login = if is_playing {

@@ -30,7 +30,8 @@ pub(crate) fn check_settings(
         return Ok(());
     };
     require_approval(&allow.asked(), options)?;
-    let (root, environment) = (&program.root, &program.environment);
+    let root = &program.root;
+    let environment = &program.environment;
     let inputs = Inputs::new(
         &program.name,
         root,
@@ -73,12 +74,11 @@ pub(super) fn check_login(
     if options.is_reviewed {
         return Ok(());
     }
-    let (root, environment, checkout) =
-        (&program.root, &program.environment, options.network.scope());
-    let (files, compared) = (
-        CredentialFiles::of_login(login, root, environment),
-        CredentialFiles::of(&options.approved, root, environment),
-    );
+    let root = &program.root;
+    let environment = &program.environment;
+    let checkout = options.network.scope();
+    let files = CredentialFiles::of_login(login, root, environment);
+    let compared = CredentialFiles::of(&options.approved, root, environment);
     let secrets = files
         .secrets
         .iter()

@@ -17,8 +17,10 @@ impl Inputs {
     /// The configuration to send instead, if this one would pack pravo's files. The result must go
     /// through [`restore_excludes`].
     pub(crate) fn excluding_own_files(&self, type_name: &str, config: &Value) -> Option<Value> {
-        let missing =
-            Some(self.missing_excludes(type_name, config)).filter(|missing| !missing.is_empty())?;
+        let missing = self.missing_excludes(type_name, config);
+        if missing.is_empty() {
+            return None;
+        }
         let mut attributes = config.as_map()?.clone();
         let all = excludes(config)
             .cloned()
@@ -29,10 +31,10 @@ impl Inputs {
 
     /// The patterns for pravo's files that an archive does not list yet.
     pub(super) fn missing_excludes(&self, type_name: &str, config: &Value) -> Vec<String> {
-        let source = config
-            .attribute("source_dir")
-            .as_str()
-            .filter(|_| type_name == TYPE);
+        if type_name != TYPE {
+            return Vec::new();
+        }
+        let source = config.attribute("source_dir").as_str();
         let Some(top) = source.map(|source| real(&self.root.join(source))) else {
             return Vec::new();
         };

@@ -16,10 +16,12 @@ pub(super) const QUERY: &str = "query";
 
 /// The real paths. One without `..` is within the root, or may be meant for another machine.
 pub(super) fn unreadable(config: &Value, policy: &Policy) -> BTreeSet<PathBuf> {
+    if !policy.confines_files() {
+        return BTreeSet::new();
+    }
     let Some(directory) = policy
         .places
         .resolve(working_directory(config).unwrap_or("."))
-        .filter(|_| policy.confines_files())
     else {
         return BTreeSet::new();
     };

@@ -66,24 +66,26 @@ pub(crate) fn check(
                 named.attribute.clone(),
             ));
         }
-        let written = config
-            .get(&named.attribute)
-            .and_then(Value::as_str)
-            .filter(|_| named.role == Role::Credential)
-            .unwrap_or_default();
-        let lost: Vec<&str> = written
-            .split('$')
-            .skip(1)
-            .map(|part| split_variable(part).0)
-            .filter(|name| policy.withheld.contains(*name))
-            .collect();
-        diagnostics.extend(lost_variables(
-            true,
-            "this path",
-            &lost,
-            named.attribute.clone(),
-        ));
+        if named.role == Role::Credential {
+            let written = config
+                .get(&named.attribute)
+                .and_then(Value::as_str)
+                .unwrap_or_default();
+            let lost: Vec<&str> = written
+                .split('$')
+                .skip(1)
+                .map(|part| split_variable(part).0)
+                .filter(|name| policy.withheld.contains(*name))
+                .collect();
+            diagnostics.extend(lost_variables(
+                true,
+                "this path",
+                &lost,
+                named.attribute.clone(),
+            ));
+        }
     }
+
     for rule in inputs
         .rules(owner)
         .iter()
@@ -92,19 +94,9 @@ pub(crate) fn check(
         let Some(name) = rule.steps.first() else {
             continue;
         };
-        diagnostics.extend(arguments::unreadable(config, policy).iter().map(|real| {
-            let path = policy.places.spell(real, "..");
-            let detail = format!(
-                "It could take that for empty. To allow it,\n{}",
-                grant(&path, Access::Read)
-            );
-            diagnostic(
-                true,
-                &format!("pravo does not let the program read {path}"),
-                &detail,
-                Path::attribute(arguments::QUERY),
-            )
-        }));
+        for real in arguments::unreadable(config, policy) {
+            diagnostics.push(unreadable_argument(&real, policy));
+        }
         let lost = script::lost_variables(config.attribute(name), config, policy);
         diagnostics.extend(lost_variables(
             false,
@@ -134,6 +126,21 @@ pub(crate) fn check(
     diagnostics
 }
 
+/// The error for a path that a script gets as an argument, but is not allowed to read.
+fn unreadable_argument(real: &std::path::Path, policy: &Policy) -> ProviderDiagnostic {
+    let path = policy.places.spell(real, "..");
+    let detail = format!(
+        "It could take that for empty. To allow it,\n{}",
+        grant(&path, Access::Read)
+    );
+    diagnostic(
+        true,
+        &format!("pravo does not let the program read {path}"),
+        &detail,
+        Path::attribute(arguments::QUERY),
+    )
+}
+
 /// The record of a resource has its configuration, so pravo cannot add to it as for a data source.
 fn packed_own_files(missing: &[String]) -> Option<ProviderDiagnostic> {
     let detail = format!(
@@ -159,12 +166,16 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
     {
         pravo_secrets::publish_credentials(&read_settings(file));
     }
-    let named = policy
-        .named_by_variables
-        .iter()
-        .filter(|_| policy.confines_files())
-        .map(|(variable, path)| (variable, real(path)));
-    let explain = |(variable, real): (&String, PathBuf)| {
+    if !policy.confines_files() {
+        return Vec::new();
+    }
+
+    let mut errors = Vec::new();
+    for (variable, file) in &policy.named_by_variables {
+        let real = real(file);
+        if policy.permits(&real, Access::Read) {
+            continue;
+        }
         let path = policy.places.spell(&real, "");
         let detail = match policy.why_withheld(&real, Access::Read) {
             Some(reason) => format!("{reason} Unset {variable}."),
@@ -173,17 +184,14 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
                 grant(&path, Access::Read)
             ),
         };
-        diagnostic(
+        errors.push(diagnostic(
             true,
             &format!("pravo does not let this provider read {path}, which {variable} names"),
             &detail,
             Path::root(),
-        )
-    };
-    named
-        .filter(|(_, real)| !policy.permits(real, Access::Read))
-        .map(explain)
-        .collect()
+        ));
+    }
+    errors
 }
 
 fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagnostic {

@@ -93,7 +93,8 @@ impl Hashes {
             .filter(|one| one.is_written() || one.role == Role::Credential)
             .map(|one| &*one.real)
             .collect();
-        let (mut hasher, mut budget) = (Hasher::new(), MAX_BYTES);
+        let mut hasher = Hasher::new();
+        let mut budget = MAX_BYTES;
         for input in inputs {
             hasher.update(self.of_tree(&input.real, &left_out, &mut budget).as_bytes());
         }
@@ -132,8 +133,12 @@ impl Hashes {
 
     fn of_file(&self, path: &Path, stamp: Stamp, budget: &mut u64) -> Option<Hash> {
         let Some(left) = budget.checked_sub(stamp.size) else {
-            return (!contents::is_pravos(path))
-                .then(|| blake3::hash(format!("{} {:?}", stamp.size, stamp.modified).as_bytes()));
+            if contents::is_pravos(path) {
+                return None;
+            }
+            return Some(blake3::hash(
+                format!("{} {:?}", stamp.size, stamp.modified).as_bytes(),
+            ));
         };
         *budget = left;
         if let Some(known) = lock(&self.contents).get(&stamp) {

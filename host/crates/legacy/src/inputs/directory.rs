@@ -138,10 +138,8 @@ impl InputDirectory {
 
     /// What a process gets for the paths that were named. It is checked again for each process.
     pub(crate) fn grants(&self) -> Opened {
-        let Opened {
-            mut readable,
-            mut listable,
-        } = Opened::default();
+        let mut readable = BTreeSet::new();
+        let mut listable = Vec::new();
         for path in &self.named {
             let is_granted =
                 |granted: &BTreeSet<PathBuf>| path.ancestors().any(|above| granted.contains(above));
@@ -165,7 +163,11 @@ impl InputDirectory {
     /// The widest directory around a path that includes neither the root nor too many entries, or else the
     /// files next to it.
     fn surroundings(&self, path: &Path) -> Vec<PathBuf> {
-        let above = Vec::from_iter(path.ancestors().skip(1).filter(|one| self.may_enter(one)));
+        let above: Vec<_> = path
+            .ancestors()
+            .skip(1)
+            .filter(|one| self.may_enter(one))
+            .collect();
         let widest = above
             .iter()
             .rev()
@@ -228,23 +230,25 @@ struct Search<'a> {
 impl Search<'_> {
     /// Adds what may be granted of a path, and returns whether that is all of it. Returns `None` at a limit.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
-        self.remaining = self
-            .remaining
-            .checked_sub(1)
-            .filter(|_| depth <= MAX_DEPTH)?;
+        if depth > MAX_DEPTH {
+            return None;
+        }
+        self.remaining = self.remaining.checked_sub(1)?;
         if path.file_name().is_some_and(private::has_private_name) {
-            self.private
-                .extend((!path.is_symlink()).then(|| path.to_owned()));
+            if !path.is_symlink() {
+                self.private.push(path.to_owned());
+            }
             return Some(false);
         }
         let first = self.parts.len();
-        let is_whole = match path.symlink_metadata().map(|found| found.file_type()) {
+        let has_ordinary_contents = match path.symlink_metadata().map(|found| found.file_type()) {
             // The kernel judges a link by its target, which a grant for the link would open.
             Ok(kind) if kind.is_symlink() => return Some(true),
             Ok(kind) if kind.is_dir() => self.add_entries(path, depth)?,
             Ok(kind) => kind.is_file() && !private::has_private_contents(path),
             Err(_) => true,
-        } && !self.directory.has_listed_file(path);
+        };
+        let is_whole = has_ordinary_contents && !self.directory.has_listed_file(path);
         if is_whole {
             self.parts.truncate(first);
             self.parts.push(path.to_owned());

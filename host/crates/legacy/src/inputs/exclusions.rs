@@ -11,9 +11,15 @@ use pravo_protected::contents;
 use super::named::Named;
 use super::{Owner, archive};
 
-/// Globs relative to the directory, each with whether it excludes or includes again. The last one that
-/// matches decides.
-pub(super) struct Exclusions(Vec<(String, bool)>);
+/// The rules for one directory. The last rule that matches a path decides.
+pub(super) struct Exclusions(Vec<ExclusionRule>);
+
+struct ExclusionRule {
+    /// A glob that is relative to the directory.
+    pattern: String,
+    /// `false` if the rule includes again what an earlier rule has excluded.
+    excludes: bool,
+}
 
 impl Exclusions {
     pub(super) fn of(owner: Owner<'_>, named: &Named, config: &Value) -> Self {
@@ -31,7 +37,7 @@ impl Exclusions {
 
     fn configured(owner: Owner<'_>, excludes: &Value) -> Self {
         let listed = excludes.as_list().into_iter().flatten();
-        let mut patterns = Vec::from_iter(listed.filter_map(Value::as_str));
+        let mut patterns: Vec<_> = listed.filter_map(Value::as_str).collect();
         // A later call has the real list.
         if !excludes.is_wholly_known() {
             patterns.push("**");
@@ -40,9 +46,15 @@ impl Exclusions {
             patterns.extend(archive::OWN_FILES);
         }
         patterns.retain(|pattern| !pattern.starts_with('!'));
-        Self(Vec::from_iter(
-            patterns.into_iter().map(|one| (one.to_owned(), true)),
-        ))
+        Self(
+            patterns
+                .into_iter()
+                .map(|pattern| ExclusionRule {
+                    pattern: pattern.to_owned(),
+                    excludes: true,
+                })
+                .collect(),
+        )
     }
 
     /// A pattern without a slash gets `name_prefix`: Helm matches it at any depth, and Docker does not.
@@ -55,7 +67,10 @@ impl Exclusions {
                 name_prefix
             };
             let relative = pattern.trim_start_matches("./").trim_start_matches('/');
-            (format!("{prefix}{relative}"), !line.starts_with('!'))
+            ExclusionRule {
+                pattern: format!("{prefix}{relative}"),
+                excludes: !line.starts_with('!'),
+            }
         };
         let lines = text.lines().map(str::trim);
         Self(
@@ -81,8 +96,8 @@ impl Exclusions {
         let mut rules = self.0.iter();
         // `.git/**` leaves out the directory too.
         rules
-            .rfind(|(pattern, _)| matches(pattern.trim_end_matches("/**")))
-            .is_some_and(|(_, excludes)| *excludes)
+            .rfind(|rule| matches(rule.pattern.trim_end_matches("/**")))
+            .is_some_and(|rule| rule.excludes)
     }
 }
 

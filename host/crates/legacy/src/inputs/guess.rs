@@ -102,14 +102,12 @@ fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
         "source" if !attribute.is_nested => Evidence::IsFile,
         _ => Evidence::Weak,
     };
-    Some((
-        if names_credential_file(attribute.name) {
-            Role::Credential
-        } else {
-            Role::Input
-        },
-        evidence,
-    ))
+    let role = if names_credential_file(attribute.name) {
+        Role::Credential
+    } else {
+        Role::Input
+    };
+    Some((role, evidence))
 }
 
 /// A provider's own settings are about this machine, so an existing file is enough.
@@ -154,8 +152,9 @@ impl Search {
     fn below(&mut self, name: &Name, nesting: Nesting, visit: impl FnOnce(&mut Self)) {
         let depth = self.steps.len();
         self.steps.push(name.clone());
-        self.steps
-            .extend((nesting == Nesting::Map).then(|| ANY_KEY.into()));
+        if nesting == Nesting::Map {
+            self.steps.push(ANY_KEY.into());
+        }
         visit(self);
         self.steps.truncate(depth);
     }

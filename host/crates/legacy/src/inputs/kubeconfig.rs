@@ -15,8 +15,9 @@ pub(super) fn referenced<'n>(
     config: &Value,
     named: impl Iterator<Item = &'n Named>,
 ) -> Vec<Named> {
-    let candidates =
-        Vec::from_iter(named.filter(|one| one.role == Role::Credential && one.real.is_file()));
+    let candidates: Vec<_> = named
+        .filter(|one| one.role == Role::Credential && one.real.is_file())
+        .collect();
     // The context is set in the same block as the path.
     let setting = |name: &str, variable: &str| {
         let configured = candidates.iter().find_map(|one| {
@@ -37,7 +38,10 @@ pub(super) fn referenced<'n>(
         cluster: setting("config_context_cluster", "KUBE_CTX_CLUSTER"),
         user: setting("config_context_auth_info", "KUBE_CTX_AUTH_INFO"),
     };
-    let texts = Vec::from_iter(candidates.iter().map(|one| read_settings(&one.real)));
+    let texts: Vec<_> = candidates
+        .iter()
+        .map(|one| read_settings(&one.real))
+        .collect();
     let files = referenced::files(&texts, &selection).into_iter();
     files
         .filter_map(|(index, written)| {

@@ -101,7 +101,9 @@ impl<'a> Need<'a> {
 
     /// The named path, and wherever the links in it lead.
     fn to_read(&self) -> Vec<MissingGrant> {
-        let (places, mut needed, mut seen) = (&self.policy.places, Vec::new(), HashSet::new());
+        let places = &self.policy.places;
+        let mut needed = Vec::new();
+        let mut seen = HashSet::new();
         let mut pending = vec![MissingGrant::of(self.named, &self.named.real, Access::Read)];
         while let Some(mut one) = pending.pop() {
             if !seen.insert(one.real.clone()) {
@@ -165,8 +167,12 @@ impl<'a> Need<'a> {
         directory: &MissingGrant,
         real: &Path,
     ) -> Option<MissingGrant> {
-        self.entry(directory, real)
-            .filter(|_| !self.policy.permits(real, Access::Read))
+        let entry = self.entry(directory, real)?;
+        if self.policy.permits(real, Access::Read) {
+            None
+        } else {
+            Some(entry)
+        }
     }
 
     /// The private files in a directory that was granted without them, and the files that are newer than

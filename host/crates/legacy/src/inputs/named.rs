@@ -100,55 +100,69 @@ impl Rule {
     pub(super) fn find(&self, config: &Value, inputs: &Inputs) -> Vec<Named> {
         let mut texts = Vec::new();
         self.collect(&self.steps, config, &Path::root(), &mut texts);
-        let directory = FilePath::new(
-            working_directory(config)
-                .filter(|_| self.role == Role::Command)
-                .unwrap_or_default(),
-        );
-        let named = texts
+        let directory = match working_directory(config) {
+            Some(directory) if self.role == Role::Command => FilePath::new(directory),
+            _ => FilePath::new(""),
+        };
+        texts
             .into_iter()
             .enumerate()
             .filter_map(|(index, (attribute, text))| {
-                if text.is_empty()
-                    || text.len() > MAX_PATH
-                    || text.contains(char::is_control)
-                    || text.contains("://")
-                {
-                    return None;
-                }
-                let (text, evidence) = match self.role {
-                    Role::Credential => (expand_variables(text, inputs), self.evidence),
-                    // After the interpreter and its script come arguments, which may mean anything.
-                    Role::Command => (
-                        directory.join(text).to_str()?.to_owned(),
-                        if index < 2 {
-                            Evidence::IsFile
-                        } else {
-                            Evidence::Weak
-                        },
-                    ),
-                    _ if matches!(self.evidence, Evidence::Glob | Evidence::Spelling) => {
-                        (self.evidence.fixed_part(text)?.to_owned(), self.evidence)
-                    }
-                    // Any attribute that may hold a path may hold a glob.
-                    Role::Input if self.evidence != Evidence::Always && text.contains('*') => (
-                        Evidence::Spelling.fixed_part(text)?.to_owned(),
-                        Evidence::Spelling,
-                    ),
-                    _ => (text.to_owned(), self.evidence),
-                };
-                let path = inputs.places.resolve(&text)?;
-                let certainty = evidence.weigh(&text, &path, inputs)?;
-                Some(Named {
-                    attribute,
-                    text,
-                    real: real(&path),
-                    path,
-                    role: self.role,
-                    certainty,
-                })
-            });
-        named.collect()
+                self.interpret(text, attribute, index, directory, inputs)
+            })
+            .collect()
+    }
+
+    /// Interprets one string of a configuration as a path. Returns `None` if it is no local path.
+    ///
+    /// For a command, `index` is the position of the word, and `directory` is where the command
+    /// runs.
+    fn interpret(
+        &self,
+        text: &str,
+        attribute: Path,
+        index: usize,
+        directory: &FilePath,
+        inputs: &Inputs,
+    ) -> Option<Named> {
+        if text.is_empty()
+            || text.len() > MAX_PATH
+            || text.contains(char::is_control)
+            || text.contains("://")
+        {
+            return None;
+        }
+        let (text, evidence) = match self.role {
+            Role::Credential => (expand_variables(text, inputs), self.evidence),
+            // After the interpreter and its script come arguments, which may mean anything.
+            Role::Command => (
+                directory.join(text).to_str()?.to_owned(),
+                if index < 2 {
+                    Evidence::IsFile
+                } else {
+                    Evidence::Weak
+                },
+            ),
+            _ if matches!(self.evidence, Evidence::Glob | Evidence::Spelling) => {
+                (self.evidence.fixed_part(text)?.to_owned(), self.evidence)
+            }
+            // Any attribute that may hold a path may hold a glob.
+            Role::Input if self.evidence != Evidence::Always && text.contains('*') => (
+                Evidence::Spelling.fixed_part(text)?.to_owned(),
+                Evidence::Spelling,
+            ),
+            _ => (text.to_owned(), self.evidence),
+        };
+        let path = inputs.places.resolve(&text)?;
+        let certainty = evidence.weigh(&text, &path, inputs)?;
+        Some(Named {
+            attribute,
+            text,
+            real: real(&path),
+            path,
+            role: self.role,
+            certainty,
+        })
     }
 
     fn collect<'v>(

@@ -26,7 +26,8 @@ impl Reserved {
         config: &Value,
         program: &Program,
     ) -> Result<Self> {
-        let (mut reserved, mut written) = (Self::default(), inputs.find(owner, config));
+        let mut reserved = Self::default();
+        let mut written = inputs.find(owner, config);
         written.retain(|named| named.role == Role::Output && !named.real.exists());
         for grant in &program.outputs {
             if let Some(path) = inputs
@@ -56,7 +57,9 @@ impl Reserved {
     }
 
     fn create(&mut self, file: &Path) -> io::Result<()> {
-        file.parent().map(std::fs::create_dir_all).transpose()?;
+        if let Some(directory) = file.parent() {
+            std::fs::create_dir_all(directory)?;
+        }
         match pravo_files::create_new(file, b"") {
             // Another call writes the same file.
             Err(error) if error.kind() == ErrorKind::AlreadyExists => Ok(()),

@@ -137,23 +137,19 @@ impl FileAccess {
         match self {
             Self::Binary(policy) => {
                 let need = Need::new(owner, named, config, policy);
-                let with_private_files = |lack: MissingGrant| {
-                    let divided = directory.filter(|_| lack.is_divisible);
-                    let private = divided
-                        .map(|directory| directory.private_entries(&lack.real))
-                        .unwrap_or_default();
-                    let mut all = Vec::from_iter(
-                        private
-                            .iter()
-                            .filter_map(|real| need.missing_entry(&lack, real)),
-                    );
-                    all.push(lack);
-                    all
-                };
-                need.missing()
-                    .into_iter()
-                    .flat_map(with_private_files)
-                    .collect()
+                let mut missing = Vec::new();
+                for lack in need.missing() {
+                    // A directory is granted without its private files, so each needs its own grant.
+                    if lack.is_divisible
+                        && let Some(directory) = directory
+                    {
+                        for real in directory.private_entries(&lack.real) {
+                            missing.extend(need.missing_entry(&lack, &real));
+                        }
+                    }
+                    missing.push(lack);
+                }
+                missing
             }
             // For a component, `~` is a name like any other in the root directory.
             Self::Bundled(grants) if !named.text.starts_with('~') && !grants.iter().any(covers) => {
@@ -206,19 +202,14 @@ impl Proposals {
         instance: &Instance,
     ) {
         self.add_directories(&inputs, approved);
-        let (name, root, environment) = (
-            inputs.package.clone(),
-            inputs.root.clone(),
-            inputs.environment.clone(),
-        );
         let program = Program {
-            name,
+            name: inputs.package.clone(),
             version: String::new(),
             executable: PathBuf::new(),
-            root,
+            root: inputs.root.clone(),
             inputs: approved.inputs.clone(),
             outputs: approved.outputs.clone(),
-            environment,
+            environment: inputs.environment.clone(),
             input_directory: None,
             validates_only: false,
             sensitive_settings: Vec::new(),
@@ -272,8 +263,14 @@ impl Proposals {
                 self.protected.clone(),
             )
         };
-        let directory = new(approved.directory.filter(|_| approved.has_directory));
-        if let Some(path) = approved.directory.filter(|_| !approved.has_directory) {
+        let directory = if approved.has_directory {
+            new(approved.directory)
+        } else {
+            new(None)
+        };
+        if !approved.has_directory
+            && let Some(path) = approved.directory
+        {
             self.unapproved
                 .insert(package.clone(), (path.clone(), new(Some(path))));
         }
@@ -441,7 +438,8 @@ impl Proposals {
 
     /// The grants to propose, and a line for each file or host that is needed and not among them.
     pub fn finish(self) -> (Vec<Proposal>, Vec<String>) {
-        let (mut of_directories, mut wanted) = (BTreeMap::new(), Vec::new());
+        let mut of_directories = BTreeMap::new();
+        let mut wanted = Vec::new();
         let is_needed = |one: &&Wanted| !one.is_missing || self.written.contains(&one.lack.real);
         for one in self.wanted.iter().filter(is_needed) {
             let package = &one.inputs.package;
@@ -469,9 +467,11 @@ impl Proposals {
                 .insert(&one.lack.real);
         }
         let mut chooser = Chooser::new(&self.protected);
-        let (mut proposals, mut notes) = (BTreeMap::new(), self.notes_on_wide_grants());
+        let mut proposals = BTreeMap::new();
+        let mut notes = self.notes_on_wide_grants();
         for one in wanted {
-            let (package, lack) = (&one.inputs.package, &one.lack);
+            let package = &one.inputs.package;
+            let lack = &one.lack;
             let is_crowded = siblings
                 .get(&one.neighbourhood())
                 .is_some_and(|files| files.len() > MAX_FILES);
@@ -504,8 +504,10 @@ impl Proposals {
                 Err(_) => {}
             }
         }
-        let mut proposals =
-            Vec::from_iter(of_directories.into_values().chain(proposals.into_values()));
+        let mut proposals: Vec<_> = of_directories
+            .into_values()
+            .chain(proposals.into_values())
+            .collect();
         for ((package, host), named_by) in self.hosts {
             if let Some(grant) = urls::grant_for(&host).map(Capability::Net) {
                 proposals.push(Proposal {

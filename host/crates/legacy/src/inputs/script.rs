@@ -65,13 +65,16 @@ pub(crate) fn lost_by_words<'p>(
 
     let mut lost: BTreeSet<&str> = mentioned(&line, policy).collect();
     let mut seen = BTreeSet::new();
-    while let Some(script) = open.pop_front().filter(|_| seen.len() < MAX_SCRIPTS) {
-        let Some(text) = script
-            .canonicalize()
-            .ok()
-            .filter(|real| seen.insert(real.clone()))
-            .and_then(|real| code_of(&real))
-        else {
+    while let Some(script) = open.pop_front()
+        && seen.len() < MAX_SCRIPTS
+    {
+        let Ok(real) = script.canonicalize() else {
+            continue;
+        };
+        if !seen.insert(real.clone()) {
+            continue;
+        }
+        let Some(text) = code_of(&real) else {
             continue;
         };
         lost.extend(mentioned(&text, policy));
@@ -178,10 +181,8 @@ fn mentioned<'p>(text: &str, policy: &'p Policy) -> impl Iterator<Item = &'p str
 /// `getenv` or `process.env`.
 fn reads(line: &str, name: &str) -> bool {
     line.match_indices(name).any(|(start, _)| {
-        let (before, after) = (
-            line.get(..start).unwrap_or_default(),
-            line.get(start + name.len()..).unwrap_or_default(),
-        );
+        let before = line.get(..start).unwrap_or_default();
+        let after = line.get(start + name.len()..).unwrap_or_default();
         let is_word = !before.ends_with(is_name_character) && !after.starts_with(is_name_character);
         let is_quoted = before.ends_with(['"', '\''])
             && after.starts_with(['"', '\''])

@@ -19,11 +19,10 @@ const METADATA_NAMES: [&str; 5] = [
 
 /// The host of a body's URL, if that is known and valid.
 pub(super) fn host_of(body: &Body) -> Option<Host> {
-    let text = body
-        .config
-        .attribute(ATTRIBUTE)
-        .as_str()
-        .filter(|_| TYPES.contains(&&*body.type_name))?;
+    if !TYPES.contains(&&*body.type_name) {
+        return None;
+    }
+    let text = body.config.attribute(ATTRIBUTE).as_str()?;
     // The parser normalises IP addresses only for the schemes that it knows.
     let text = text
         .strip_prefix("tls://")

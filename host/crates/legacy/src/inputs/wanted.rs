@@ -43,11 +43,10 @@ impl Wanted {
         let leads_there = places
             .resolve(&spelled)
             .is_some_and(|path| normal(&path) == real);
-        spelled
-            .parse()
-            .ok()
-            .filter(|_| leads_there)
-            .ok_or("its name cannot be written in a permission")
+        match spelled.parse() {
+            Ok(path) if leads_there => Ok(path),
+            _ => Err("its name cannot be written in a permission"),
+        }
     }
 }
 
@@ -75,14 +74,17 @@ impl<'a> Chooser<'a> {
         directory: Option<&InputDirectory>,
         is_crowded: bool,
     ) -> Verdict {
-        let (places, lack) = (&wanted.inputs.places, &wanted.lack);
+        let places = &wanted.inputs.places;
+        let lack = &wanted.lack;
         let file = real(&lack.path);
         let is_outside = !places.is_in_repository(&file);
         if is_outside && normal(&lack.path) != file {
             return Err("a link leads out of the root directory and its Git repository");
         }
-        let around = lack.real.parent().filter(|_| is_crowded);
-        if let Some(directory) = directory.filter(|_| lack.access == Access::Read) {
+        let around = if is_crowded { lack.real.parent() } else { None };
+        if lack.access == Access::Read
+            && let Some(directory) = directory
+        {
             let around = around.filter(|above| {
                 wanted.is_input && directory.at(above).covers(&file) && !places.is_too_wide(above)
             });
@@ -101,12 +103,16 @@ impl<'a> Chooser<'a> {
         if directory.is_some() && wanted.may_be_single && (is_outside || has_other_files(&file)) {
             return Ok(single);
         }
-        let wider = around.filter(|_| directory.is_none());
-        if let Some(path) = wider.and_then(|wider| self.whole(wider, wanted).ok()) {
+        if directory.is_none()
+            && let Some(parent) = around
+            && let Ok(path) = self.whole(parent, wanted)
+        {
             return Ok(path);
         }
-        self.whole(&lack.real, wanted)
-            .or_else(|reason| wanted.may_be_single.then_some(single).ok_or(reason))
+        match self.whole(&lack.real, wanted) {
+            Err(_) if wanted.may_be_single => Ok(single),
+            verdict => verdict,
+        }
     }
 
     fn can_divide(&mut self, top: &Path, directory: &InputDirectory) -> bool {

@@ -63,16 +63,11 @@ pub(crate) async fn account(
         config,
     ));
     let schema = provider.schema().await?;
-    let offered = |probe: Probe| {
-        Some((
-            *probe
-                .data_sources
-                .iter()
-                .find(|name| schema.get(Kind::Data, name).is_some())?,
-            probe,
-        ))
+    let Some(probe) = probe else {
+        return Ok(Reply::of(None));
     };
-    let Some((data_source, probe)) = probe.and_then(offered) else {
+    let is_offered = |name: &&str| schema.get(Kind::Data, name).is_some();
+    let Some(data_source) = probe.data_sources.iter().copied().find(is_offered) else {
         return Ok(Reply::of(None));
     };
     let read = provider.read_data(data_source, &probe.config);

@@ -76,11 +76,10 @@ impl SharedFiles {
         ]
         .map(|(attribute, (variable, usual))| {
             settings.list(attribute).unwrap_or_else(|| {
-                Vec::from_iter(
-                    settings
-                        .variable(&[variable])
-                        .or_else(|| settings.usual(usual)),
-                )
+                let path = settings
+                    .variable(&[variable])
+                    .or_else(|| settings.usual(usual));
+                path.into_iter().collect()
             })
         })
     }
@@ -97,13 +96,12 @@ impl SharedFiles {
         &self,
         settings: &Settings<'_>,
     ) -> impl Iterator<Item = (String, String)> + use<> {
-        let name = self
-            .profile
-            .get("services")
-            .filter(|_| settings.variable(&["AWS_ENDPOINT_URL"]).is_none());
-        let section = name
-            .map(|name| go_sdk::section(&self.config, &format!("services {name}")))
-            .unwrap_or_default();
+        let section = match self.profile.get("services") {
+            Some(name) if settings.variable(&["AWS_ENDPOINT_URL"]).is_none() => {
+                go_sdk::section(&self.config, &format!("services {name}"))
+            }
+            _ => Default::default(),
+        };
         section
             .into_iter()
             .filter_map(|(key, url)| Some((key.strip_suffix(".endpoint_url")?.to_owned(), url)))
@@ -136,18 +134,16 @@ impl SharedFiles {
             found.extend(settings.variable_names().filter_map(own));
         }
         for name in ["DYNAMODB", "IAM", "S3", "STS"] {
-            let older = [
-                format!("AWS_ENDPOINT_URL_{name}"),
+            let current = format!("AWS_ENDPOINT_URL_{name}");
+            let deprecated = [
                 format!("TF_AWS_{name}_ENDPOINT"),
                 format!("AWS_{name}_ENDPOINT"),
             ];
-            let [current, older @ ..] = older.each_ref().map(String::as_str);
-            found.extend(
-                settings
-                    .variable(&older)
-                    .filter(|_| settings.variable(&[current]).is_none())
-                    .map(|url| (service(name), url)),
-            );
+            if settings.variable(&[&current]).is_none()
+                && let Some(url) = settings.variable(&deprecated.each_ref().map(String::as_str))
+            {
+                found.insert(service(name), url);
+            }
         }
         let configured = blocks(settings.config.attribute("endpoints"))
             .iter()
@@ -177,23 +173,23 @@ fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, 
         return account(&arn);
     }
     let variables_count = settings.get("profile", &[]).is_none();
-    if settings
-        .get(
-            "access_key",
-            if variables_count {
-                &["AWS_ACCESS_KEY_ID"]
-            } else {
-                &[]
-            },
-        )
-        .is_some()
-    {
+    let key_variables: &[&str] = if variables_count {
+        &["AWS_ACCESS_KEY_ID"]
+    } else {
+        &[]
+    };
+    if settings.get("access_key", key_variables).is_some() {
         return None;
     }
-    let web_role = settings
+
+    let has_web_token = settings
         .variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"])
-        .and(settings.variable(&["AWS_ROLE_ARN"]))
-        .filter(|_| variables_count);
+        .is_some();
+    let web_role = if variables_count && has_web_token {
+        settings.variable(&["AWS_ROLE_ARN"])
+    } else {
+        None
+    };
     let role = web_role
         .as_ref()
         .or(files.profile.get("role_arn"))

@@ -20,32 +20,26 @@ pub(crate) fn google(settings: &Settings<'_>) -> Location {
         .filter(|name| name.ends_with("_custom_endpoint"));
     let endpoints = overrides
         .filter_map(|name| settings.get(&name, &[&format!("GOOGLE_{}", name.to_uppercase())]));
+    let project = settings.get(
+        "project",
+        &[
+            "GOOGLE_PROJECT",
+            "GOOGLE_CLOUD_PROJECT",
+            "GCLOUD_PROJECT",
+            "CLOUDSDK_CORE_PROJECT",
+        ],
+    );
+    let region = settings.get(
+        "region",
+        &["GOOGLE_REGION", "GCLOUD_REGION", "CLOUDSDK_COMPUTE_REGION"],
+    );
+    let universe = settings
+        .get("universe_domain", &[])
+        .filter(|domain| domain != "googleapis.com");
     at([
-        (
-            "project",
-            settings.get(
-                "project",
-                &[
-                    "GOOGLE_PROJECT",
-                    "GOOGLE_CLOUD_PROJECT",
-                    "GCLOUD_PROJECT",
-                    "CLOUDSDK_CORE_PROJECT",
-                ],
-            ),
-        ),
-        (
-            "region",
-            settings.get(
-                "region",
-                &["GOOGLE_REGION", "GCLOUD_REGION", "CLOUDSDK_COMPUTE_REGION"],
-            ),
-        ),
-        (
-            "universe",
-            settings
-                .get("universe_domain", &[])
-                .filter(|domain| domain != "googleapis.com"),
-        ),
+        ("project", project),
+        ("region", region),
+        ("universe", universe),
         ("endpoints", Some(server::origins(endpoints))),
     ])
 }

@@ -72,16 +72,14 @@ pub(super) fn location(package: &str, schema: &Block, settings: &Settings<'_>) -
         .into_iter()
         .filter(|(_, selector)| !selector.values.is_empty())
     {
-        let (is_login, value) = (
-            selector.role == Role::Login || selector.values.iter().any(|value| is_local(value)),
-            selector.shown(),
-        );
+        let is_login =
+            selector.role == Role::Login || selector.values.iter().any(|value| is_local(value));
+        let value = selector.shown();
         if is_login {
-            &mut location.login
+            location.login.insert(key, value);
         } else {
-            &mut location.address
+            location.address.insert(key, value);
         }
-        .insert(key, value);
     }
     Some(location)
 }
@@ -186,7 +184,7 @@ fn add_headers(maps: &[Value], found: &mut BTreeMap<String, Selector>) {
                 Selector {
                     role: Role::Scope,
                     is_sensitive: true,
-                    values: Vec::from_iter(text(value)),
+                    values: text(value).into_iter().collect(),
                 },
             );
         }

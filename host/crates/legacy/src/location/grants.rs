@@ -177,7 +177,8 @@ fn normalised(texts: &[String]) -> String {
                 .to_owned()
         }
     };
-    Vec::from_iter(texts.iter().map(one).collect::<BTreeSet<_>>()).join(", ")
+    let distinct: BTreeSet<_> = texts.iter().map(one).collect();
+    distinct.into_iter().collect::<Vec<_>>().join(", ")
 }
 
 /// Whether the value at a path with dots is sensitive, or is in something that is.

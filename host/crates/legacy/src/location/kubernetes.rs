@@ -57,7 +57,7 @@ impl Client {
                 Vec::new()
             }
             Self::Kubectl => first_of(&["KUBE_CONFIG", "KUBECONFIG", "KUBE_CONFIG_PATH"])
-                .unwrap_or_else(|| Vec::from_iter(settings.usual(DEFAULT_KUBECONFIG))),
+                .unwrap_or_else(|| settings.usual(DEFAULT_KUBECONFIG).into_iter().collect()),
         }
     }
 
@@ -99,10 +99,8 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
             };
             files.push(file);
         }
-        let (context, cluster) = (
-            settings.get("config_context", &["KUBE_CTX"]),
-            settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]),
-        );
+        let context = settings.get("config_context", &["KUBE_CTX"]);
+        let cluster = settings.get("config_context_cluster", &["KUBE_CTX_CLUSTER"]);
         lenient::server(&files, context.as_deref(), cluster.as_deref())
             .map(str::to_owned)
             .or_else(|| in_cluster_server(settings))
@@ -114,10 +112,8 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
 }
 
 fn in_cluster_server(settings: &Settings<'_>) -> Option<String> {
-    let (host, port) = (
-        settings.variable(&["KUBERNETES_SERVICE_HOST"])?,
-        settings.variable(&["KUBERNETES_SERVICE_PORT"])?,
-    );
+    let host = settings.variable(&["KUBERNETES_SERVICE_HOST"])?;
+    let port = settings.variable(&["KUBERNETES_SERVICE_PORT"])?;
     Some(if host.contains(':') {
         format!("[{host}]:{port}")
     } else {

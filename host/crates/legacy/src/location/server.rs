@@ -57,7 +57,8 @@ pub(super) fn origins(urls: impl IntoIterator<Item = String>) -> String {
             .collect::<Vec<_>>()
             .join("/")
     };
-    Vec::from_iter(urls.into_iter().map(origin).collect::<BTreeSet<_>>()).join(", ")
+    let distinct: BTreeSet<_> = urls.into_iter().map(origin).collect();
+    distinct.into_iter().collect::<Vec<_>>().join(", ")
 }
 
 /// Adds a server to a location under `key`. The path of a socket differs between machines, so it

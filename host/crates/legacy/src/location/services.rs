@@ -10,15 +10,17 @@ use super::{at, server};
 pub(crate) fn vault(settings: &Settings<'_>) -> Location {
     // Without a namespace of its own, the provider works in that of its login.
     let of_login = || {
+        if settings.flag("set_namespace_from_token", &[]) == Some(false) {
+            return None;
+        }
         let logins = settings
             .config
             .as_map()?
             .iter()
             .filter(|(name, _)| name.starts_with("auth_login"));
-        let namespace = logins
+        logins
             .map(|(name, _)| settings.within(name))
-            .find_map(|login| login.get("namespace", &[]));
-        namespace.filter(|_| settings.flag("set_namespace_from_token", &[]) != Some(false))
+            .find_map(|login| login.get("namespace", &[]))
     };
     let namespace = settings
         .get("namespace", &["VAULT_NAMESPACE"])

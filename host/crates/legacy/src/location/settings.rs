@@ -101,13 +101,11 @@ impl<'a> Settings<'a> {
 
     /// The elements of an attribute that is a list; `None` if it has none.
     pub(crate) fn list(&self, attribute: &str) -> Option<Vec<String>> {
-        Some(
-            blocks(self.config.attribute(attribute))
-                .iter()
-                .filter_map(text)
-                .collect::<Vec<_>>(),
-        )
-        .filter(|list| !list.is_empty())
+        let list: Vec<_> = blocks(self.config.attribute(attribute))
+            .iter()
+            .filter_map(text)
+            .collect();
+        if list.is_empty() { None } else { Some(list) }
     }
 
     /// A path that the provider reads by default, unless `$allow` has removed its access.

@@ -26,8 +26,12 @@ pub(super) fn delegate_profile(
     name: Option<String>,
 ) -> Result<(), String> {
     let settings = &delegation.settings;
-    let paths = SharedFiles::paths(settings)
-        .map(|paths| Vec::from_iter(paths.iter().filter_map(|path| settings.path(path))));
+    let paths: [Vec<PathBuf>; 2] = SharedFiles::paths(settings).map(|paths| {
+        paths
+            .iter()
+            .filter_map(|path| settings.path(path))
+            .collect()
+    });
     let Some((profile, command)) = selected_process(delegation, &paths, name) else {
         return Ok(());
     };
@@ -41,7 +45,8 @@ pub(super) fn delegate_profile(
                 continue;
             }
             let pipe = delegation.path("aws")?;
-            if !std::mem::replace(&mut is_served, true) {
+            if !is_served {
+                is_served = true;
                 serve(delegation, &pipe, &profile, command.clone())?;
             }
             let quoted = pipe.display().to_string().replace('\'', r"'\''");
@@ -49,7 +54,7 @@ pub(super) fn delegate_profile(
             let lines = text
                 .lines()
                 .map(|line| if runs(line, &command) { &reading } else { line });
-            let text = Vec::from_iter(lines).join("\n") + "\n";
+            let text = lines.collect::<Vec<_>>().join("\n") + "\n";
             let copy =
                 delegation.replace(file, &format!("{variable}-{index}"), &text, &[variable])?;
             // A setting of the configuration still takes precedence.
@@ -68,10 +73,8 @@ fn selected_process(
     [configs, credentials]: &[Vec<PathBuf>; 2],
     name: Option<String>,
 ) -> Option<(String, String)> {
-    let (files, is_named) = (
-        Files::read_for_provider(configs, credentials).ok()?,
-        name.is_some(),
-    );
+    let files = Files::read_for_provider(configs, credentials).ok()?;
+    let is_named = name.is_some();
     let selection = Selection {
         profile: name.map(|name| ("the configuration", name)),
         region: None,
@@ -100,10 +103,8 @@ fn serve(
     profile: &str,
     command: String,
 ) -> Result<(), String> {
-    let (environment, root) = (
-        delegation.program.environment.clone(),
-        delegation.program.root.clone(),
-    );
+    let environment = delegation.program.environment.clone();
+    let root = delegation.program.root.clone();
     let what = format!("the credential_process of the profile {profile:?}");
     delegation.serve(pipe, what, move || {
         let shell = SecretCommand::new("sh", &environment)

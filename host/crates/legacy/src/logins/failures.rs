@@ -41,7 +41,7 @@ pub(crate) fn explain<T>(
     {
         let text = format!("{} {}", error.summary, error.detail).to_lowercase();
         let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| text.contains(phrase));
-        let mut advice = Vec::from_iter(logins.into_iter().flat_map(Logins::failures));
+        let mut advice: Vec<_> = logins.into_iter().flat_map(Logins::failures).collect();
         if mentions(&PROGRAM_FAILED) {
             if advice.is_empty() && policy.confines_files() {
                 advice.extend(denials.iter().cloned());
@@ -64,11 +64,9 @@ pub(crate) fn explain<T>(
                 serde_json::json!(withheld)
             ));
         }
-        error.detail = [vec![std::mem::take(&mut error.detail)], advice]
-            .concat()
-            .join("\n")
-            .trim()
-            .to_owned();
+        let mut lines = vec![std::mem::take(&mut error.detail)];
+        lines.extend(advice);
+        error.detail = lines.join("\n").trim().to_owned();
     }
 }
 
@@ -85,11 +83,14 @@ pub(crate) fn suggest_variables<T>(
         name.split_once('_')
             .is_some_and(|(word, _)| word.len() > 2 && word != own && own.starts_with(word))
     };
-    let names = Vec::from_iter(policy.withheld.iter().filter(is_similar));
+    let names: Vec<_> = policy.withheld.iter().filter(is_similar).collect();
+    if names.is_empty() {
+        return;
+    }
     let Some(error) = reply
         .diagnostics
         .iter_mut()
-        .find(|one| one.error && !names.is_empty())
+        .find(|diagnostic| diagnostic.error)
     else {
         return;
     };

@@ -72,11 +72,10 @@ fn delegate_plugin(
     command: &str,
 ) -> Result<(), String> {
     let written = client.kubeconfigs(&delegation.settings);
-    let files = Vec::from_iter(
-        written
-            .iter()
-            .filter_map(|path| delegation.settings.path(path)),
-    );
+    let files: Vec<_> = written
+        .iter()
+        .filter_map(|path| delegation.settings.path(path))
+        .collect();
     let has_user = |file: &Path| context.with_other_plugin(file, "", &[]).is_some();
     let Some(file) = files
         .iter()
@@ -97,12 +96,12 @@ fn delegate_plugin(
             .variables
             .insert("KUBE_CONFIG".to_owned(), copy.into());
     }
-    let (environment, root) = (
-        delegation.program.environment.clone(),
-        delegation.program.root.clone(),
-    );
+    let environment = delegation.program.environment.clone();
+    let root = delegation.program.root.clone();
     delegation.serve(&pipe, format!("the exec plugin {command:?}"), move || {
-        let (context, root, environment) = (context.clone(), root.clone(), environment.clone());
+        let context = context.clone();
+        let root = root.clone();
+        let environment = environment.clone();
         async move {
             context
                 .run_exec_plugin(&root, &environment)

@@ -175,7 +175,8 @@ impl Delegation<'_> {
         text: &str,
         variables: &[&str],
     ) -> Result<PathBuf, String> {
-        let (file, copy) = (real(file), self.path(name)?);
+        let file = real(file);
+        let copy = self.path(name)?;
         pravo_files::create_new_private(&copy, text.as_bytes()).map_err(cannot_write(&copy))?;
         let shown = copy.display().to_string();
         for name in variables {
@@ -194,7 +195,7 @@ impl Delegation<'_> {
                     path
                 }
             };
-            let list = Vec::from_iter(list.split(':').map(replaced)).join(":");
+            let list = list.split(':').map(replaced).collect::<Vec<_>>().join(":");
             self.policy
                 .variables
                 .insert((*name).to_owned(), list.into());

@@ -35,7 +35,8 @@ impl Pipe {
             is_closed: AtomicBool::new(false),
             failure: Mutex::default(),
         });
-        let (own, runtime) = (Arc::clone(&shared), Handle::current());
+        let own = Arc::clone(&shared);
+        let runtime = Handle::current();
         let serve = move || {
             while let Some(mut reader) = own.next_reader() {
                 let printed = runtime.block_on(run());
@@ -62,7 +63,11 @@ impl Shared {
     /// Waits for a reader, and leaves a new pipe for the next one.
     fn next_reader(&self) -> Option<File> {
         let reader = File::options().write(true).open(&self.path).ok()?;
-        (!self.is_closed.load(Ordering::Relaxed) && create(&self.path).is_ok()).then_some(reader)
+        if self.is_closed.load(Ordering::Relaxed) {
+            return None;
+        }
+        create(&self.path).ok()?;
+        Some(reader)
     }
 }
 

@@ -244,19 +244,16 @@ async fn drain_stdio(channel: Channel, provider: String, denials: Arc<Mutex<Vec<
     let Ok(response) = GrpcStdioClient::new(channel).stream_stdio(()).await else {
         return;
     };
-    let (mut chunks, mut pending) = (response.into_inner(), Vec::new());
+    let mut chunks = response.into_inner();
+    let mut pending = Vec::new();
     while let Ok(Some(chunk)) = chunks.message().await {
         // A program may write one line in several parts.
         pending.extend(chunk.data);
-        let end = pending.iter().rposition(|byte| *byte == b'\n');
-        let end = end.map_or(
-            if pending.len() > MAX_PENDING {
-                pending.len()
-            } else {
-                0
-            },
-            |end| end + 1,
-        );
+        let end = match pending.iter().rposition(|byte| *byte == b'\n') {
+            Some(line_feed) => line_feed + 1,
+            None if pending.len() > MAX_PENDING => pending.len(),
+            None => 0,
+        };
         for line in String::from_utf8_lossy(pending.drain(..end).as_slice()).lines() {
             output::log(&provider, tracing::Level::DEBUG, line);
             let mut denials = lock(&denials);

@@ -110,9 +110,10 @@ pub(crate) async fn read_line(pipe: &mut (impl AsyncBufRead + Unpin)) -> Option<
 
 fn level_of(word: &str) -> Option<Level> {
     // `Level` also parses digits.
-    word.parse()
-        .ok()
-        .filter(|_| word.starts_with(char::is_alphabetic))
+    if !word.starts_with(char::is_alphabetic) {
+        return None;
+    }
+    word.parse().ok()
 }
 
 /// The level and the text of a line in hclog's JSON.

@@ -88,7 +88,9 @@ impl Process {
 
     /// Makes sure that the gate knows of every refusal that the process can have noticed.
     pub(super) fn flush_refusals(&self) {
-        self.link.iter().for_each(|link| link.flush());
+        if let Some(link) = &self.link {
+            link.flush();
+        }
     }
 
     pub(super) fn has_ended(&self) -> bool {
@@ -145,10 +147,8 @@ fn read_pipes(
     output: Arc<Output>,
     first_line: oneshot::Sender<String>,
 ) -> Option<JoinHandle<()>> {
-    let (mut stdout, stderr) = (
-        BufReader::new(child.stdout.take()?),
-        BufReader::new(child.stderr.take()?),
-    );
+    let mut stdout = BufReader::new(child.stdout.take()?);
+    let stderr = BufReader::new(child.stderr.take()?);
     Some(tokio::spawn(async move {
         let read_stdout = async {
             if let Some(line) = read_line(&mut stdout).await {

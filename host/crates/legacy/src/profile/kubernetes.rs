@@ -144,5 +144,8 @@ fn account(settings: &Settings<'_>) -> Option<Probe> {
 fn selectors(environment: &Environment) -> Vec<(String, String)> {
     let kubeconfig = settings_file(environment, ("KUBE_CONFIG_PATH", DEFAULT_KUBECONFIG));
     let context = verbatim_current_context(&kubeconfig);
-    Vec::from_iter(context.map(|(key, value)| (key.to_owned(), value.to_owned())))
+    context
+        .into_iter()
+        .map(|(key, value)| (key.to_owned(), value.to_owned()))
+        .collect()
 }

@@ -92,10 +92,10 @@ pub(super) async fn invoke(
             progress(&one_line(&report.message, MAX_SUMMARY));
         }
         if let Some(completed) = event.completed {
-            return lease
-                .plugin
-                .refusal()
-                .map_or_else(|| Ok(reply::done(completed.diagnostics)), Err);
+            return match lease.plugin.refusal() {
+                Some(refusal) => Err(refusal),
+                None => Ok(reply::done(completed.diagnostics)),
+            };
         }
     }
     Err(Error::invalid(format!(

@@ -84,10 +84,10 @@ pub(super) async fn close(
         .plugin
         .call_to_end(rpc::CLOSE, request(type_name, private))
         .await?;
-    lease
-        .plugin
-        .refusal()
-        .map_or_else(|| Ok(reply::done(response.diagnostics)), Err)
+    match lease.plugin.refusal() {
+        Some(refusal) => Err(refusal),
+        None => Ok(reply::done(response.diagnostics)),
+    }
 }
 
 /// The process that opened an ephemeral, or the current one if that has ended.

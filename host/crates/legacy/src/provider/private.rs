@@ -11,6 +11,15 @@ use crate::error::{Error, Result};
 use crate::proto::{DynamicValue, IdentityData};
 use crate::{reply, rpc, wire};
 
+/// The parts of the private bytes that pravo stores with an object.
+pub(super) struct UnpackedPrivate {
+    /// The provider's own private bytes.
+    pub(super) private: Vec<u8>,
+    pub(super) identity: Option<IdentityData>,
+    /// The types of the values in the object's dynamic attributes.
+    pub(super) types: Types,
+}
+
 impl Resource<'_> {
     /// The private bytes that pravo stores: the provider's, the identity and the dynamic types.
     pub(super) fn pack(
@@ -39,29 +48,32 @@ impl Resource<'_> {
         };
         let kind = schema.block.value_type();
         let value = wire::decode(Some(&data), &kind, &[])?;
+        if value.is_null() {
+            return Ok(None);
+        }
+
         // A planned identity that contains unknown values cannot be stored. The apply returns the
         // final one.
-        Ok(json::encode_bytes(&value, &kind)
-            .ok()
-            .filter(|_| !value.is_null())
-            .map(|json| StoredIdentity {
-                version: schema.version,
-                json,
-            }))
+        let json = json::encode_bytes(&value, &kind).ok();
+        Ok(json.map(|json| StoredIdentity {
+            version: schema.version,
+            json,
+        }))
     }
 
     /// The inverse of [`Self::pack`], with the identity in the current version of its schema.
-    pub(super) async fn unpack(
-        &self,
-        private: &[u8],
-    ) -> Result<(Vec<u8>, Option<IdentityData>, Types)> {
+    pub(super) async fn unpack(&self, private: &[u8]) -> Result<UnpackedPrivate> {
         let Private {
             bytes,
             identity,
             dynamic_types,
         } = Private::decode(private);
         let (Some(schema), Some(stored)) = (&self.schema.identity_schema, identity) else {
-            return Ok((bytes, None, dynamic_types));
+            return Ok(UnpackedPrivate {
+                private: bytes,
+                identity: None,
+                types: dynamic_types,
+            });
         };
         let unusable = |problem: String| {
             Error::unavailable(format!("cannot use the stored identity: {problem}"))
@@ -100,7 +112,11 @@ impl Resource<'_> {
                 response.identity
             }
         };
-        Ok((bytes, identity, dynamic_types))
+        Ok(UnpackedPrivate {
+            private: bytes,
+            identity,
+            types: dynamic_types,
+        })
     }
 
     pub(super) fn types_in(&self, answer: Option<DynamicValue>) -> Types {

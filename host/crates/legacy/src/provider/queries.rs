@@ -109,7 +109,7 @@ pub(super) async fn call_function(
         .iter()
         .zip(parameters.iter().map(|parameter| &parameter.kind))
         .collect();
-    if let Some((rest, Type::List(element))) = typed.pop_if(|_| is_variadic) {
+    if is_variadic && let Some((rest, Type::List(element))) = typed.pop() {
         typed.extend(
             rest.as_list()
                 .unwrap_or_default()

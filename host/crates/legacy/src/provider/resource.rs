@@ -10,6 +10,7 @@ use pravo_model::specification::Kind;
 use pravo_model::{Path, Type, Value, json};
 
 use super::offered;
+use super::private::UnpackedPrivate;
 use crate::dynamic;
 use crate::error::{Error, Result};
 use crate::gateway::placeholder;
@@ -19,7 +20,10 @@ use crate::session::{ProcessHandle, Session};
 use crate::{lock, reply, rpc, wire};
 
 /// The private bytes and the identity that accompany an object.
-type Attachments = (Vec<u8>, Option<proto::IdentityData>);
+struct Attachments {
+    private: Vec<u8>,
+    identity: Option<proto::IdentityData>,
+}
 
 /// A resource type, with a process that serves it.
 pub(super) struct Resource<'a> {
@@ -75,7 +79,11 @@ impl<'a> Resource<'a> {
     }
 
     pub(super) async fn read(&self, object: &CurrentObject) -> Result<Reply<CurrentObject>> {
-        let (private, identity, types) = self.unpack(&object.private).await?;
+        let UnpackedPrivate {
+            private,
+            identity,
+            types,
+        } = self.unpack(&object.private).await?;
         let request = proto::ReadRequest {
             type_name: self.name.to_owned(),
             current_state: dynamic::encode(&object.value, &self.kind, &types)?,
@@ -94,13 +102,18 @@ impl<'a> Resource<'a> {
                 state => self.decode(state.as_ref(), &[&object.value])?,
             };
             marked = self.remove_marks(&mut value, &[&object.value]);
-            let (bytes, identity) = self.unmarked(
-                (response.private, response.new_identity),
-                (private, identity),
-            );
+            let returned = Attachments {
+                private: response.private,
+                identity: response.new_identity,
+            };
+            let kept = self.unmarked(returned, Attachments { private, identity });
             Ok(CurrentObject {
                 value,
-                private: self.pack(bytes, identity, self.types_in(response.new_state))?,
+                private: self.pack(
+                    kept.private,
+                    kept.identity,
+                    self.types_in(response.new_state),
+                )?,
             })
         })?;
         // An error would also keep the object from being destroyed.
@@ -123,10 +136,18 @@ impl<'a> Resource<'a> {
 
     pub(super) async fn plan(&self, asked: &PlanRequest) -> Result<Reply<PlannedObject>> {
         placeholder::refuse_masks(&asked.config)?;
-        let (prior_private, identity, types) = self.unpack(&asked.private).await?;
+        let UnpackedPrivate {
+            private: prior_private,
+            identity,
+            types,
+        } = self.unpack(&asked.private).await?;
         // The second plan of a replacement carries the private bytes of the first, but it is for a
         // different object.
-        let identity = identity.filter(|_| !asked.prior.is_null());
+        let identity = if asked.prior.is_null() {
+            None
+        } else {
+            identity
+        };
         let mut unconfigured = types.clone();
         unconfigured.retain(|name, _| asked.config.attribute(name).is_null());
         let request = proto::PlanRequest {
@@ -174,7 +195,11 @@ impl<'a> Resource<'a> {
     }
 
     pub(super) async fn apply(&self, asked: &ApplyRequest) -> Result<ObservedApply> {
-        let (planned_private, identity, types) = self.unpack(&asked.private).await?;
+        let UnpackedPrivate {
+            private: planned_private,
+            identity,
+            types,
+        } = self.unpack(&asked.private).await?;
         let request = proto::ApplyRequest {
             type_name: self.name.to_owned(),
             prior_state: dynamic::encode(&asked.prior, &self.kind, &types)?,
@@ -189,10 +214,17 @@ impl<'a> Resource<'a> {
         let permit = self.lease.plugin.allow_writes()?;
         let mut response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
         drop(permit);
-        (response.private, response.new_identity) = self.unmarked(
-            (response.private, response.new_identity),
-            (planned_private, identity),
-        );
+        let returned = Attachments {
+            private: response.private,
+            identity: response.new_identity,
+        };
+        let sent = Attachments {
+            private: planned_private,
+            identity,
+        };
+        let kept = self.unmarked(returned, sent);
+        response.private = kept.private;
+        response.new_identity = kept.identity;
         let mut reply = self
             .session
             .warned(&self.lease, self.applied(asked, response)?);
@@ -278,19 +310,24 @@ impl<'a> Resource<'a> {
 
     /// The private bytes and the identity of a response, or those of its request in place of any
     /// that have a mark or are missing.
-    fn unmarked(&self, (bytes, identity): Attachments, sent: Attachments) -> Attachments {
+    fn unmarked(&self, returned: Attachments, sent: Attachments) -> Attachments {
         let is_marked =
             |bytes: &[u8]| self.session.is_behind_gateway() && placeholder::is_in(bytes);
-        let identity = identity.filter(|identity| {
+        let identity = returned.identity.filter(|identity| {
             !identity
                 .data
                 .as_ref()
                 .is_some_and(|data| is_marked(&data.msgpack) || is_marked(&data.json))
         });
-        (
-            if is_marked(&bytes) { sent.0 } else { bytes },
-            identity.or(sent.1),
-        )
+        let private = if is_marked(&returned.private) {
+            sent.private
+        } else {
+            returned.private
+        };
+        Attachments {
+            private,
+            identity: identity.or(sent.identity),
+        }
     }
 
     pub(super) fn give(&self, value: &Value) {

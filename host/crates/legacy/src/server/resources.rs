@@ -41,7 +41,8 @@ impl Service {
     }
 
     pub(super) async fn move_state(&self, request: MoveRequest) -> MoveResponse {
-        let (mut report, name) = (self.begin(), &request.target_type_name);
+        let mut report = self.begin();
+        let name = &request.target_type_name;
         let source = provider::MoveRequest {
             package: request.source_provider_address,
             stored: StoredObject {
@@ -72,7 +73,8 @@ impl Service {
     }
 
     pub(super) async fn read(&self, request: ReadRequest) -> ReadResponse {
-        let (mut report, name) = (self.begin(), &request.type_name);
+        let mut report = self.begin();
+        let name = &request.type_name;
         let unchanged = ReadResponse {
             new_state: request.current_state.clone(),
             private: request.private.clone(),
@@ -106,7 +108,8 @@ impl Service {
     }
 
     pub(super) async fn import(&self, request: ImportRequest) -> ImportResponse {
-        let (mut report, name) = (self.begin(), &request.type_name);
+        let mut report = self.begin();
+        let name = &request.type_name;
         let response: Outcome<_> = async {
             let served = self.resource_type(name, &mut report).await?;
             let (found, deferred) = match self.configured(&mut report).await? {
@@ -115,8 +118,11 @@ impl Service {
                     None,
                 ),
                 None => {
-                    let (value, private) = (Value::Unknown, Vec::new());
-                    (CurrentObject { value, private }, DEFERRED)
+                    let unknown = CurrentObject {
+                        value: Value::Unknown,
+                        private: Vec::new(),
+                    };
+                    (unknown, DEFERRED)
                 }
             };
             if found.value.is_null() {

@@ -152,7 +152,8 @@ impl Service {
         report: &mut Report,
     ) -> Outcome<Arc<ServedType>> {
         let schema = self.schema(report).await?;
-        let (key, mut types) = ((kind, name.to_owned()), lock(&self.types));
+        let key = (kind, name.to_owned());
+        let mut types = lock(&self.types);
         let served = match types.get(&key) {
             Some(served) => Arc::clone(served),
             None => {
@@ -272,7 +273,8 @@ impl Service {
     }
 
     async fn validate(&self, kind: Kind, request: BodyRequest) -> Diagnostics {
-        let (mut report, name) = (self.begin(), &request.type_name);
+        let mut report = self.begin();
+        let name = &request.type_name;
         let _: Outcome<()> = async {
             let served = self.served_type(kind, name, &mut report).await?;
             let config = served
@@ -298,7 +300,8 @@ impl Service {
     }
 
     pub(super) async fn read_data(&self, request: ReadDataRequest) -> ValueResponse {
-        let (mut report, name) = (self.begin(), &request.type_name);
+        let mut report = self.begin();
+        let name = &request.type_name;
         let response: Outcome<_> = async {
             let served = self.served_type(Kind::Data, name, &mut report).await?;
             let mut values = served.values();
@@ -321,7 +324,8 @@ impl Service {
     }
 
     pub(super) async fn open(&self, request: BodyRequest) -> OpenResponse {
-        let (mut report, name) = (self.begin(), &request.type_name);
+        let mut report = self.begin();
+        let name = &request.type_name;
         let response: Outcome<_> = async {
             let served = self.served_type(Kind::Ephemeral, name, &mut report).await?;
             let mut values = served.values();
@@ -382,7 +386,10 @@ impl Service {
         report.redact();
         let errors = report.diagnostics.iter().filter(|one| one.error);
         let lines = errors.flat_map(|error| [error.summary.as_str(), &error.detail]);
-        let text = Vec::from_iter(lines.filter(|line| !line.is_empty())).join("\n");
+        let text = lines
+            .filter(|line| !line.is_empty())
+            .collect::<Vec<_>>()
+            .join("\n");
         FunctionResponse {
             error: result.is_none().then_some(FunctionError {
                 text,
@@ -401,7 +408,8 @@ impl Service {
         let Some(function) = schema.functions.get(name) else {
             return Err(report.error(format!("the provider has no function {name}"), ""));
         };
-        let (mut encoded, mut decoded) = (arguments.iter(), Vec::new());
+        let mut encoded = arguments.iter();
+        let mut decoded = Vec::new();
         for (index, parameter) in function.parameters.iter().enumerate() {
             let is_last = index + 1 == function.parameters.len();
             decoded.push(match &parameter.kind {

@@ -4,7 +4,9 @@
 use std::collections::BTreeMap;
 
 use pravo_model::Name;
-use pravo_model::schema::{Attribute, AttributeKind, Block, Kind, ProviderSchema};
+use pravo_model::schema::{
+    Attribute, AttributeKind, Block, Kind, ProviderSchema, ResourceFeatures, ResourceSchema,
+};
 
 /// A type that is not served.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,43 +42,41 @@ pub(super) fn reason(schema: &ProviderSchema, kind: Kind, type_name: &str) -> Op
         ));
     }
     let features = schema.features(type_name).cloned().unwrap_or_default();
-    let hides_parts = (
-        !found.sensitive_rules.is_empty(),
-        "hide the secrets in its attributes",
-    );
-    let of_resources = [
-        (
-            found.contains.is_some() || found.prerequisite.is_some(),
-            "check what is deleted or has to change along with an object",
-        ),
-        (
-            features.identifies_objects || features.preexisting.is_some(),
-            "keep a create from taking over an existing object",
-        ),
-        (
-            features.conflicts.is_some(),
-            "keep a change from overwriting those of others",
-        ),
-        (
-            features.may_keep || !features.deletion_settings.is_empty(),
-            "decide how an object is deleted",
-        ),
-        (
-            !features.apply_order.is_empty() || !features.delete_order.is_empty(),
-            "order its changes",
-        ),
-        (
-            !features
-                .taints_failed_create
-                .unwrap_or(found.volatile.is_empty()),
-            "keep an object after a failed create, which Terraform would replace",
-        ),
-    ];
-    let of_resources = of_resources.into_iter().filter(|_| kind == Kind::Resource);
-    let (_, need) = of_resources
-        .chain([hides_parts])
-        .find(|(applies, _)| *applies)?;
+    let need = if kind == Kind::Resource
+        && let Some(need) = engine_service_needed(found, &features)
+    {
+        need
+    } else if !found.sensitive_rules.is_empty() {
+        "hide the secrets in its attributes"
+    } else {
+        return None;
+    };
     Some(format!("it relies on pravo to {need}"))
+}
+
+/// The first thing that a resource type needs pravo's engine to do, if there is any.
+fn engine_service_needed(
+    schema: &ResourceSchema,
+    features: &ResourceFeatures,
+) -> Option<&'static str> {
+    if schema.contains.is_some() || schema.prerequisite.is_some() {
+        Some("check what is deleted or has to change along with an object")
+    } else if features.identifies_objects || features.preexisting.is_some() {
+        Some("keep a create from taking over an existing object")
+    } else if features.conflicts.is_some() {
+        Some("keep a change from overwriting those of others")
+    } else if features.may_keep || !features.deletion_settings.is_empty() {
+        Some("decide how an object is deleted")
+    } else if !features.apply_order.is_empty() || !features.delete_order.is_empty() {
+        Some("order its changes")
+    } else if !features
+        .taints_failed_create
+        .unwrap_or(schema.volatile.is_empty())
+    {
+        Some("keep an object after a failed create, which Terraform would replace")
+    } else {
+        None
+    }
 }
 
 /// The first name of an attribute or a block that Terraform rejects.

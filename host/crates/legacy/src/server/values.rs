@@ -117,7 +117,8 @@ impl<'a> Values<'a> {
 
     /// Reads past one value. It has been decoded before, which limits its depth.
     fn collect(&mut self, rest: &mut &[u8], kind: &Type, position: &[Name]) -> Option<()> {
-        let (start, mut inner) = (*rest, *rest);
+        let start = *rest;
+        let mut inner = *rest;
         if *kind != Type::Dynamic && mentions_dynamic(kind) {
             if let Ok(length) = read::read_map_len(&mut inner) {
                 for _ in 0..length {

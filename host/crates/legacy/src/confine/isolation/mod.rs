@@ -162,10 +162,10 @@ impl Isolation {
             result.map_err(|reason| format!("{} is not available ({reason})", mode.description()))
         };
         if let Some(name) = selected {
-            let mode = Mode::ALL
+            let named_mode = Mode::ALL
                 .into_iter()
                 .find(|mode| mode.name().eq_ignore_ascii_case(name.trim()));
-            let mode = mode.ok_or_else(|| {
+            let mode = named_mode.ok_or_else(|| {
                 format!(
                     "{VARIABLE} is {name:?}; set it to namespace, seccomp or landlock, or unset it"
                 )

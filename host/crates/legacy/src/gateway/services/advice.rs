@@ -21,10 +21,8 @@ pub(super) fn for_authority(instance: &Instance<'_>, source: &str, value: &str) 
 
 /// For a secret in a setting that no grant binds, and for which none is proposed.
 pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
-    let (name, value) = (
-        path.to_string(),
-        instance.settings.config.get(path).and_then(Value::as_str),
-    );
+    let name = path.to_string();
+    let value = instance.settings.config.get(path).and_then(Value::as_str);
     let remedy = match granted_credential(instance) {
         _ if value.is_none_or(|text| !instance.is_replaceable(&name, text)) => {
             format!(

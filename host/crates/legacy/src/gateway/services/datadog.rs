@@ -15,16 +15,32 @@ pub(crate) struct Datadog;
 const SITES: [&str; 3] = ["datadoghq.com", "datadoghq.eu", "ddog-gov.com"];
 
 /// A setting and its variables.
-type Setting = (&'static str, [&'static str; 2]);
+#[derive(Clone, Copy)]
+struct Setting {
+    name: &'static str,
+    variables: [&'static str; 2],
+}
 
-const API_KEY: Setting = ("api_key", ["DD_API_KEY", "DATADOG_API_KEY"]);
-const APP_KEY: Setting = ("app_key", ["DD_APP_KEY", "DATADOG_APP_KEY"]);
-const TOKEN: Setting = ("bearer_token", ["DD_BEARER_TOKEN", "DATADOG_BEARER_TOKEN"]);
-const URL: Setting = ("api_url", ["DD_HOST", "DATADOG_HOST"]);
-const CLOUD: Setting = (
-    "cloud_provider_type",
-    ["DD_CLOUD_PROVIDER_TYPE", "DATADOG_CLOUD_PROVIDER_TYPE"],
-);
+const API_KEY: Setting = Setting {
+    name: "api_key",
+    variables: ["DD_API_KEY", "DATADOG_API_KEY"],
+};
+const APP_KEY: Setting = Setting {
+    name: "app_key",
+    variables: ["DD_APP_KEY", "DATADOG_APP_KEY"],
+};
+const TOKEN: Setting = Setting {
+    name: "bearer_token",
+    variables: ["DD_BEARER_TOKEN", "DATADOG_BEARER_TOKEN"],
+};
+const URL: Setting = Setting {
+    name: "api_url",
+    variables: ["DD_HOST", "DATADOG_HOST"],
+};
+const CLOUD: Setting = Setting {
+    name: "cloud_provider_type",
+    variables: ["DD_CLOUD_PROVIDER_TYPE", "DATADOG_CLOUD_PROVIDER_TYPE"],
+};
 
 impl Service for Datadog {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
@@ -37,14 +53,12 @@ impl Service for Datadog {
         let endpoint = endpoint(instance)?;
         let mut needs = endpoint.needs(capability::Service::Datadog, BTreeMap::new());
         // The data source `datadog_ip_ranges` reads this host, which needs no key.
-        let site = endpoint
-            .host
-            .name()
-            .strip_prefix("api.")
-            .filter(|_| !endpoint.is_self_hosted());
-        needs
-            .net
-            .extend(site.and_then(|site| format!("ip-ranges.{site}:443").parse().ok()));
+        if !endpoint.is_self_hosted()
+            && let Some(site) = endpoint.host.name().strip_prefix("api.")
+            && let Ok(host) = format!("ip-ranges.{site}:443").parse()
+        {
+            needs.net.insert(host);
+        }
         Ok(needs)
     }
 
@@ -86,16 +100,12 @@ fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
 }
 
 /// Versions of the provider differ in which of the two variables they prefer.
-fn value(
-    instance: &Instance<'_>,
-    (name, [short, long]): Setting,
-) -> Result<Option<String>, String> {
-    let (one, other) = (
-        instance.setting(name, &[short, long]),
-        instance.setting(name, &[long, short]),
-    );
-    if one == other {
-        Ok(one)
+fn value(instance: &Instance<'_>, setting: Setting) -> Result<Option<String>, String> {
+    let [short, long] = setting.variables;
+    let short_first = instance.setting(setting.name, &[short, long]);
+    let long_first = instance.setting(setting.name, &[long, short]);
+    if short_first == long_first {
+        Ok(short_first)
     } else {
         Err(format!(
             "{short} and {long} differ, and may belong to different accounts; unset one of them"
@@ -105,7 +115,7 @@ fn value(
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
     let mut redacted = instance.unredacted(variables);
-    for (name, variables) in [API_KEY, APP_KEY, TOKEN] {
+    for Setting { name, variables } in [API_KEY, APP_KEY, TOKEN] {
         redacted.replace_credential(
             name,
             &variables,

@@ -70,7 +70,8 @@ impl Endpoint {
     /// The needs of a provider that sends its login to this server.
     pub(super) fn needs(&self, service: Service, settings: BTreeMap<String, String>) -> Needs {
         let mut terms = Terms::default();
-        (terms.private, terms.plain_http) = (self.is_self_hosted, self.url.scheme() == "http");
+        terms.private = self.is_self_hosted;
+        terms.plain_http = self.url.scheme() == "http";
         terms.extended = Some(ExtendedCredential::Provider(ProviderLogin {
             service,
             settings,

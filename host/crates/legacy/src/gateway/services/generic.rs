@@ -65,25 +65,29 @@ impl Service for Generic {
                 .iter()
                 .filter_map(|path| instance.settings.config.get(path))
                 .any(|value| !value.is_zero());
-        match instance
-            .stray_variables()
-            .find(|name| {
-                proposed
-                    .iter()
-                    .all(|input| input.as_variable() != Some(name))
-            })
-            .filter(|_| !matches!(self, Self::Offline) && !has_own_login)
+        let stray_variable = instance.stray_variables().find(|name| {
+            proposed
+                .iter()
+                .all(|input| input.as_variable() != Some(name))
+        });
+        if let Some(name) = stray_variable
+            && !matches!(self, Self::Offline)
+            && !has_own_login
         {
-            Some(name) => Err(advice::for_variable(instance, name)),
-            None if proposed.is_empty() => Ok(Needs::default()),
-            None => Ok(instance.proposal()),
+            return Err(advice::for_variable(instance, name));
+        }
+
+        if proposed.is_empty() {
+            Ok(Needs::default())
+        } else {
+            Ok(instance.proposal())
         }
     }
 
     fn proposed_secrets(&self, instance: &Instance<'_>) -> Vec<SecretInput> {
         // Over TCP, the provider might log in with the placeholder itself.
         if self.must_trust_gateway(instance) {
-            Vec::from_iter(instance.proposed_secrets())
+            instance.proposed_secrets().into_iter().collect()
         } else {
             Vec::new()
         }

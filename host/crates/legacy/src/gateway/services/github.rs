@@ -25,7 +25,8 @@ const APP: [(&str, &str); 3] = [
 impl Service for Github {
     fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
-        let (settings, app) = (&instance.settings, instance.settings.within("app_auth"));
+        let settings = &instance.settings;
+        let app = instance.settings.within("app_auth");
         settings
             .require_known(["base_url"])
             .and(app.require_known(["id", "installation_id"]))?;
@@ -48,7 +49,8 @@ impl Service for Github {
     }
 
     fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
-        let (settings, api) = (&instance.settings, api(&instance.settings)?);
+        let settings = &instance.settings;
+        let api = api(&instance.settings)?;
         let secret = if instance.has_granted_credential(&api.host)? {
             Secret::None
         } else if has_app(settings) {
@@ -70,10 +72,11 @@ impl Service for Github {
             )])
         } else if let Some(program) = command_line(settings) {
             let server = api.url.authority();
-            let name = server
-                .strip_prefix("api.")
-                .filter(|_| !api.is_self_hosted())
-                .unwrap_or(server);
+            let name = if api.is_self_hosted() {
+                server
+            } else {
+                server.strip_prefix("api.").unwrap_or(server)
+            };
             Secret::Bearer(SecretSource::Command(
                 [program.as_str(), "auth", "token", "--hostname", name]
                     .map(str::to_owned)
@@ -121,12 +124,10 @@ fn token(settings: &Settings<'_>) -> Option<String> {
 /// GitHub's command line, if it is installed and the provider could have used its login.
 fn command_line(settings: &Settings<'_>) -> Option<String> {
     settings.usual("~/.config/gh")?;
-    Some(
-        settings
-            .variable(&["GH_PATH"])
-            .unwrap_or_else(|| "gh".to_owned()),
-    )
-    .filter(|program| settings.has_program(program))
+    let program = settings
+        .variable(&["GH_PATH"])
+        .unwrap_or_else(|| "gh".to_owned());
+    settings.has_program(&program).then_some(program)
 }
 
 fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
@@ -153,7 +154,8 @@ fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
 }
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
-    let (settings, mut redacted) = (&instance.settings, instance.unredacted(variables));
+    let settings = &instance.settings;
+    let mut redacted = instance.unredacted(variables);
     let is_granted =
         api(settings).is_ok_and(|api| instance.has_granted_credential(&api.host) == Ok(true));
     let has_login = is_granted

@@ -111,7 +111,7 @@ impl Service for Kubernetes {
             ..instance.unredacted(variables)
         };
         let is_known = !settings.config.is_null() && settings.config.is_wholly_known();
-        if let Some(context) = is_known.then(|| self.context(settings).ok()?).flatten() {
+        if is_known && let Ok(Some(context)) = self.context(settings) {
             // Helm's block may be missing, so the server goes into the variable.
             redacted.variables.insert(
                 "KUBE_HOST".to_owned(),
@@ -182,7 +182,8 @@ impl Kubernetes {
     }
 
     fn without_connection(&self, config: &Value) -> Value {
-        let (is_known, mut config) = (config.is_wholly_known(), config.clone());
+        let is_known = config.is_wholly_known();
+        let mut config = config.clone();
         let block = match self.0 {
             Client::Helm => setting(&mut config, "kubernetes"),
             Client::Kubernetes | Client::Kubectl => Some(&mut config),
@@ -197,7 +198,7 @@ impl Kubernetes {
                 is_among(name, CLUSTER) || is_among(name, CREDENTIALS)
             });
             // The provider must still be able to tell that its cluster is not known yet.
-            if let Some(host) = setting(block, "host").filter(|_| !is_known) {
+            if !is_known && let Some(host) = setting(block, "host") {
                 *host = Value::Unknown;
             }
         }

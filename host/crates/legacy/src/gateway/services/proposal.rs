@@ -126,7 +126,7 @@ impl Instance<'_> {
                 .is_some_and(|value| self.is_replaceable(name, &value))
         });
         let variables = variables.filter_map(|name| name.parse().ok().map(SecretInput::variable));
-        let mut secrets = BTreeSet::from_iter(settings.chain(variables));
+        let mut secrets: BTreeSet<_> = settings.chain(variables).collect();
         // A grant that is complete as it is written keeps its meaning.
         if self.asked.net.is_empty() || !secrets.is_empty() {
             secrets.extend(
@@ -146,35 +146,35 @@ impl Instance<'_> {
             .into_iter()
             .map(|input| (input, SecretPlace::in_header(DEFAULT_HEADER)));
         let places = SecretPlaces(places.collect());
-        let grant = self
-            .server()
-            .filter(|_| places.check().is_ok())
-            .map(|server| {
-                let mut terms = server.terms().clone();
-                terms.extended = Some(ExtendedCredential::Placeholder(places));
-                server.with_terms(terms)
-            });
+        let Some(server) = self.server() else {
+            return Needs::default();
+        };
+        if places.check().is_err() {
+            return Needs::default();
+        }
+
+        let mut terms = server.terms().clone();
+        terms.extended = Some(ExtendedCredential::Placeholder(places));
         Needs {
-            net: grant.into_iter().collect(),
+            net: [server.with_terms(terms)].into(),
             ..Needs::default()
         }
     }
 
     /// The only server in the settings or else in the variables, or else the only one in `$allow`.
     pub(super) fn server(&self) -> Option<Host> {
-        let (config, net) = (self.settings.config, &self.asked.net);
-        let settings = Vec::from_iter(
-            config
-                .as_map()
-                .into_iter()
-                .flatten()
-                .filter(|(name, value)| is_server_setting(name) && !value.is_null()),
-        );
-        let mut named = BTreeSet::from_iter(
-            settings
-                .iter()
-                .filter_map(|(_, value)| server_at(value.as_str()?)),
-        );
+        let config = self.settings.config;
+        let net = &self.asked.net;
+        let settings: Vec<_> = config
+            .as_map()
+            .into_iter()
+            .flatten()
+            .filter(|(name, value)| is_server_setting(name) && !value.is_null())
+            .collect();
+        let mut named: BTreeSet<_> = settings
+            .iter()
+            .filter_map(|(_, value)| server_at(value.as_str()?))
+            .collect();
         if settings.is_empty() {
             let variables = self
                 .settings
@@ -190,19 +190,24 @@ impl Instance<'_> {
         if named.is_empty() {
             named.extend(granted().cloned());
         }
-        named.pop_first().filter(|_| named.is_empty())
+        if named.len() == 1 {
+            named.pop_first()
+        } else {
+            None
+        }
     }
 }
 
 /// The grant for a URL, or for a host with or without a port. A server that the user names may be private.
 fn server_at(text: &str) -> Option<Host> {
-    let (text, has_scheme) = (text.trim(), text.contains("://"));
-    let url = Url::parse(&if has_scheme {
+    let has_scheme = text.contains("://");
+    let text = text.trim();
+    let with_scheme = if has_scheme {
         text.to_owned()
     } else {
         format!("https://{text}")
-    })
-    .ok()?;
+    };
+    let url = Url::parse(&with_scheme).ok()?;
     let host: Host = format!(
         "{}:{}",
         url.host_str()?.trim_end_matches('.'),
@@ -210,11 +215,12 @@ fn server_at(text: &str) -> Option<Host> {
     )
     .parse()
     .ok()?;
+    if !matches!(url.scheme(), "http" | "https") || host.is_wildcard() {
+        return None;
+    }
+
     let mut terms = host.terms().clone();
-    (terms.private, terms.plain_http) = (
-        true,
-        host.is_loopback() && (url.scheme() == "http" || !has_scheme),
-    );
-    (matches!(url.scheme(), "http" | "https") && !host.is_wildcard())
-        .then(|| host.with_terms(terms))
+    terms.private = true;
+    terms.plain_http = host.is_loopback() && (url.scheme() == "http" || !has_scheme);
+    Some(host.with_terms(terms))
 }

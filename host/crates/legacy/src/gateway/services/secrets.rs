@@ -17,9 +17,10 @@ const FILE_ENDINGS: [&str; 3] = ["_file", "_path", "_filename"];
 impl Instance<'_> {
     /// A setting or its variables, unless this version of the provider does not have the setting.
     pub(super) fn setting(&self, name: &str, variables: &[&str]) -> Option<String> {
-        self.settings
-            .get(name, variables)
-            .filter(|_| self.schema.attributes.contains_key(name))
+        if !self.schema.attributes.contains_key(name) {
+            return None;
+        }
+        self.settings.get(name, variables)
     }
 
     /// Where pravo reads the credentials that `$allow` names.
@@ -123,9 +124,9 @@ impl Instance<'_> {
                 .flatten();
             let secret = members
                 .filter(|(name, value)| value.as_str().is_none_or(|text| is_secret(name, text)));
-            let paths = Vec::from_iter(
-                secret.map(|(name, _)| path.then(PathStep::Attribute(name.clone()))),
-            );
+            let paths: Vec<_> = secret
+                .map(|(name, _)| path.then(PathStep::Attribute(name.clone())))
+                .collect();
             if paths.is_empty() || self.is_marked(&path) {
                 vec![path]
             } else {
@@ -305,20 +306,17 @@ fn has_real_text(value: &Value) -> bool {
 
 /// Headers and variables are mostly harmless, so their entries are judged by their own names.
 fn has_secret(value: &Value) -> bool {
-    match (
-        value,
-        value
-            .attribute("name")
-            .as_str()
-            .zip(value.attribute("value").as_str()),
-    ) {
-        (_, Some((name, text))) => is_secret(name, text),
-        (Value::Map(entries), None) => entries.iter().any(|(name, entry)| {
-            entry
-                .as_str()
-                .map_or_else(|| has_secret(entry), |text| is_secret(name, text))
+    if let Some(name) = value.attribute("name").as_str()
+        && let Some(text) = value.attribute("value").as_str()
+    {
+        return is_secret(name, text);
+    }
+    match value {
+        Value::Map(entries) => entries.iter().any(|(name, entry)| match entry.as_str() {
+            Some(text) => is_secret(name, text),
+            None => has_secret(entry),
         }),
-        (Value::List(elements), None) => elements.iter().any(has_secret),
-        (other, None) => has_real_text(other),
+        Value::List(elements) => elements.iter().any(has_secret),
+        other => has_real_text(other),
     }
 }

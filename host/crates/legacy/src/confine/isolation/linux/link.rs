@@ -49,7 +49,9 @@ impl Link {
 
     /// Notes every refusal whose effect the process can have seen so far.
     pub(crate) fn flush(&self) {
-        self.monitor.iter().for_each(|monitor| monitor.drain());
+        if let Some(monitor) = &self.monitor {
+            monitor.drain();
+        }
     }
 
     /// Ends all connections, including those of children that the process has left behind.
@@ -108,7 +110,8 @@ impl Delivery {
     where
         F: Future<Output = ()> + Send + 'static,
     {
-        let (listener, delivery) = (TcpListener::from_std(listener)?, self.clone());
+        let listener = TcpListener::from_std(listener)?;
+        let delivery = self.clone();
         self.spawn(async move {
             loop {
                 match listener.accept().await {

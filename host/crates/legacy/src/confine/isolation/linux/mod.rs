@@ -238,10 +238,8 @@ impl Handshake {
 
     /// Receives the child's process ID, with a descriptor unless this is its last message.
     fn receive(&self) -> io::Result<Option<(u32, Option<OwnedFd>)>> {
-        let (mut process, mut space) = (
-            [0; 4],
-            [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))],
-        );
+        let mut process = [0; 4];
+        let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
         let mut ancillary = RecvAncillaryBuffer::new(&mut space);
         let receive = || {
             recvmsg(

@@ -94,12 +94,16 @@ impl Monitor {
             if rustix::net::recv(&self.packets, &mut packet, RecvFlags::DONTWAIT).is_err() {
                 return;
             }
-            match parse(&packet) {
-                Some((TCP, _, to)) if !self.delivery.ports.contains(&to.port()) => {
-                    self.delivery.gateway.refuse_connection(to)
+            let Some(header) = parse(&packet) else {
+                continue;
+            };
+            let destination = header.destination;
+            match header.protocol {
+                TCP if !self.delivery.ports.contains(&destination.port()) => {
+                    self.delivery.gateway.refuse_connection(destination)
                 }
-                Some((UDP, from, to)) if from != DNS && to.port() != DNS => {
-                    self.delivery.refuse_datagram(Some(to))
+                UDP if header.source_port != DNS && destination.port() != DNS => {
+                    self.delivery.refuse_datagram(Some(destination))
                 }
                 _ => {}
             }
@@ -107,8 +111,14 @@ impl Monitor {
     }
 }
 
-/// The protocol, the source port and the destination of a packet.
-fn parse(packet: &[u8]) -> Option<(u8, u16, SocketAddr)> {
+struct PacketHeader {
+    protocol: u8,
+    source_port: u16,
+    destination: SocketAddr,
+}
+
+/// Parses the start of an IPv4 or IPv6 packet that carries TCP or UDP.
+fn parse(packet: &[u8]) -> Option<PacketHeader> {
     let first = *packet.first()?;
     let (protocol, address, header) = if first >> 4 == 4 {
         (
@@ -128,5 +138,9 @@ fn parse(packet: &[u8]) -> Option<(u8, u16, SocketAddr)> {
             *packet.get(header + offset..)?.first_chunk()?,
         ))
     };
-    Some((*protocol, port(0)?, SocketAddr::new(address, port(2)?)))
+    Some(PacketHeader {
+        protocol: *protocol,
+        source_port: port(0)?,
+        destination: SocketAddr::new(address, port(2)?),
+    })
 }

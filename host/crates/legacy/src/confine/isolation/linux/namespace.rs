@@ -131,58 +131,55 @@ fn configure(routing: &OwnedFd) -> io::Result<()> {
         0,
         &[[0; 4], LOOPBACK.to_ne_bytes(), up, up].concat(),
     )?;
-    let add_route = |family: libc::c_int| {
-        let route = [
-            family as u8,
-            0,
-            0,
-            0,
-            libc::RT_TABLE_LOCAL,
-            libc::RTPROT_STATIC,
-            libc::RT_SCOPE_HOST,
-            libc::RTN_LOCAL,
-            0,
-            0,
-            0,
-            0,
-        ];
-        let interface = [
-            &8_u16.to_ne_bytes()[..],
-            &libc::RTA_OIF.to_ne_bytes(),
-            &LOOPBACK.to_ne_bytes(),
-        ]
-        .concat();
-        request(
-            routing,
-            libc::RTM_NEWROUTE,
-            libc::NLM_F_CREATE,
-            &[&route[..], &interface].concat(),
-        )
-    };
-    if let Err(error) = add_route(libc::AF_INET6) {
+    if let Err(error) = add_local_route(routing, libc::AF_INET6) {
         tracing::debug!(%error, "a provider's namespace has no IPv6");
     }
-    add_route(libc::AF_INET)
+    add_local_route(routing, libc::AF_INET)
+}
+
+/// Makes every address of a `family` local to the loopback interface.
+fn add_local_route(routing: &OwnedFd, family: libc::c_int) -> io::Result<()> {
+    let route = [
+        family as u8,
+        0,
+        0,
+        0,
+        libc::RT_TABLE_LOCAL,
+        libc::RTPROT_STATIC,
+        libc::RT_SCOPE_HOST,
+        libc::RTN_LOCAL,
+        0,
+        0,
+        0,
+        0,
+    ];
+    let interface = [
+        &8_u16.to_ne_bytes()[..],
+        &libc::RTA_OIF.to_ne_bytes(),
+        &LOOPBACK.to_ne_bytes(),
+    ]
+    .concat();
+    request(
+        routing,
+        libc::RTM_NEWROUTE,
+        libc::NLM_F_CREATE,
+        &[&route[..], &interface].concat(),
+    )
 }
 
 fn request(routing: &OwnedFd, kind: u16, flags: libc::c_int, body: &[u8]) -> io::Result<()> {
     const HEADER: usize = size_of::<libc::nlmsghdr>();
-    let (length, flags) = (
-        (HEADER + body.len()) as u32,
-        (flags | libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16,
-    );
-    rustix::net::send(
-        routing,
-        &[
-            &length.to_ne_bytes()[..],
-            &kind.to_ne_bytes(),
-            &flags.to_ne_bytes(),
-            &[0; 8],
-            body,
-        ]
-        .concat(),
-        SendFlags::empty(),
-    )?;
+    let length = (HEADER + body.len()) as u32;
+    let flags = (flags | libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16;
+    let message = [
+        &length.to_ne_bytes()[..],
+        &kind.to_ne_bytes(),
+        &flags.to_ne_bytes(),
+        &[0; 8],
+        body,
+    ]
+    .concat();
+    rustix::net::send(routing, &message, SendFlags::empty())?;
     // The kernel has answered by now: with a header, and zero or a negative error number.
     let mut answer = [0; HEADER + 4];
     rustix::net::recv(routing, &mut answer, RecvFlags::empty())?;

@@ -167,7 +167,8 @@ impl Supervisor {
             SocketFlags::CLOEXEC | SocketFlags::NONBLOCK,
             None,
         )?;
-        let (peer, delivery) = (Arc::new(Peer::default()), self.delivery.clone());
+        let peer = Arc::new(Peer::default());
+        let delivery = self.delivery.clone();
         self.datagrams
             .insert(rustix::fs::fstat(&theirs)?.st_ino, Arc::downgrade(&peer));
         self.delivery
@@ -184,7 +185,8 @@ impl Supervisor {
     }
 
     fn connect(&mut self, call: &seccomp_notif) -> io::Result<Answer> {
-        let (inode, destination) = (socket_of(call), destination_of(call)?);
+        let inode = socket_of(call);
+        let destination = destination_of(call)?;
         if !self.calls.is_pending(call.id) {
             return Err(io::ErrorKind::NotFound.into());
         }

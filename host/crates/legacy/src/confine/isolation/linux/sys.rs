@@ -84,18 +84,21 @@ pub(super) fn answer_datagram(
     answer: impl FnOnce(&[u8]) -> Option<Vec<u8>>,
 ) -> io::Result<()> {
     let socket = socket.as_fd().as_raw_fd();
-    let (mut query, mut sender, mut ancillary) = ([0_u8; MAX_QUERY], [0_u64; 16], [0_u64; 16]);
+    let mut query = [0_u8; MAX_QUERY];
+    let mut sender = [0_u64; 16];
+    let mut ancillary = [0_u64; 16];
     let mut data = libc::iovec {
         iov_base: query.as_mut_ptr().cast(),
         iov_len: query.len(),
     };
     // SAFETY: all fields are integers or raw pointers.
     let mut message: libc::msghdr = unsafe { zeroed() };
-    (message.msg_name, message.msg_namelen) =
-        (sender.as_mut_ptr().cast(), size_of_val(&sender) as _);
-    (message.msg_control, message.msg_controllen) =
-        (ancillary.as_mut_ptr().cast(), size_of_val(&ancillary) as _);
-    (message.msg_iov, message.msg_iovlen) = (&raw mut data, 1);
+    message.msg_name = sender.as_mut_ptr().cast();
+    message.msg_namelen = size_of_val(&sender) as _;
+    message.msg_control = ancillary.as_mut_ptr().cast();
+    message.msg_controllen = size_of_val(&ancillary) as _;
+    message.msg_iov = &raw mut data;
+    message.msg_iovlen = 1;
     // SAFETY: each pointer in `message` is to a live buffer of the length next to it.
     let length = checked(unsafe { libc::recvmsg(socket, &raw mut message, 0) })?.unsigned_abs();
     let Some(mut answer) = query.get(..length).and_then(answer) else {

@@ -58,7 +58,8 @@ impl Service for Aws {
                 .chain(["endpoints", "insecure"]),
         )?;
         roles::require_known(settings.config)?;
-        let (files, choices) = (login::shared_settings(settings), choices(settings));
+        let files = login::shared_settings(settings);
+        let choices = choices(settings);
         let mut terms = Terms::default();
         terms.extended = Some(ExtendedCredential::Provider(ProviderLogin {
             service: capability::Service::Aws,
@@ -76,30 +77,24 @@ impl Service for Aws {
         };
         for (service, url) in files.endpoints(settings) {
             // Any of them may be private, as a VPC endpoint is.
-            let endpoint = Endpoint::parse(
-                &format!(
-                    "the endpoint of {}",
-                    if service == ANY_SERVICE {
-                        "AWS"
-                    } else {
-                        &service
-                    }
-                ),
-                &url,
-                &[],
-            )?;
+            let service_name = if service == ANY_SERVICE {
+                "AWS"
+            } else {
+                &service
+            };
+            let endpoint =
+                Endpoint::parse(&format!("the endpoint of {}", service_name), &url, &[])?;
             for host in endpoint
                 .needs(capability::Service::Aws, choices.clone())
                 .net
             {
-                let below = subdomains(&host.to_string())
-                    .filter(|_| has_names_below(&service, settings) && !host.terms().plain_http);
-                needs.net.extend(
-                    below
-                        .map(|below| below.with_terms(host.terms().clone()))
-                        .into_iter()
-                        .chain([host]),
-                );
+                if let Some(wildcard) = subdomains(&host.to_string())
+                    && has_names_below(&service, settings)
+                    && !host.terms().plain_http
+                {
+                    needs.net.insert(wildcard.with_terms(host.terms().clone()));
+                }
+                needs.net.insert(host);
             }
         }
         Ok(needs)

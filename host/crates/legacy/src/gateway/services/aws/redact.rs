@@ -88,7 +88,8 @@ pub(super) fn without_login(instance: &Instance<'_>, mut variables: Variables) -
         variables,
         secret_files: secret_files(settings, &files),
     };
-    let chain = Some(roles::CHAIN).filter(|_| !roles::chain(settings.config).is_empty());
+    let has_roles = !roles::chain(settings.config).is_empty();
+    let chain = has_roles.then_some(roles::CHAIN);
     // The provider needs `sts_region` for its own calls to STS.
     for name in REMOVED
         .into_iter()

@@ -49,10 +49,8 @@ pub(super) fn require_known(config: &Value) -> Result<(), String> {
 
 /// The settings of all roles that need approval.
 pub(super) fn choices(settings: &Settings<'_>) -> Vec<(String, String)> {
-    let (roles, web) = (
-        chain(settings.config),
-        blocks(settings.config.attribute(WEB_IDENTITY)),
-    );
+    let roles = chain(settings.config);
+    let web = blocks(settings.config.attribute(WEB_IDENTITY));
     let name = |index: usize| {
         if roles.len() == 1 {
             CHAIN.to_owned()
@@ -79,8 +77,11 @@ fn shown(value: &Value) -> Option<String> {
             .collect(),
         _ => return text(value),
     };
+    if parts.is_empty() {
+        return None;
+    }
     // The quotes keep one value with a comma apart from two values.
-    Some(format!("{parts:?}").replace('"', "'")).filter(|_| !parts.is_empty())
+    Some(format!("{parts:?}").replace('"', "'"))
 }
 
 /// The login of `assume_role_with_web_identity`, if the configuration has that block.

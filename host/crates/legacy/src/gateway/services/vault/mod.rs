@@ -134,7 +134,8 @@ fn headers(settings: &Settings<'_>) -> Result<Vec<(String, String)>, String> {
 }
 
 fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
-    let (settings, mut redacted) = (&instance.settings, instance.unredacted(variables));
+    let settings = &instance.settings;
+    let mut redacted = instance.unredacted(variables);
     unset(&mut redacted.config, |name| {
         name.starts_with(token::LOGIN) || tls::SETTINGS.contains(&name)
     });

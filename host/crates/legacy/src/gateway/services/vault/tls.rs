@@ -101,9 +101,12 @@ pub(super) fn key_file(settings: &Settings<'_>) -> Option<String> {
 
 /// The block that names the client certificate.
 fn client<'a>(settings: &Settings<'a>) -> Settings<'a> {
-    Some(settings.within("auth_login_cert"))
-        .filter(|login| !login.config.is_null())
-        .unwrap_or_else(|| settings.within("client_auth"))
+    let login = settings.within("auth_login_cert");
+    if login.config.is_null() {
+        settings.within("client_auth")
+    } else {
+        login
+    }
 }
 
 fn read_directory(settings: &Settings<'_>, path: &str) -> Result<String, String> {

@@ -150,10 +150,10 @@ impl<'a> Block<'a> {
     }
 
     fn namespace(&self, of_provider: Option<String>) -> Option<String> {
-        self.settings
-            .get("namespace", &[])
-            .or(of_provider)
-            .filter(|_| self.settings.flag("use_root_namespace", &[]) != Some(true))
+        if self.settings.flag("use_root_namespace", &[]) == Some(true) {
+            return None;
+        }
+        self.settings.get("namespace", &[]).or(of_provider)
     }
 
     fn required(&self, name: &str, variable: &str) -> Result<String, String> {
@@ -167,15 +167,15 @@ impl<'a> Block<'a> {
     }
 
     fn method(&self, provider: &Settings<'_>, server: &Endpoint) -> Result<AuthMethod, String> {
-        let (mut path, own) = (self.path()?, |name: &'a str| {
-            (name, self.settings.get(name, &[]))
-        });
+        let mut path = self.path()?;
+        let own = |name: &'a str| (name, self.settings.get(name, &[]));
         let parameters = match self.name {
             "auth_login_userpass" => {
                 let user = self.required("username", "TERRAFORM_VAULT_USERNAME")?;
-                path = is_segment(&user)
-                    .then(|| format!("{path}/{user}"))
-                    .ok_or("the user's name cannot be part of a path")?;
+                if !is_segment(&user) {
+                    return Err("the user's name cannot be part of a path".to_owned());
+                }
+                path = format!("{path}/{user}");
                 vec![("password", Some(self.password()?))]
             }
             "auth_login_jwt" => {
@@ -251,15 +251,14 @@ fn from_helper(settings: &Settings<'_>) -> Result<VaultToken, String> {
         return file(settings, &default.ok_or_else(missing)?);
     };
     // A helper may keep a token for each server.
-    let address = settings
-        .get("address", &[])
-        .filter(|_| settings.get("add_address_to_env", &[]).as_deref() == Some("true"));
-    let prefix = address
-        .into_iter()
-        .flat_map(|address| ["env".to_owned(), format!("VAULT_ADDR={address}")]);
-    Ok(VaultToken::Source(SecretSource::Command(
-        prefix.chain([helper, "get".to_owned()]).collect(),
-    )))
+    let mut command = Vec::new();
+    if let Some(address) = settings.get("address", &[])
+        && settings.get("add_address_to_env", &[]).as_deref() == Some("true")
+    {
+        command.extend(["env".to_owned(), format!("VAULT_ADDR={address}")]);
+    }
+    command.extend([helper, "get".to_owned()]);
+    Ok(VaultToken::Source(SecretSource::Command(command)))
 }
 
 /// The program in `token_helper = "/path"`, which is the only setting of the file. It may be
