@@ -13,7 +13,7 @@ use crate::{Color, Diagnostic, Label, Paint, Severity, SourceMap};
 pub type Style = Paint;
 
 /// Escapes control characters except the line break and the tab, and changes of the text direction.
-fn clean(text: &str) -> String {
+fn escape_controls(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
         let turns_direction = matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
@@ -35,22 +35,22 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
     let mut out = format!(
         "{} {}\n",
         style.strong(color, &format!("{word}:")),
-        style.paint(Color::Bold, &clean(&diagnostic.summary))
+        style.paint(Color::Bold, &escape_controls(&diagnostic.summary))
     );
     let shown_in_summary =
-        diagnostic.path.is_empty() || names(&diagnostic.summary, &diagnostic.path);
+        diagnostic.path.is_empty() || contains_word(&diagnostic.summary, &diagnostic.path);
     if !shown_in_summary {
         let _ = writeln!(
             out,
             "  {} {}",
             style.strong(Color::Cyan, "at"),
-            clean(&diagnostic.path)
+            escape_controls(&diagnostic.path)
         );
     }
     for label in &diagnostic.labels {
         render_label(&mut out, label, sources, style, color);
     }
-    for line in clean(&diagnostic.detail).lines() {
+    for line in escape_controls(&diagnostic.detail).lines() {
         let indented = if line.is_empty() {
             String::new()
         } else {
@@ -58,7 +58,7 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
         };
         let _ = writeln!(out, "{}", indented);
     }
-    for (i, line) in clean(&diagnostic.help).lines().enumerate() {
+    for (i, line) in escape_controls(&diagnostic.help).lines().enumerate() {
         let head = if i == 0 {
             style.strong(Color::Cyan, "  help:")
         } else {
@@ -70,7 +70,7 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
 }
 
 /// Whether `text` contains `path` as a whole word.
-fn names(text: &str, path: &str) -> bool {
+fn contains_word(text: &str, path: &str) -> bool {
     let is_part = |c: char| c.is_alphanumeric() || c == '_';
     text.match_indices(path).any(|(at, _)| {
         !text[..at].ends_with(is_part) && !text[at + path.len()..].starts_with(is_part)
@@ -82,7 +82,7 @@ const WIDEST: usize = 240;
 
 /// Shortens a long line to the part around a location. Returns that part, and its prefix up to the
 /// location.
-fn around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, str>) {
+fn shorten_around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, str>) {
     if line.len() <= WIDEST || line.chars().count() <= WIDEST {
         return (line.into(), before.into());
     }
@@ -127,14 +127,14 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     let covered = line
         .get(before.len()..before.len() + length)
         .map_or(length, |text| text.chars().count());
-    let (shown, before) = around(line, before);
+    let (shown, before) = shorten_around(line, before);
     let _ = writeln!(
         out,
         "{} {bar} {}",
         style.strong(Color::Cyan, &number),
-        clean(&shown)
+        escape_controls(&shown)
     );
-    let pad: String = clean(&before)
+    let pad: String = escape_controls(&before)
         .chars()
         .map(|c| if c == '\t' { '\t' } else { ' ' })
         .collect();
@@ -143,7 +143,7 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     let message = if label.message.is_empty() {
         String::new()
     } else {
-        format!(" {}", clean(&label.message))
+        format!(" {}", escape_controls(&label.message))
     };
     let _ = writeln!(out, "{gutter} {bar} {pad}{carets}{message}");
 }

@@ -67,12 +67,12 @@ fn check_size(size: u64, limit: u64) -> io::Result<()> {
 /// [`ErrorKind::InvalidData`], with the line and column of the first bad byte in its message.
 pub fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
     let mut text = match bytes.as_slice() {
-        [0xff, 0xfe, 0, 0, ..] | [1..0x80, 0, 0, 0, ..] => utf32(&bytes, u32::from_le_bytes),
-        [0, 0, 0xfe, 0xff, ..] | [0, 0, 0, 1..0x80, ..] => utf32(&bytes, u32::from_be_bytes),
-        [0xff, 0xfe, ..] | [1..0x80, 0, 1..0x80, 0, ..] => utf16(&bytes, u16::from_le_bytes),
-        [0xfe, 0xff, ..] | [0, 1..0x80, 0, 1..0x80, ..] => utf16(&bytes, u16::from_be_bytes),
+        [0xff, 0xfe, 0, 0, ..] | [1..0x80, 0, 0, 0, ..] => decode_utf32(&bytes, u32::from_le_bytes),
+        [0, 0, 0xfe, 0xff, ..] | [0, 0, 0, 1..0x80, ..] => decode_utf32(&bytes, u32::from_be_bytes),
+        [0xff, 0xfe, ..] | [1..0x80, 0, 1..0x80, 0, ..] => decode_utf16(&bytes, u16::from_le_bytes),
+        [0xfe, 0xff, ..] | [0, 1..0x80, 0, 1..0x80, ..] => decode_utf16(&bytes, u16::from_be_bytes),
         _ => String::from_utf8(bytes).map_err(|error| {
-            invalid(
+            invalid_text_error(
                 "UTF-8",
                 error
                     .as_bytes()
@@ -88,18 +88,18 @@ pub fn decode_text(bytes: Vec<u8>) -> io::Result<String> {
     Ok(text)
 }
 
-fn utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
+fn decode_utf16(bytes: &[u8], unit: fn([u8; 2]) -> u16) -> io::Result<String> {
     let (units, rest) = bytes.as_chunks();
-    collect(
+    join_characters(
         "UTF-16",
         char::decode_utf16(units.iter().copied().map(unit)).map(Result::ok),
         rest,
     )
 }
 
-fn utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> io::Result<String> {
+fn decode_utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> io::Result<String> {
     let (units, rest) = bytes.as_chunks();
-    collect(
+    join_characters(
         "UTF-32",
         units.iter().copied().map(unit).map(char::from_u32),
         rest,
@@ -107,23 +107,23 @@ fn utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> io::Result<String> {
 }
 
 /// Joins decoded characters; `rest` is what follows the last whole code unit.
-fn collect(
+fn join_characters(
     encoding: &str,
     characters: impl Iterator<Item = Option<char>>,
     rest: &[u8],
 ) -> io::Result<String> {
     let mut text = String::new();
     for character in characters {
-        text.push(character.ok_or_else(|| invalid(encoding, &text))?);
+        text.push(character.ok_or_else(|| invalid_text_error(encoding, &text))?);
     }
     if rest.is_empty() {
         Ok(text)
     } else {
-        Err(invalid(encoding, &text))
+        Err(invalid_text_error(encoding, &text))
     }
 }
 
-fn invalid(encoding: &str, before: &str) -> io::Error {
+fn invalid_text_error(encoding: &str, before: &str) -> io::Error {
     let lines = || before.trim_start_matches('\u{feff}').rsplit('\n');
     let line = lines().count();
     let column = lines().next().map_or(0, |last| last.chars().count()) + 1;

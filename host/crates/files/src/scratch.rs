@@ -91,12 +91,12 @@ impl ScratchCopy {
         let mut entries = 0;
         let mut bytes = 0_u64;
         while let Some(directory) = directories.pop() {
-            for entry in directory.read_dir().map_err(at(&directory))? {
+            for entry in directory.read_dir().map_err(error_at(&directory))? {
                 let path = entry?.path();
                 if !is_copied(&path) {
                     continue;
                 }
-                let metadata = path.symlink_metadata().map_err(at(&path))?;
+                let metadata = path.symlink_metadata().map_err(error_at(&path))?;
                 entries += 1;
                 bytes = bytes.saturating_add(metadata.len());
                 if entries > MAX_ENTRIES || bytes > MAX_GIB << 30 {
@@ -104,7 +104,8 @@ impl ScratchCopy {
                         "it has more than {MAX_ENTRIES} files or {MAX_GIB} GiB"
                     )));
                 }
-                self.add(checkout, &path, &metadata).map_err(at(&path))?;
+                self.copy_entry(checkout, &path, &metadata)
+                    .map_err(error_at(&path))?;
                 if metadata.is_dir() {
                     directories.push(path);
                 }
@@ -114,7 +115,7 @@ impl ScratchCopy {
     }
 
     /// Modes and times are kept, because they end up in archives. Pipes and sockets are left out.
-    fn add(&self, checkout: &Path, path: &Path, metadata: &Metadata) -> io::Result<()> {
+    fn copy_entry(&self, checkout: &Path, path: &Path, metadata: &Metadata) -> io::Result<()> {
         let copy = self.mirror(path);
         let mode = metadata.permissions().mode() & ACCESS_BITS;
         if metadata.is_symlink() {
@@ -152,7 +153,7 @@ fn direct_target(checkout: &Path, link: &Path) -> io::Result<PathBuf> {
     })
 }
 
-fn at(path: &Path) -> impl FnOnce(io::Error) -> io::Error {
+fn error_at(path: &Path) -> impl FnOnce(io::Error) -> io::Error {
     move |error| io::Error::new(error.kind(), format!("{path:?}: {error}"))
 }
 

@@ -14,12 +14,12 @@ use pravo_net::activity::Source;
 use pravo_net::credential::CredentialFiles;
 use pravo_net::egress::Network;
 
-use crate::confine::{GATEWAY_VARIABLE, Policy, check_full_isolation};
+use crate::confine::{GATEWAY_VARIABLE, ProcessPolicy, check_full_isolation};
 use crate::error::{Error, Result};
 use crate::gateway::{self, GatewayOptions};
 use crate::inputs::{InputDirectory, PrivateFiles};
 use crate::plugin::{Plugin, while_starting};
-use crate::program::Program;
+use crate::program::ProviderProgram;
 use crate::provider::BinaryProvider;
 use crate::session::Sessions;
 use crate::{reply, rpc, schema};
@@ -42,7 +42,7 @@ impl Binary {
         environment: &Environment,
     ) -> Self {
         let absolute = |path: PathBuf| std::path::absolute(&path).unwrap_or(path);
-        let program = Program {
+        let program = ProviderProgram {
             name: name.into(),
             version: version.into(),
             executable: absolute(executable.into()),
@@ -66,10 +66,10 @@ impl Binary {
     #[must_use]
     pub fn with_files(&self, inputs: BTreeSet<GrantPath>, outputs: BTreeSet<GrantPath>) -> Self {
         Self {
-            sessions: Arc::new(Sessions::new(Program {
+            sessions: Arc::new(Sessions::new(ProviderProgram {
                 inputs,
                 outputs,
-                ..Program::clone(&self.sessions.program)
+                ..ProviderProgram::clone(&self.sessions.program)
             })),
         }
     }
@@ -83,7 +83,7 @@ impl Binary {
         approved: Option<&GrantPath>,
         private: PrivateFiles,
     ) -> Self {
-        let program = Program::clone(&self.sessions.program);
+        let program = ProviderProgram::clone(&self.sessions.program);
         let input_directory = Some(InputDirectory::new(
             approved,
             &program.inputs,
@@ -92,7 +92,7 @@ impl Binary {
             private,
         ));
         Self {
-            sessions: Arc::new(Sessions::new(Program {
+            sessions: Arc::new(Sessions::new(ProviderProgram {
                 input_directory,
                 ..program
             })),
@@ -130,14 +130,14 @@ impl Binary {
             is_reviewed: true,
         };
         Ok(Self {
-            sessions: Arc::new(Sessions::new(Program {
+            sessions: Arc::new(Sessions::new(ProviderProgram {
                 input_directory: None,
                 inputs: BTreeSet::new(),
                 outputs: BTreeSet::new(),
                 environment,
                 gateway: Some(gateway),
                 validates_only: true,
-                ..Program::clone(program)
+                ..ProviderProgram::clone(program)
             })),
         })
     }
@@ -162,9 +162,9 @@ impl Binary {
     #[must_use]
     pub fn behind_gateway(&self, options: GatewayOptions) -> Self {
         Self {
-            sessions: Arc::new(Sessions::new(Program {
+            sessions: Arc::new(Sessions::new(ProviderProgram {
                 gateway: Some(options),
-                ..Program::clone(&self.sessions.program)
+                ..ProviderProgram::clone(&self.sessions.program)
             })),
         }
     }
@@ -269,7 +269,7 @@ impl Binary {
         let program = &self.sessions.program;
         let plugin = Plugin::start(
             program,
-            &Policy::new(program, allow, &Block::default(), &Value::Null)?,
+            &ProcessPolicy::new(program, allow, &Block::default(), &Value::Null)?,
         )
         .await?;
         let ask = async {

@@ -14,30 +14,36 @@ const LISTED: u64 = 16;
 
 /// The paths of the credentials in any configuration of a provider.
 pub fn credentials(config: &Block) -> Vec<Path> {
-    in_block(config, None)
+    credentials_in_block(config, None)
 }
 
 /// The paths of the credentials in one configuration: also in long lists, in URLs with a password,
 /// and in a command's arguments.
 pub fn credentials_in(schema: &Block, config: &Value) -> Vec<Path> {
-    let mut paths = in_block(schema, Some(config));
+    let mut paths = credentials_in_block(schema, Some(config));
     paths.retain(|path| config.get(path).is_some_and(|value| !value.is_zero()));
     add_embedded(&Path::root(), config, &mut paths);
     paths
 }
 
-fn in_block(block: &Block, value: Option<&Value>) -> Vec<Path> {
-    let mut paths = in_attributes(&block.attributes, value);
+fn credentials_in_block(block: &Block, value: Option<&Value>) -> Vec<Path> {
+    let mut paths = credentials_in_attributes(&block.attributes, value);
     for (name, nested) in &block.blocks {
         let member = value.map(|value| value.attribute(name));
-        paths.extend(in_nested(name, nested.nesting, member, &|element| {
-            in_block(&nested.block, element)
-        }));
+        paths.extend(credentials_in_nested(
+            name,
+            nested.nesting,
+            member,
+            &|element| credentials_in_block(&nested.block, element),
+        ));
     }
     paths
 }
 
-fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) -> Vec<Path> {
+fn credentials_in_attributes(
+    attributes: &BTreeMap<Name, Attribute>,
+    value: Option<&Value>,
+) -> Vec<Path> {
     let mut paths = Vec::new();
     for (name, attribute) in attributes {
         match &attribute.kind {
@@ -48,11 +54,11 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) 
                 }
             }
             AttributeKind::Nested(nesting, inner) => {
-                paths.extend(in_nested(
+                paths.extend(credentials_in_nested(
                     name,
                     *nesting,
                     value.map(|value| value.attribute(name)),
-                    &|element| in_attributes(inner, element),
+                    &|element| credentials_in_attributes(inner, element),
                 ));
             }
         }
@@ -61,15 +67,15 @@ fn in_attributes(attributes: &BTreeMap<Name, Attribute>, value: Option<&Value>) 
 }
 
 /// `within` returns the paths below one element.
-fn in_nested(
+fn credentials_in_nested(
     name: &Name,
     nesting: Nesting,
     value: Option<&Value>,
-    within: &dyn Fn(Option<&Value>) -> Vec<Path>,
+    paths_in_element: &dyn Fn(Option<&Value>) -> Vec<Path>,
 ) -> Vec<Path> {
     let whole = Path::attribute(name.clone());
     let below = |above: Path, element| {
-        within(element)
+        paths_in_element(element)
             .into_iter()
             .map(move |path| Path([above.steps(), path.steps()].concat()))
     };
@@ -80,7 +86,7 @@ fn in_nested(
             .zip(elements)
             .flat_map(|(index, element)| below(whole.then(PathStep::Index(index)), Some(element)))
             .collect(),
-        _ if within(None).is_empty() => Vec::new(),
+        _ if paths_in_element(None).is_empty() => Vec::new(),
         (Nesting::List | Nesting::Set, None) => (0..LISTED)
             .flat_map(|index| below(whole.then(PathStep::Index(index)), None))
             .collect(),

@@ -19,19 +19,19 @@ use crate::wire;
 /// Starts a dynamic value that has a type: an array of that type and the value.
 const PAIR: u8 = 0x92;
 
-pub(crate) type Types = BTreeMap<Name, Type>;
+pub(crate) type DynamicTypes = BTreeMap<Name, Type>;
 
 fn is_computed_dynamic(attribute: &Attribute) -> bool {
     attribute.computed && attribute.kind == AttributeKind::Type(Type::Dynamic)
 }
 
 /// The types in a response. It must have been decoded before, which limits its depth.
-pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<Types> {
+pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<DynamicTypes> {
     if !block.attributes.values().any(is_computed_dynamic) {
         return None;
     }
     let mut rest = answer.msgpack.as_slice();
-    let mut types = Types::new();
+    let mut types = DynamicTypes::new();
     for _ in 0..read::read_map_len(&mut rest).ok()? {
         let name: Name = rmp_serde::from_read(&mut rest).ok()?;
         if let Some(mut pair) = rest.strip_prefix(&[PAIR])
@@ -46,7 +46,11 @@ pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<Types> {
 }
 
 /// Encodes an object, with these types for the attributes whose values have them.
-pub(crate) fn encode(object: &Value, kind: &Type, types: &Types) -> Result<Option<DynamicValue>> {
+pub(crate) fn encode(
+    object: &Value,
+    kind: &Type,
+    types: &DynamicTypes,
+) -> Result<Option<DynamicValue>> {
     let typed = match (object, kind) {
         (Value::Map(_), Type::Object(attributes)) if !types.is_empty() => {
             encode_attributes(object, attributes, types)
@@ -62,7 +66,11 @@ pub(crate) fn encode(object: &Value, kind: &Type, types: &Types) -> Result<Optio
     }
 }
 
-fn encode_attributes(object: &Value, attributes: &Types, types: &Types) -> Option<Vec<u8>> {
+fn encode_attributes(
+    object: &Value,
+    attributes: &DynamicTypes,
+    types: &DynamicTypes,
+) -> Option<Vec<u8>> {
     let mut bytes = Vec::new();
     write::write_map_len(&mut bytes, attributes.len().try_into().ok()?).ok()?;
     for (name, declared) in attributes {

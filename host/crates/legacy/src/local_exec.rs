@@ -19,13 +19,13 @@ use tokio::net::unix::pipe::Receiver;
 use tokio::sync::oneshot;
 use tokio::time::timeout;
 
-use crate::confine::places::real;
-use crate::confine::{Policy, command_help, is_unconfined};
+use crate::confine::path_resolver::resolve_links;
+use crate::confine::{ProcessPolicy, command_help, is_unconfined};
 use crate::inputs::lost_by_words;
 use crate::lock;
 use crate::plugin::read_line;
-use crate::program::Program;
-use crate::supervisor::{GRACE, Supervisor, private_directory};
+use crate::program::ProviderProgram;
+use crate::supervisor::{GRACE, ProcessSupervisor, private_directory};
 
 /// How much of the end of its output the error for a command repeats.
 const LAST_LINES: usize = 10;
@@ -38,14 +38,14 @@ const GRANTS: &str = "$terraform: $allow: \"local-exec\"";
 
 /// Runs the commands of one root. The caller has to check that they are approved.
 pub struct LocalExec {
-    program: Program,
+    program: ProviderProgram,
     allow: Allow,
 }
 
 impl LocalExec {
     /// Commands get the default grants and those in `allow`.
     pub fn new(root: &Path, environment: &Environment, allow: Allow) -> Self {
-        let program = Program {
+        let program = ProviderProgram {
             name: LOCAL_EXEC.to_owned(),
             version: String::new(),
             // A program's directory is granted, so this must not be the command's own interpreter.
@@ -68,11 +68,10 @@ impl LocalExec {
     /// If its directory is not granted, or if it mentions a variable of the operator that it does
     /// not get. With an empty value, `rm -r out/$STAGE` would be a different command.
     pub fn check(&self, command: &Command) -> Result<(), Diagnostic> {
-        let policy =
-            Policy::unprepared(&self.program, &self.allow, &Value::Null).map_err(|error| {
-                Diagnostic::error(FAILED, format!("its provisioner {}", error.message))
-            })?;
-        let directory = real(&self.program.root.join(&command.directory));
+        let policy = ProcessPolicy::unprepared(&self.program, &self.allow, &Value::Null).map_err(
+            |error| Diagnostic::error(FAILED, format!("its provisioner {}", error.message)),
+        )?;
+        let directory = resolve_links(&self.program.root.join(&command.directory));
         if policy.confines_files() && !policy.permits(&directory, Access::Read) {
             return Err(Diagnostic::error(
                 FAILED,
@@ -149,8 +148,9 @@ impl LocalExec {
             Some(interpreter) if !command.text.is_empty() => interpreter,
             _ => return Err("`command` is empty".to_owned()),
         };
-        let policy = Policy::new(&self.program, &self.allow, &Block::default(), &Value::Null)
-            .map_err(|error| format!("it {}", error.message))?;
+        let policy =
+            ProcessPolicy::new(&self.program, &self.allow, &Block::default(), &Value::Null)
+                .map_err(|error| format!("it {}", error.message))?;
         let directory = self.program.root.join(&command.directory);
         if !directory.is_dir() {
             return Err("`working_dir` is not a directory".to_owned());
@@ -187,7 +187,7 @@ impl LocalExec {
             }
             drop(open);
         });
-        let mut supervisor = Supervisor::new(child, reading, private, None)?;
+        let mut supervisor = ProcessSupervisor::new(child, reading, private, None)?;
         supervisor.exited().await.map_err(system)?;
         // A filter such as `tee` may still be passing on the output.
         let _ = timeout(GRACE, closed).await;

@@ -14,7 +14,7 @@ use crate::inputs::InputDirectory;
 
 /// What is run, and where.
 #[derive(Clone)]
-pub(crate) struct Program {
+pub(crate) struct ProviderProgram {
     pub(crate) name: String,
     pub(crate) version: String,
     pub(crate) executable: PathBuf,
@@ -35,7 +35,7 @@ pub(crate) struct Program {
     pub(crate) sensitive_settings: Vec<Path>,
 }
 
-impl Program {
+impl ProviderProgram {
     pub(crate) fn with_sensitive(&self, settings: &[Path]) -> Self {
         Self {
             sensitive_settings: settings.to_vec(),

@@ -25,20 +25,22 @@ pub(crate) fn convert(
     response: proto::SchemaResponse,
     identities: BTreeMap<String, proto::IdentitySchema>,
 ) -> Result<ProviderSchema> {
-    let reader = Reader { protocol, depth: 0 };
+    let converter = SchemaConverter { protocol, depth: 0 };
     let capabilities = response.server_capabilities.unwrap_or_default();
-    let mut identities = named(identities, identity)?;
-    let mut resources = named(response.resources, |schema| reader.schema(schema))?;
+    let mut identities = convert_named(identities, identity)?;
+    let mut resources = convert_named(response.resources, |schema| converter.schema(schema))?;
     for (name, resource) in &mut resources {
         resource.plans_destroy = capabilities.plan_destroy;
         resource.identity_schema = identities.remove(name);
     }
-    let mut provider = reader.schema(response.provider.unwrap_or_default())?.block;
+    let mut provider = converter
+        .schema(response.provider.unwrap_or_default())?
+        .block;
     make_optional(&mut provider);
     let meta = response
         .provider_meta
         .and_then(|schema| schema.block)
-        .map(|block| reader.block(block))
+        .map(|block| converter.block(block))
         .transpose()?;
     let features = TerraformFeatures {
         schema_optional: capabilities.get_provider_schema_optional,
@@ -67,12 +69,12 @@ pub(crate) fn convert(
         format: SCHEMA_FORMAT,
         provider,
         resources,
-        data_sources: named(response.data_sources, |schema| reader.schema(schema))?,
-        ephemerals: named(response.ephemerals, |schema| reader.schema(schema))?,
-        functions: named(response.functions, function)?,
-        lists: named(response.lists, |schema| reader.schema(schema))?,
-        actions: named(response.actions, |action| {
-            reader.schema(action.schema.unwrap_or_default())
+        data_sources: convert_named(response.data_sources, |schema| converter.schema(schema))?,
+        ephemerals: convert_named(response.ephemerals, |schema| converter.schema(schema))?,
+        functions: convert_named(response.functions, function)?,
+        lists: convert_named(response.lists, |schema| converter.schema(schema))?,
+        actions: convert_named(response.actions, |action| {
+            converter.schema(action.schema.unwrap_or_default())
         })?,
         terraform: Some(features),
         ..ProviderSchema::default()
@@ -99,7 +101,7 @@ fn make_optional(block: &mut Block) {
 }
 
 /// Converts named items. The names are checked, and errors are prefixed with them.
-fn named<K: Ord + AsRef<str> + Clone, A, B>(
+fn convert_named<K: Ord + AsRef<str> + Clone, A, B>(
     entries: impl IntoIterator<Item = (K, A)>,
     convert: impl Fn(A) -> Result<B>,
 ) -> Result<BTreeMap<K, B>> {
@@ -121,12 +123,12 @@ fn named<K: Ord + AsRef<str> + Clone, A, B>(
 }
 
 #[derive(Clone, Copy)]
-struct Reader {
+struct SchemaConverter {
     protocol: Protocol,
     depth: usize,
 }
 
-impl Reader {
+impl SchemaConverter {
     fn deeper(self) -> Result<Self> {
         if self.depth >= MAX_DEPTH / 2 {
             return Err(format!("it is nested more than {} deep", self.depth));
@@ -139,7 +141,7 @@ impl Reader {
 
     fn schema(self, schema: proto::Schema) -> Result<ResourceSchema> {
         Ok(ResourceSchema {
-            version: count(schema.version)?,
+            version: non_negative(schema.version)?,
             block: self.block(schema.block.unwrap_or_default())?,
             ..ResourceSchema::default()
         })
@@ -147,15 +149,15 @@ impl Reader {
 
     fn block(self, block: proto::Block) -> Result<Block> {
         let attributes = self.attributes(&block.attributes)?;
-        let blocks = named(
+        let blocks = convert_named(
             block
                 .block_types
                 .into_iter()
                 .map(|nested| (Name::new(&nested.type_name), nested)),
             |nested| {
                 let nesting = nesting(nested.nesting())?;
-                let min_items = count(nested.min_items)?;
-                let max_items = count(nested.max_items)?;
+                let min_items = non_negative(nested.min_items)?;
+                let max_items = non_negative(nested.max_items)?;
                 Ok(NestedBlock {
                     nesting,
                     block: self.deeper()?.block(nested.block.unwrap_or_default())?,
@@ -170,8 +172,10 @@ impl Reader {
         Ok(Block {
             attributes,
             blocks,
-            description: prose(&block.description),
-            deprecated: block.deprecated.then(|| prose(&block.deprecation_message)),
+            description: clean_description(&block.description),
+            deprecated: block
+                .deprecated
+                .then(|| clean_description(&block.deprecation_message)),
         })
     }
 
@@ -180,7 +184,7 @@ impl Reader {
             decode::<proto::Attribute>(bytes)
                 .map(|shared| (Name::new(&shared.name), (shared, bytes)))
         });
-        named(decoded.collect::<Result<Vec<_>>>()?, |(shared, bytes)| {
+        convert_named(decoded.collect::<Result<Vec<_>>>()?, |(shared, bytes)| {
             self.attribute(&shared, bytes)
         })
     }
@@ -214,14 +218,16 @@ impl Reader {
             computed: shared.computed,
             sensitive: shared.sensitive,
             write_only: rest.write_only,
-            description: prose(&shared.description),
-            deprecated: shared.deprecated.then(|| prose(&rest.deprecation_message)),
+            description: clean_description(&shared.description),
+            deprecated: shared
+                .deprecated
+                .then(|| clean_description(&rest.deprecation_message)),
         })
     }
 }
 
 fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
-    let attributes = named(
+    let attributes = convert_named(
         schema
             .attributes
             .iter()
@@ -232,13 +238,13 @@ fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
             Ok(Attribute {
                 required,
                 optional: !required,
-                description: prose(&attribute.description),
+                description: clean_description(&attribute.description),
                 ..Attribute::new(kind)
             })
         },
     )?;
     Ok(IdentitySchema {
-        version: count(schema.version)?,
+        version: non_negative(schema.version)?,
         block: Block {
             attributes,
             ..Block::default()
@@ -266,7 +272,7 @@ fn function(function: proto::Function) -> Result<FunctionSchema> {
             name,
             kind: value_type(&parameter.r#type)?,
             allow_null: parameter.allow_null_value,
-            description: prose(&parameter.description),
+            description: clean_description(&parameter.description),
         });
     }
     if function.variadic_parameter.is_some()
@@ -292,7 +298,7 @@ fn function(function: proto::Function) -> Result<FunctionSchema> {
     Ok(FunctionSchema {
         parameters,
         result: value_type(&function.result.unwrap_or_default().r#type)?,
-        description: prose(&description),
+        description: clean_description(&description),
     })
 }
 
@@ -315,13 +321,13 @@ fn value_type(bytes: &[u8]) -> Result<Type> {
     json::decode_type_bytes(bytes).map_err(|error| error.to_string())
 }
 
-fn count(number: i64) -> Result<u64> {
+fn non_negative(number: i64) -> Result<u64> {
     number
         .try_into()
         .map_err(|_| format!("{number} is not a valid version or count"))
 }
 
-fn prose(text: &str) -> String {
+fn clean_description(text: &str) -> String {
     printable(text.replace("\r\n", "\n").trim(), MAX_DETAIL)
 }
 

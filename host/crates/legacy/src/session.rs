@@ -12,13 +12,13 @@ use pravo_model::{Path, Type, Value};
 use pravo_net::activity::{Recorder, Source};
 use tokio::sync::{OnceCell, watch};
 
-use crate::confine::{Policy, is_revoked};
+use crate::confine::{ProcessPolicy, is_revoked};
 use crate::error::{Error, Result};
-use crate::gateway::{self, Disclosure, placeholder};
-use crate::inputs::{self, Inputs, Owner, Reserved};
+use crate::gateway::{self, DisclosureTracker, placeholder};
+use crate::inputs::{self, ConfigOwner, Inputs, ReservedOutputs};
 use crate::logins::{Logins, failures};
 use crate::plugin::{Plugin, is_reattached_in, while_starting};
-use crate::program::Program;
+use crate::program::ProviderProgram;
 use crate::schema::{PROVIDER_META, has_attributes};
 use crate::shared_reads::SharedReads;
 use crate::{lock, proto, reply, rpc, wire};
@@ -35,7 +35,7 @@ const TERRAFORM_VERSION: &str = "1.14.0";
 
 /// The sessions of one executable.
 pub(crate) struct Sessions {
-    pub(crate) program: Arc<Program>,
+    pub(crate) program: Arc<ProviderProgram>,
     pub(crate) activity: OnceLock<Source>,
     /// The sessions by grants and configuration. The configuration of the unconfigured session is
     /// null.
@@ -43,7 +43,7 @@ pub(crate) struct Sessions {
 }
 
 impl Sessions {
-    pub(crate) fn new(program: Program) -> Self {
+    pub(crate) fn new(program: ProviderProgram) -> Self {
         Self {
             program: Arc::new(program),
             activity: OnceLock::new(),
@@ -75,14 +75,14 @@ impl Sessions {
 }
 
 pub(crate) struct Session {
-    program: Arc<Program>,
+    program: Arc<ProviderProgram>,
     pub(crate) schema: Arc<ProviderSchema>,
     pub(crate) inputs: Inputs,
     allow: Allow,
     /// Null if the process stays unconfigured.
     pub(crate) config: Value,
     pub(crate) sensitive_settings: OnceLock<Vec<Path>>,
-    slot: tokio::sync::Mutex<Slot>,
+    slot: tokio::sync::Mutex<ProcessSlot>,
     /// The files in the approved directory that its calls have named so far.
     named_inputs: Mutex<BTreeSet<PathBuf>>,
     /// The open ephemerals by type and private bytes, each with the process that opened it.
@@ -93,27 +93,27 @@ pub(crate) struct Session {
     pub(crate) types: Mutex<HashMap<String, Arc<Type>>>,
     /// Receives what its processes send through the gateway.
     pub(crate) recorder: Option<Arc<Recorder>>,
-    disclosure: Disclosure,
+    disclosure: DisclosureTracker,
     /// Never sends anything. Its receivers wake up when the session is dropped.
     alive: watch::Sender<()>,
 }
 
 #[derive(Default)]
-struct Slot {
+struct ProcessSlot {
     running: Option<ProcessHandle>,
     /// Processes that were replaced while calls may still have been running in them.
-    retired: Vec<Weak<Running>>,
+    retired: Vec<Weak<RunningProcess>>,
     was_used: bool,
 }
 
 /// Keeps a process from being stopped as idle.
-pub(crate) type ProcessHandle = Arc<Running>;
+pub(crate) type ProcessHandle = Arc<RunningProcess>;
 
-pub(crate) struct Running {
+pub(crate) struct RunningProcess {
     pub(crate) plugin: Arc<Plugin>,
     /// They last as long as the process, because the next one may log in as somebody else.
     pub(crate) reads: SharedReads,
-    policy: Policy,
+    policy: ProcessPolicy,
     /// The inputs that had been named when it started.
     named_inputs: BTreeSet<PathBuf>,
     logins: Option<Logins>,
@@ -123,7 +123,7 @@ pub(crate) struct Running {
     validated: OnceCell<Vec<proto::Diagnostic>>,
 }
 
-impl Running {
+impl RunningProcess {
     /// Whether a new process would get one of these inputs, which this one cannot read.
     fn lacks_any(&self, named: &BTreeSet<PathBuf>) -> bool {
         named.len() > self.named_inputs.len()
@@ -167,7 +167,7 @@ impl Running {
 
 impl Session {
     pub(crate) fn new(
-        program: Arc<Program>,
+        program: Arc<ProviderProgram>,
         schema: Arc<ProviderSchema>,
         allow: Allow,
         config: Value,
@@ -195,24 +195,24 @@ impl Session {
             legacy_types: Mutex::default(),
             types: Mutex::default(),
             recorder,
-            disclosure: Disclosure::default(),
+            disclosure: DisclosureTracker::default(),
             alive,
         }
     }
 
     pub(crate) async fn validate_config(self: &Arc<Self>) -> Result<Reply<()>> {
-        let running = self.started().await?;
+        let running = self.ensure_started().await?;
         let validate = async { Ok(reply::done(self.validate_once(&running).await?.clone())) };
         reply::unless_refused(
-            self.check(&running, Owner::Provider, &self.config),
+            self.check(&running, ConfigOwner::Provider, &self.config),
             validate,
         )
         .await
     }
 
     pub(crate) async fn configure(self: &Arc<Self>) -> Result<Reply<()>> {
-        let running = self.started().await?;
-        let mut refusals = self.check(&running, Owner::Provider, &self.config);
+        let running = self.ensure_started().await?;
+        let mut refusals = self.check(&running, ConfigOwner::Provider, &self.config);
         // Validation has already reported the warnings.
         refusals.retain(|diagnostic| diagnostic.error);
         reply::unless_refused(refusals, async {
@@ -245,14 +245,14 @@ impl Session {
     /// withhold.
     pub(crate) fn check(
         &self,
-        running: &Running,
-        owner: Owner<'_>,
+        running: &RunningProcess,
+        owner: ConfigOwner<'_>,
         config: &Value,
     ) -> Vec<ProviderDiagnostic> {
         if running.plugin.is_reattached() || self.program.validates_only {
             return Vec::new();
         }
-        if let (Owner::Body(kind, type_name), Some(_)) = (owner, &running.policy.gateway)
+        if let (ConfigOwner::Body(kind, type_name), Some(_)) = (owner, &running.policy.gateway)
             && let Some(reason) = gateway::unsupported(&self.program, kind, type_name)
         {
             return Reply::<()>::error(format!(
@@ -260,13 +260,13 @@ impl Session {
             ))
             .diagnostics;
         }
-        let config = if matches!(owner, Owner::Provider) {
+        let config = if matches!(owner, ConfigOwner::Provider) {
             self.config_of(running)
         } else {
             config
         };
         let mut diagnostics = inputs::check(&self.inputs, owner, config, &running.policy);
-        if matches!(owner, Owner::Provider) {
+        if matches!(owner, ConfigOwner::Provider) {
             diagnostics.extend(inputs::check_variables(&running.policy));
         }
         self.note_revocations(&mut diagnostics);
@@ -281,20 +281,24 @@ impl Session {
 
     /// Creates the approved outputs that a call is about to write. This comes before its lease,
     /// because only a process that starts afterwards can use them.
-    pub(crate) fn reserve_outputs(&self, owner: Owner<'_>, config: &Value) -> Result<Reserved> {
+    pub(crate) fn reserve_outputs(
+        &self,
+        owner: ConfigOwner<'_>,
+        config: &Value,
+    ) -> Result<ReservedOutputs> {
         if self.program.outputs.is_empty() || is_revoked(self.allow.fs.as_ref()) {
-            return Ok(Reserved::default());
+            return Ok(ReservedOutputs::default());
         }
-        Reserved::new(&self.inputs, owner, config, &self.program)
+        ReservedOutputs::new(&self.inputs, owner, config, &self.program)
     }
 
     /// Notes the configuration or the record that a call is about to give to a process behind the
     /// gateway.
-    pub(crate) fn give(&self, running: &Running, value: &Value) {
+    pub(crate) fn note_sent(&self, running: &RunningProcess, value: &Value) {
         if let Some(setup) = &running.policy.gateway {
             self.disclosure
                 .catch_up(&mut lock(&running.announced), setup.gateway.gate());
-            self.disclosure.give(value, setup.gateway.gate());
+            self.disclosure.note_sent(value, setup.gateway.gate());
         }
     }
 
@@ -306,15 +310,15 @@ impl Session {
     }
 
     /// Notes a value that a provider behind the gateway has returned.
-    pub(crate) fn receive(&self, value: &Value) {
+    pub(crate) fn note_received(&self, value: &Value) {
         if self.is_behind_gateway() {
-            self.disclosure.receive(value);
+            self.disclosure.note_received(value);
         }
     }
 
     /// Explains a failed login, and adds a warning to the first reply after a process has turned out to
     /// have been given a credential.
-    pub(crate) fn warned<T>(&self, running: &Running, mut reply: Reply<T>) -> Reply<T> {
+    pub(crate) fn with_advice<T>(&self, running: &RunningProcess, mut reply: Reply<T>) -> Reply<T> {
         running.explain_errors(&mut reply);
         self.note_revocations(&mut reply.diagnostics);
         if let Some(setup) = &running.policy.gateway {
@@ -349,7 +353,7 @@ impl Session {
     /// was refused by the gateway, or is older than one of its granted files.
     pub(crate) async fn lease(self: &Arc<Self>) -> Result<ProcessHandle> {
         let prepare = async {
-            let running = self.started().await?;
+            let running = self.ensure_started().await?;
             if !self.config.is_null() {
                 reply::require_success(
                     &self.configure_once(&running).await?,
@@ -369,7 +373,7 @@ impl Session {
     /// directory.
     pub(crate) async fn lease_for(
         self: &Arc<Self>,
-        owner: Owner<'_>,
+        owner: ConfigOwner<'_>,
         values: &[&Value],
     ) -> Result<ProcessHandle> {
         let running = self.lease().await?;
@@ -431,7 +435,7 @@ impl Session {
     }
 
     /// The configuration as a process gets it.
-    fn config_of<'a>(&'a self, running: &'a Running) -> &'a Value {
+    fn config_of<'a>(&'a self, running: &'a RunningProcess) -> &'a Value {
         running
             .policy
             .gateway
@@ -439,7 +443,7 @@ impl Session {
             .map_or(&self.config, |setup| &setup.redacted.config)
     }
 
-    fn encoded_config(&self, running: &Running) -> Result<Option<proto::DynamicValue>> {
+    fn encoded_config(&self, running: &RunningProcess) -> Result<Option<proto::DynamicValue>> {
         let mut block = self.schema.provider.clone();
         let mut config = match &running.logins {
             Some(logins) => logins.config.clone(),
@@ -454,7 +458,10 @@ impl Session {
         wire::encode_body(&config, &block)
     }
 
-    async fn validate_once<'a>(&self, running: &'a Running) -> Result<&'a Vec<proto::Diagnostic>> {
+    async fn validate_once<'a>(
+        &self,
+        running: &'a RunningProcess,
+    ) -> Result<&'a Vec<proto::Diagnostic>> {
         let validate = || async {
             let request = proto::ValidateProviderRequest {
                 config: self.encoded_config(running)?,
@@ -468,7 +475,7 @@ impl Session {
         running.validated.get_or_try_init(validate).await
     }
 
-    async fn configure_once(&self, running: &Running) -> Result<Vec<proto::Diagnostic>> {
+    async fn configure_once(&self, running: &RunningProcess) -> Result<Vec<proto::Diagnostic>> {
         let configure = || async {
             if let Some(obstacle) = running
                 .policy
@@ -480,7 +487,7 @@ impl Session {
             }
             // Providers may rely on this order, also after a restart.
             self.validate_once(running).await?;
-            self.give(running, self.config_of(running));
+            self.note_sent(running, self.config_of(running));
             let config = self.encoded_config(running)?;
             let request = proto::ConfigureRequest {
                 terraform_version: TERRAFORM_VERSION.to_owned(),
@@ -497,7 +504,7 @@ impl Session {
     }
 
     /// The gateway has its own logins, and an unconfined process needs no help.
-    fn delegate_logins(&self, policy: &mut Policy) -> Result<Option<Logins>> {
+    fn delegate_logins(&self, policy: &mut ProcessPolicy) -> Result<Option<Logins>> {
         let program = &self.program;
         let is_configured = !self.config.is_null();
         let is_confined =
@@ -509,7 +516,7 @@ impl Session {
             .map_err(|reason| program.cannot_start(&reason))
     }
 
-    async fn started(self: &Arc<Self>) -> Result<ProcessHandle> {
+    async fn ensure_started(self: &Arc<Self>) -> Result<ProcessHandle> {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
         if let Some(running) = slot
@@ -543,7 +550,8 @@ impl Session {
         if let Some(directory) = &mut program.input_directory {
             directory.named.clone_from(&named_inputs);
         }
-        let mut policy = Policy::new(&program, &self.allow, &self.schema.provider, &self.config)?;
+        let mut policy =
+            ProcessPolicy::new(&program, &self.allow, &self.schema.provider, &self.config)?;
         if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
             setup.gateway.record_to(Arc::clone(recorder));
         }
@@ -559,7 +567,7 @@ impl Session {
                 .await
                 .map_err(|reason| self.program.cannot_start(&reason))??;
         }
-        let running = slot.running.insert(Arc::new(Running {
+        let running = slot.running.insert(Arc::new(RunningProcess {
             plugin,
             policy,
             named_inputs,
@@ -579,7 +587,7 @@ impl Session {
     }
 }
 
-async fn stop_when_released(watched: Weak<Running>, plugin: Arc<Plugin>) {
+async fn stop_when_released(watched: Weak<RunningProcess>, plugin: Arc<Plugin>) {
     while watched.strong_count() > 0 {
         tokio::time::sleep(RETIREMENT).await;
     }
@@ -591,7 +599,7 @@ async fn stop_when_released(watched: Weak<Running>, plugin: Arc<Plugin>) {
 async fn stop_when_idle(
     session: Weak<Session>,
     mut alive: watch::Receiver<()>,
-    watched: Weak<Running>,
+    watched: Weak<RunningProcess>,
     plugin: Arc<Plugin>,
 ) {
     loop {

@@ -14,7 +14,7 @@ use tokio::process::{Child, Command};
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use crate::confine::Link;
+use crate::confine::GatewayLink;
 
 /// How long a process is given to exit on its own.
 pub(crate) const GRACE: Duration = Duration::from_secs(2);
@@ -59,22 +59,22 @@ fn watchdog(group: Pid, directory: &Path) -> Option<Child> {
 }
 
 /// If this is dropped, its watchdog kills the group.
-pub(crate) struct Supervisor {
+pub(crate) struct ProcessSupervisor {
     child: Child,
     group: Pid,
     watchdog: Option<Child>,
     reading: JoinHandle<()>,
     directory: TempDir,
-    link: Option<Arc<Link>>,
+    link: Option<Arc<GatewayLink>>,
 }
 
-impl Supervisor {
+impl ProcessSupervisor {
     /// The child has to lead a process group. `reading` is the task that reads its output.
     pub(crate) fn new(
         child: Child,
         reading: JoinHandle<()>,
         directory: TempDir,
-        link: Option<Arc<Link>>,
+        link: Option<Arc<GatewayLink>>,
     ) -> Result<Self, String> {
         let group = child
             .id()

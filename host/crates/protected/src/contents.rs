@@ -58,16 +58,16 @@ pub fn kind(path: &Path, start: &[u8]) -> Option<Kind> {
     } else if is_plan_archive(start) {
         Some(Kind::Plan)
     } else {
-        of_pravo(path, start).or_else(|| of_json(start))
+        kind_of_pravo_file(path, start).or_else(|| kind_of_json_file(start))
     }
 }
 
 /// Whether a file is in one of pravo's own formats.
 pub fn is_pravos(path: &Path) -> bool {
-    of_pravo(path, &start(path)).is_some()
+    kind_of_pravo_file(path, &start(path)).is_some()
 }
 
-fn of_pravo(path: &Path, first: &[u8]) -> Option<Kind> {
+fn kind_of_pravo_file(path: &Path, first: &[u8]) -> Option<Kind> {
     let is_beside_state = || {
         path.extension()
             .is_some_and(|extension| BESIDE_STATE.iter().any(|known| extension == *known))
@@ -89,7 +89,7 @@ fn is_plan_archive(start: &[u8]) -> bool {
 }
 
 /// Terraform's states, OpenTofu's encrypted files, and the output of `show -json`.
-fn of_json(start: &[u8]) -> Option<Kind> {
+fn kind_of_json_file(start: &[u8]) -> Option<Kind> {
     const UUID_LENGTH: usize = 36;
     // This removes indentation, a byte order mark, and the zeros of UTF-16, which PowerShell writes.
     let mut visible = start.iter().filter(|byte| byte.is_ascii_graphic());

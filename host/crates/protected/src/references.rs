@@ -38,7 +38,7 @@ fn sources<'t>(file: &Body, text: &'t str) -> Vec<&'t str> {
         let content = body.content(|_| None).ok()?;
         let mut attributes = content.attributes.iter();
         let span = attributes
-            .find(|one| &*one.name.text == "source")?
+            .find(|attribute| &*attribute.name.text == "source")?
             .value
             .span;
         Some(

@@ -58,7 +58,7 @@ pub struct Code {
 
 impl Code {
     pub fn of(root: &Path) -> Self {
-        let included = terragrunt::Included::by(root);
+        let included = terragrunt::IncludedFiles::by(root);
         let mut pending = vec![root.to_owned()];
         pending.extend(directories(&root.join(TESTS)));
         pending.extend(terraform::installed_modules(root, &root.join(".terraform")));
@@ -93,7 +93,9 @@ impl Code {
             if names::is_cue(name)
                 && let Some(module) = references::cue_module(directory)
             {
-                let above = directory.ancestors().filter(|one| one.starts_with(module));
+                let above = directory
+                    .ancestors()
+                    .filter(|ancestor| ancestor.starts_with(module));
                 self.enclosing.extend(above.map(Path::to_owned));
             }
             // A test names its modules relative to the root.

@@ -16,7 +16,7 @@ pub fn data_directory(root: &Path, environment: &Environment) -> PathBuf {
 
 /// The directories of the modules that `terraform init` has found.
 pub fn installed_modules(root: &Path, data: &Path) -> Vec<PathBuf> {
-    let manifest = json(&data.join("modules/modules.json"));
+    let manifest = read_json(&data.join("modules/modules.json"));
     let modules = manifest.get("Modules").and_then(Json::as_array);
     let directories = modules.into_iter().flatten();
     directories
@@ -24,7 +24,7 @@ pub fn installed_modules(root: &Path, data: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
-fn json(path: &Path) -> Json {
+fn read_json(path: &Path) -> Json {
     contents::text(path)
         .and_then(|text| text.parse().ok())
         .unwrap_or_default()
@@ -42,7 +42,10 @@ pub fn in_use(root: &Path, environment: &Environment) -> Vec<PathBuf> {
         "errored.tfstate",
     ];
     let data = data_directory(root, environment);
-    let is_state = |path: &PathBuf| path.extension().is_some_and(|one| one == "tfstate");
+    let is_state = |path: &PathBuf| {
+        path.extension()
+            .is_some_and(|extension| extension == "tfstate")
+    };
     let modules = installed_modules(root, &data).into_iter();
     modules
         .map(|module| module.join("main.tf"))
@@ -64,7 +67,7 @@ pub(crate) fn named_by_settings(root: &Path, environment: &Environment) -> Vec<(
         }
     }
 
-    let initialised = json(&data.join("terraform.tfstate"));
+    let initialised = read_json(&data.join("terraform.tfstate"));
     let setting = |pointer| initialised.pointer(pointer).and_then(Json::as_str);
     if setting("/backend/type") == Some("local")
         && let Some(path) = setting("/backend/config/path").filter(|path| !path.is_empty())

@@ -27,14 +27,14 @@ pub fn unit_of(directory: &Path) -> Option<&Path> {
 /// Their paths come from functions, as in `find_in_parent_folders("root.hcl")`, which all start at the
 /// unit or above it. So each literal path is tried in every such directory.
 #[derive(Default)]
-pub(crate) struct Included {
+pub(crate) struct IncludedFiles {
     /// The real paths of those that exist.
     pub(crate) files: BTreeSet<PathBuf>,
     /// Their folded names. A new file of such a name could be found first.
     pub(crate) names: BTreeSet<String>,
 }
 
-impl Included {
+impl IncludedFiles {
     pub(crate) fn by(unit: &Path) -> Self {
         let mut included = Self::default();
         if !is_unit(unit) {

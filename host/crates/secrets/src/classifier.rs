@@ -4,11 +4,11 @@
 //! would make released records look moved or changed. So those uses are fixed for each word, and a
 //! new word gets none of them.
 
-use self::Use::{File, Location, Query, Setting, Suffix};
+use self::WordUse::{File, Location, Query, Setting, Suffix};
 
 /// Where a word counts, besides at the end of a name whose value is about to be shown.
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Use {
+enum WordUse {
     /// Joined to the word before it, as in `PGPASSWORD`.
     Suffix,
     /// Fixed: keeps a setting out of locations.
@@ -21,7 +21,7 @@ enum Use {
     File,
 }
 
-const WORDS: &[(&str, &[Use])] = &[
+const WORDS: &[(&str, &[WordUse])] = &[
     ("apikey", &[Suffix, Location, Setting]),
     ("assertion", &[]),
     ("auth", &[Setting, File]),
@@ -124,7 +124,7 @@ pub(crate) fn secrecy_of(name: &str) -> Secrecy {
     let letters = name.replace(|c: char| !c.is_alphanumeric(), "");
     let last = name.rsplit(['_', '-', '.']).next().unwrap_or_default();
     let is_public = letters.contains("certificate") || letters.contains("public");
-    let ends_in = |(word, uses): &(&str, &[Use])| {
+    let ends_in = |(word, uses): &(&str, &[WordUse])| {
         *word == last || uses.contains(&Suffix) && letters.ends_with(word)
     };
     let is_ordinary = |word| ORDINARY_WORDS.contains(&word);
@@ -236,7 +236,7 @@ pub fn has_password(text: &str) -> bool {
         })
 }
 
-fn counts_in(word: &str, wanted: Use) -> bool {
+fn counts_in(word: &str, wanted: WordUse) -> bool {
     WORDS
         .iter()
         .any(|(known, uses)| known.eq_ignore_ascii_case(word) && uses.contains(&wanted))

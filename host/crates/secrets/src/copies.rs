@@ -9,7 +9,7 @@ use std::collections::{BTreeSet, HashMap, HashSet};
 use percent_encoding::percent_decode;
 
 use crate::classifier::{Secrecy, secrecy_of};
-use crate::parts::{LONGEST, Part, parts, words};
+use crate::parts::{LONGEST, TextPart, parts, words};
 use crate::{FRAGMENT, MIN_LENGTH, Secrets};
 
 /// A short secret is recognised after its key if the two together are at least this long.
@@ -78,7 +78,7 @@ impl Copies {
         self.short.contains(&text) || (0..text.len()).any(starts_at)
     }
 
-    fn add_parts(&mut self, parts: &[Part<'_>], public: &HashSet<Vec<u8>>) {
+    fn add_parts(&mut self, parts: &[TextPart<'_>], public: &HashSet<Vec<u8>>) {
         let ordinary = parts
             .iter()
             .filter(|part| part.secrecy == Secrecy::Ordinary)

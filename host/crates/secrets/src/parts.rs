@@ -11,7 +11,7 @@ use crate::classifier::{Secrecy, secrecy_of};
 /// This much of a part is enough to recognise it.
 pub(crate) const LONGEST: usize = 256;
 
-pub(crate) struct Part<'t> {
+pub(crate) struct TextPart<'t> {
     /// The key that precedes it, which may be empty.
     pub(crate) key: &'t str,
     pub(crate) value: &'t str,
@@ -20,41 +20,41 @@ pub(crate) struct Part<'t> {
 
 /// The parts of a string that has no escapes. They overlap: it is not known where a value ends, so
 /// each likely end produces a part.
-pub(crate) fn parts(text: &str) -> Vec<Part<'_>> {
+pub(crate) fn parts(text: &str) -> Vec<TextPart<'_>> {
     let mut found = Vec::new();
     let mut pieces = text.split("-----BEGIN ");
-    plain_parts(pieces.next().unwrap_or_default(), &mut found);
+    add_plain_parts(pieces.next().unwrap_or_default(), &mut found);
     for piece in pieces {
         let (block, rest) = piece.split_once("-----END ").unwrap_or((piece, ""));
         let (kind, value) = block.split_once("-----").unwrap_or(("", block));
         // A private key contains its public key, so its individual lines are not secrets.
         if !kind.contains("CERTIFICATE") && !kind.contains("PUBLIC") {
-            found.push(Part {
+            found.push(TextPart {
                 key: "",
                 value,
                 secrecy: Secrecy::Certain,
             });
         }
-        plain_parts(rest, &mut found);
+        add_plain_parts(rest, &mut found);
     }
     found
 }
 
-fn plain_parts<'t>(text: &'t str, found: &mut Vec<Part<'t>>) {
+fn add_plain_parts<'t>(text: &'t str, found: &mut Vec<TextPart<'t>>) {
     for (at, separator) in text.match_indices([':', '=']) {
         let before = text.get(..at).unwrap_or_default();
         let after = text.get(at + 1..).unwrap_or_default();
         // The colons in a URL, an ARN or a time do not follow a key.
         if separator == "=" || before.ends_with(is_quote) || after.starts_with(char::is_whitespace)
         {
-            entry(key_before(before), after, found);
+            add_entry(key_before(before), after, found);
         }
     }
     for word in text.split(|c: char| c.is_whitespace() || is_quote(c)) {
-        user_information(word, found);
+        add_user_information(word, found);
     }
     let random = words(text).filter(|word| looks_random(word) && !is_host(word));
-    found.extend(random.map(|value| Part {
+    found.extend(random.map(|value| TextPart {
         key: "",
         value,
         secrecy: Secrecy::Possible,
@@ -69,11 +69,11 @@ fn key_before(text: &str) -> &str {
 }
 
 /// Adds a key, and the value at the start of `rest`.
-fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
+fn add_entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<TextPart<'t>>) {
     if key.is_empty() {
         return;
     }
-    found.push(Part {
+    found.push(TextPart {
         key: "",
         value: key,
         secrecy: Secrecy::Ordinary,
@@ -109,7 +109,7 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
         let is_plain = matches!(value, "" | "true" | "false" | "null")
             || is_url
             || secrecy == Secrecy::Possible && is_host(value);
-        found.push(Part {
+        found.push(TextPart {
             key,
             value,
             secrecy: if is_plain { Secrecy::Ordinary } else { secrecy },
@@ -118,7 +118,7 @@ fn entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<Part<'t>>) {
 }
 
 /// The password in `scheme://user:password@host`, with or without a scheme.
-fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
+fn add_user_information<'t>(word: &'t str, found: &mut Vec<TextPart<'t>>) {
     let authority = word.split_once("://").map_or(word, |(_, rest)| rest);
     // An `@` may also appear in the password or after the host.
     for (credentials, host) in [authority.split_once('@'), authority.rsplit_once('@')]
@@ -128,7 +128,7 @@ fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
         let Some((user, password)) = credentials.split_once(':') else {
             continue;
         };
-        found.push(Part {
+        found.push(TextPart {
             key: user,
             value: password,
             secrecy: Secrecy::Certain,
@@ -137,7 +137,7 @@ fn user_information<'t>(word: &'t str, found: &mut Vec<Part<'t>>) {
             [user]
                 .into_iter()
                 .chain(words(host).next())
-                .map(|value| Part {
+                .map(|value| TextPart {
                     key: "",
                     value,
                     secrecy: Secrecy::Ordinary,

@@ -7,7 +7,7 @@ use pravo_model::{Path, PathStep, Value};
 /// The paths of those parts that are set.
 pub fn sensitive_paths(shape: Shape<'_>, value: &Value) -> Vec<Path> {
     let mut paths = Vec::new();
-    sensitive(shape, value, &Path::root(), &mut paths);
+    collect_sensitive(shape, value, &Path::root(), &mut paths);
     paths
 }
 
@@ -20,7 +20,7 @@ pub fn holds_secrets(shape: Shape<'_>, write_only: bool) -> bool {
     }) || shape.blocks().any(|(_, nested)| holds_secrets((&nested.block).into(), write_only))
 }
 
-fn sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>) {
+fn collect_sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>) {
     let mut members = value.members();
     for (name, attribute) in shape.attributes() {
         let value = members.next(name);
@@ -29,14 +29,14 @@ fn sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>
             _ if value.is_null() => {}
             _ if attribute.sensitive || attribute.write_only => paths.push(path()),
             AttributeKind::Nested(nesting, attributes) => {
-                below(*nesting, attributes.into(), value, &path(), paths)
+                collect_nested(*nesting, attributes.into(), value, &path(), paths)
             }
             AttributeKind::Type(_) => {}
         }
     }
     for (name, nested) in shape.blocks() {
         let path = path.then(PathStep::Attribute(name.clone()));
-        below(
+        collect_nested(
             nested.nesting,
             (&nested.block).into(),
             value.attribute(name),
@@ -46,7 +46,13 @@ fn sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>
     }
 }
 
-fn below(nesting: Nesting, shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>) {
+fn collect_nested(
+    nesting: Nesting,
+    shape: Shape<'_>,
+    value: &Value,
+    path: &Path,
+    paths: &mut Vec<Path>,
+) {
     match (nesting, value) {
         // Set elements have no positions, so one sensitive part hides the whole set.
         (Nesting::Set, value)
@@ -56,10 +62,10 @@ fn below(nesting: Nesting, shape: Shape<'_>, value: &Value, path: &Path, paths: 
         {
             paths.push(path.clone())
         }
-        (Nesting::Single | Nesting::Group, value) => sensitive(shape, value, path, paths),
+        (Nesting::Single | Nesting::Group, value) => collect_sensitive(shape, value, path, paths),
         (Nesting::List, Value::List(elements)) => {
             for (index, element) in elements.iter().enumerate() {
-                sensitive(
+                collect_sensitive(
                     shape,
                     element,
                     &path.then(PathStep::Index(index as u64)),
@@ -69,7 +75,7 @@ fn below(nesting: Nesting, shape: Shape<'_>, value: &Value, path: &Path, paths: 
         }
         (Nesting::Map, Value::Map(entries)) => {
             for (key, element) in entries {
-                sensitive(
+                collect_sensitive(
                     shape,
                     element,
                     &path.then(PathStep::Key(key.clone())),

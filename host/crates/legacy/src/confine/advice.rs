@@ -4,7 +4,7 @@
 use pravo_model::capability::Allow;
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
 
-use super::{Support, UNCONFINED, is_revoked, support};
+use super::{LandlockSupport, UNCONFINED, is_revoked, support};
 
 const NO_MOVES: &str = "Before Linux 5.19, a confined program cannot move or link a file into \
                         another directory, whatever its permissions are. Upgrade the kernel";
@@ -16,13 +16,13 @@ pub(crate) fn hint(error: &str) -> Option<String> {
             "pravo confines this provider. {NO_MOVES}, or name the provider in {UNCONFINED}."
         ));
     }
-    if !is_denial(error) || support() == Support::None {
+    if !is_denial(error) || support() == LandlockSupport::None {
         return None;
     }
 
     let grant = if error.contains("dial tcp") {
         "To allow a port, write $allow: net: [\"HOST:PORT\"]".to_owned()
-    } else if let Some((cause, grant)) = shared_directory(error) {
+    } else if let Some((cause, grant)) = denied_shared_directory(error) {
         format!("{cause} To allow it, write $allow: {grant}")
     } else {
         "To allow a path, write $allow: fs: [{path: \"DIRECTORY\", access: \"read\" or \"write\"}]"
@@ -55,7 +55,7 @@ pub(crate) fn note_revocations(advice: &mut String, allow: &Allow) {
 pub(crate) fn command_help(output: &str, grants: &str) -> String {
     let advice = if is_forbidden_move(output, support()) {
         format!("{NO_MOVES}, copy the file instead, or set {UNCONFINED}={LOCAL_EXEC}")
-    } else if let Some((cause, grant)) = shared_directory(output) {
+    } else if let Some((cause, grant)) = denied_shared_directory(output) {
         format!("{cause} To allow it, write {grants}: {grant} and run pravo init")
     } else {
         format!(
@@ -66,12 +66,13 @@ pub(crate) fn command_help(output: &str, grants: &str) -> String {
     format!("pravo confines the command. {advice}")
 }
 
-fn is_forbidden_move(text: &str, support: Support) -> bool {
-    support == Support::FilesWithoutMoves && text.to_lowercase().contains("cross-device link")
+fn is_forbidden_move(text: &str, support: LandlockSupport) -> bool {
+    support == LandlockSupport::FilesWithoutMoves
+        && text.to_lowercase().contains("cross-device link")
 }
 
 /// If a program was denied a directory that all processes share: why it lacks that, and the grant.
-fn shared_directory(text: &str) -> Option<(&'static str, &'static str)> {
+fn denied_shared_directory(text: &str) -> Option<(&'static str, &'static str)> {
     let is_denied = |path| {
         text.lines()
             .any(|line| line.contains(path) && line.to_lowercase().contains("permission denied"))
@@ -123,7 +124,7 @@ mod tests {
             "sl = _multiprocessing.SemLock(\nPermissionError: [Errno 13] Permission denied";
         assert!(command_help(output, "$allow").contains("/dev/shm"));
         assert_eq!(
-            shared_directory("read /proc/1\nkey: Permission denied"),
+            denied_shared_directory("read /proc/1\nkey: Permission denied"),
             None
         );
     }
@@ -131,10 +132,13 @@ mod tests {
     #[test]
     fn only_an_old_kernel_is_blamed_for_a_failed_move() {
         for text in ["Invalid cross-device link", "rename: Cross-device link"] {
-            assert!(is_forbidden_move(text, Support::FilesWithoutMoves));
-            assert!(!is_forbidden_move(text, Support::Files));
+            assert!(is_forbidden_move(text, LandlockSupport::FilesWithoutMoves));
+            assert!(!is_forbidden_move(text, LandlockSupport::Files));
         }
-        assert!(!is_forbidden_move("not found", Support::FilesWithoutMoves));
+        assert!(!is_forbidden_move(
+            "not found",
+            LandlockSupport::FilesWithoutMoves
+        ));
     }
 
     #[test]

@@ -39,7 +39,7 @@ pub(super) const PROXY_VARIABLES: &str =
 pub(super) const CERTIFICATE_VARIABLES: &str = "SSL_CERT_FILE SSL_CERT_DIR REQUESTS_CA_BUNDLE";
 
 /// The words of one list in all default grants of a package.
-pub(super) fn words(
+pub(super) fn default_grant_words(
     name: &str,
     list: fn(&DefaultGrants) -> &'static str,
 ) -> impl Iterator<Item = &'static str> + use<> {
@@ -51,9 +51,9 @@ pub(super) fn words(
 
 /// Where the clients of a package usually keep their credentials.
 pub(super) fn credential_locations(name: &str) -> impl Iterator<Item = &'static str> + use<> {
-    words(name, |grants| grants.read)
-        .chain(words(name, |grants| grants.settings))
-        .chain(words(name, |grants| grants.write))
+    default_grant_words(name, |grants| grants.read)
+        .chain(default_grant_words(name, |grants| grants.settings))
+        .chain(default_grant_words(name, |grants| grants.write))
         .filter(|path| *path != ".")
 }
 
@@ -65,12 +65,15 @@ pub(crate) fn variable_prefix(name: &str) -> String {
 /// The variables of a package: those of its profile, and those that begin with its name unless
 /// they are pravo's or Terraform's own.
 pub(super) fn variables(name: &str) -> Vec<String> {
-    let mut patterns: Vec<String> = words(name, |grants| grants.variables)
+    let mut patterns: Vec<String> = default_grant_words(name, |grants| grants.variables)
         .map(str::to_owned)
         .collect();
-    let own = format!("{}_*", variable_prefix(name));
-    if !patterns.contains(&own) && !own.starts_with("PRAVO_") && !own.starts_with("TF_") {
-        patterns.insert(0, own);
+    let own_pattern = format!("{}_*", variable_prefix(name));
+    if !patterns.contains(&own_pattern)
+        && !own_pattern.starts_with("PRAVO_")
+        && !own_pattern.starts_with("TF_")
+    {
+        patterns.insert(0, own_pattern);
     }
     patterns
 }
@@ -83,13 +86,13 @@ pub(super) fn matches(pattern: &str, variable: &str) -> bool {
 
 /// Whether a variable belongs to a package's own service.
 pub(crate) fn is_variable_of(name: &str, variable: &str) -> bool {
-    let own = format!("{}_*", variable_prefix(name));
+    let own_pattern = format!("{}_*", variable_prefix(name));
     profile::of(name)
         .grants
         .iter()
         .take(1)
         .flat_map(|grants| grants.variables.split_whitespace())
-        .chain([&*own])
+        .chain([&*own_pattern])
         .any(|pattern| matches(pattern, variable))
 }
 
@@ -124,7 +127,7 @@ pub fn default_grants(name: &str) -> String {
     ];
 
     let shown = |list| {
-        words(name, list)
+        default_grant_words(name, list)
             .map(|word| {
                 if word == "." {
                     "the root directory"

@@ -7,15 +7,15 @@ use pravo_model::capability::{Access, FileGrant};
 use pravo_net::scan::{credential_files, helper_words};
 
 use super::defaults::{self, RESOLVER_FILES, SYSTEM_READ, SYSTEM_WRITE, TOOL_SETTINGS};
-use super::helpers::Helpers;
-use super::narrowed::Narrowed;
-use super::places::{Places, real};
+use super::helpers::HelperPrograms;
+use super::narrowed::NarrowedGrant;
+use super::path_resolver::{PathResolver, resolve_links};
 use super::variables::{Variables, find_programs, matching};
-use super::watch::Listing;
+use super::watch::DirectorySnapshot;
 use crate::error::{Error, Result};
 use crate::inputs::{InputDirectory, contents_of, is_ordinary, is_safe_grant};
 use crate::profile::{self, DefaultGrants};
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// The suffixes of variables that name a cache, and of variables that name something to read.
 const CACHE_ENDINGS: [&str; 3] = ["_CACHE", "_CACHE_DIR", "_CACHE_HOME"];
@@ -39,9 +39,9 @@ const FILE_ENDINGS: [&str; 8] = [
 ];
 
 /// Collects grants without changing anything on disk. Read access includes permission to execute.
-pub(super) struct Files<'a> {
-    program: &'a Program,
-    pub(super) places: Places,
+pub(super) struct FileGrants<'a> {
+    program: &'a ProviderProgram,
+    pub(super) resolver: PathResolver,
     pub(super) grants: Vec<(PathBuf, Access)>,
     /// Directories of which it may see the names, at any depth.
     pub(super) listable: Vec<PathBuf>,
@@ -52,13 +52,13 @@ pub(super) struct Files<'a> {
     pub(super) has_shims: bool,
     /// The grants that protected files have been taken out of, and the directories that were listed
     /// for that.
-    pub(super) narrowed: Vec<Narrowed>,
-    pub(super) listings: Vec<Listing>,
+    pub(super) narrowed: Vec<NarrowedGrant>,
+    pub(super) listings: Vec<DirectorySnapshot>,
 }
 
-impl<'a> Files<'a> {
+impl<'a> FileGrants<'a> {
     /// What every binary without the gateway gets.
-    pub(super) fn new(program: &'a Program) -> Self {
+    pub(super) fn new(program: &'a ProviderProgram) -> Self {
         let mut files = Self::of_system(program, SYSTEM_WRITE);
         files
             .watched
@@ -71,11 +71,11 @@ impl<'a> Files<'a> {
     }
 
     /// The system, of which the listed paths are writable, and the binary's own package.
-    pub(super) fn of_system(program: &'a Program, writable: &str) -> Self {
-        let places = Places::new(&program.root, &program.environment);
+    pub(super) fn of_system(program: &'a ProviderProgram, writable: &str) -> Self {
+        let resolver = PathResolver::new(&program.root, &program.environment);
         let mut files = Self {
             program,
-            places,
+            resolver,
             grants: Vec::new(),
             listable: Vec::new(),
             watched: Vec::new(),
@@ -84,8 +84,8 @@ impl<'a> Files<'a> {
             narrowed: Vec::new(),
             listings: Vec::new(),
         };
-        files.add_listed(SYSTEM_READ, Access::Read);
-        files.add_listed(writable, Access::Write);
+        files.add_path_list(SYSTEM_READ, Access::Read);
+        files.add_path_list(writable, Access::Write);
         if let Some(package) = program.executable.parent() {
             files
                 .grants
@@ -97,34 +97,38 @@ impl<'a> Files<'a> {
 
     /// Adds the default locations of the package's credentials, and the programs that fetch them.
     pub(super) fn add_credentials(&mut self, settings: &str) {
-        let mut helpers = Helpers::new(&self.program.environment);
-        for (index, usual) in profile::of(&self.program.name).grants.iter().enumerate() {
-            let first = self.grants.len();
-            self.add_listed(usual.read, Access::Read);
+        let mut helpers = HelperPrograms::new(&self.program.environment);
+        for (index, default_grants) in profile::of(&self.program.name).grants.iter().enumerate() {
+            let first_new = self.grants.len();
+            self.add_path_list(default_grants.read, Access::Read);
             // These are often links into a directory of dotfiles.
-            self.add_listed(usual.settings, Access::Read);
-            self.add_listed(usual.write, Access::Write);
-            self.watched
-                .extend(self.grants.iter().skip(first).map(|(path, _)| path.clone()));
+            self.add_path_list(default_grants.settings, Access::Read);
+            self.add_path_list(default_grants.write, Access::Write);
+            self.watched.extend(
+                self.grants
+                    .iter()
+                    .skip(first_new)
+                    .map(|(path, _)| path.clone()),
+            );
             // The later entries are those of other services, which most users of the package do
             // not have.
-            if index == 0 || self.is_in_use(usual) {
-                let caches = usual
+            if index == 0 || self.is_in_use(default_grants) {
+                let caches = default_grants
                     .write
                     .split_whitespace()
                     .filter(|path| path.starts_with("~/"));
                 self.caches
-                    .extend(caches.filter_map(|path| self.places.resolve(path)));
+                    .extend(caches.filter_map(|path| self.resolver.resolve(path)));
             }
-            for command in usual.helpers.split_whitespace() {
+            for command in default_grants.helpers.split_whitespace() {
                 helpers.add(command);
             }
-            self.add_script_tools(usual, &mut helpers);
+            self.add_script_tools(default_grants, &mut helpers);
         }
         helper_words(settings).for_each(|command| helpers.add(command));
         self.add_helpers(helpers);
         for file in credential_files(settings)
-            .filter_map(|path| self.places.resolve(path))
+            .filter_map(|path| self.resolver.resolve(path))
             .filter(|file| file.is_file())
         {
             self.grants.push((file.clone(), Access::Read));
@@ -135,15 +139,18 @@ impl<'a> Files<'a> {
     /// Adds the package's defaults that have nothing to do with credentials: the root directory,
     /// and the programs that scripts use.
     pub(super) fn add_workspace(&mut self) {
-        let mut helpers = Helpers::new(&self.program.environment);
-        for usual in profile::of(&self.program.name).grants {
-            for (paths, access) in [(usual.read, Access::Read), (usual.write, Access::Write)] {
+        let mut helpers = HelperPrograms::new(&self.program.environment);
+        for default_grants in profile::of(&self.program.name).grants {
+            for (paths, access) in [
+                (default_grants.read, Access::Read),
+                (default_grants.write, Access::Write),
+            ] {
                 paths
                     .split_whitespace()
                     .filter(|path| *path == ".")
-                    .for_each(|root| self.add_listed(root, access));
+                    .for_each(|root| self.add_path_list(root, access));
             }
-            self.add_script_tools(usual, &mut helpers);
+            self.add_script_tools(default_grants, &mut helpers);
         }
         self.add_helpers(helpers);
     }
@@ -151,9 +158,9 @@ impl<'a> Files<'a> {
     /// Adds the files with which a process behind the gateway logs in to a server by itself, and
     /// verifies it.
     pub(super) fn add_own_logins(&mut self, variables: &Variables) {
-        let first = self.grants.len();
-        for usual in profile::of(&self.program.name).grants {
-            self.add_listed(usual.read, Access::Read);
+        let first_new = self.grants.len();
+        for default_grants in profile::of(&self.program.name).grants {
+            self.add_path_list(default_grants.read, Access::Read);
         }
         self.add_named_by(variables);
         self.add_named_by(&matching(
@@ -162,14 +169,18 @@ impl<'a> Files<'a> {
         ));
         // A variable may also name a socket, which would be a way around the gateway.
         self.grants
-            .extract_if(first.., |(_, access)| *access == Access::Write)
+            .extract_if(first_new.., |(_, access)| *access == Access::Write)
             .for_each(drop);
     }
 
     /// Adds the programs that a package's scripts may use, and their settings. A file that is
     /// closed to other users may hold a secret, so it is left out.
-    fn add_script_tools(&mut self, usual: &DefaultGrants, helpers: &mut Helpers<'_>) {
-        if !usual.runs_scripts {
+    fn add_script_tools(
+        &mut self,
+        default_grants: &DefaultGrants,
+        helpers: &mut HelperPrograms<'_>,
+    ) {
+        if !default_grants.runs_scripts {
             return;
         }
         helpers.add_search_path(&self.program.root);
@@ -186,7 +197,7 @@ impl<'a> Files<'a> {
         );
     }
 
-    fn add_helpers(&mut self, helpers: Helpers<'_>) {
+    fn add_helpers(&mut self, helpers: HelperPrograms<'_>) {
         self.has_shims = helpers.has_shims;
         for path in helpers.into_paths(&self.program.root) {
             self.add_derived(&path, Access::Read);
@@ -230,7 +241,7 @@ impl<'a> Files<'a> {
         }
         list.split(':')
             .filter(|path| !path.is_empty())
-            .filter_map(|path| self.places.resolve(path))
+            .filter_map(|path| self.resolver.resolve(path))
             .collect()
     }
 
@@ -249,9 +260,9 @@ impl<'a> Files<'a> {
             .inputs
             .iter()
             .filter(|input| contents_of(input).is_none())
-            .filter_map(|input| self.places.resolve(input.as_str()))
+            .filter_map(|input| self.resolver.resolve(input.as_str()))
         {
-            if is_safe_grant(&self.places, &path) {
+            if is_safe_grant(&self.resolver, &path) {
                 self.grants.push((path.clone(), Access::Read));
             }
             self.watched.push(path);
@@ -260,9 +271,9 @@ impl<'a> Files<'a> {
             .program
             .outputs
             .iter()
-            .filter_map(|output| self.places.resolve(output.as_str()))
+            .filter_map(|output| self.resolver.resolve(output.as_str()))
         {
-            if is_ordinary(&self.places, &path) {
+            if is_ordinary(&self.resolver, &path) {
                 self.grants.push((path.clone(), Access::Write));
             }
             self.watched.push(path);
@@ -273,14 +284,14 @@ impl<'a> Files<'a> {
     pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<PathBuf> {
         let written = Path::new(grant.path.as_str());
         let path = self
-            .places
+            .resolver
             .resolve(grant.path.as_str())
             .ok_or_else(|| refused(grant, "HOME is not set to an absolute path"))?;
-        let real = real(&path);
+        let real = resolve_links(&path);
         if written.is_relative()
             && !written.starts_with("..")
             && !written.starts_with("~")
-            && !self.places.is_in_root(&real)
+            && !self.resolver.is_in_root(&real)
         {
             return Err(refused(
                 grant,
@@ -295,31 +306,31 @@ impl<'a> Files<'a> {
         Ok(real)
     }
 
-    fn is_in_use(&self, usual: &DefaultGrants) -> bool {
-        usual
+    fn is_in_use(&self, default_grants: &DefaultGrants) -> bool {
+        default_grants
             .read
             .split_whitespace()
-            .filter_map(|path| self.places.resolve(path))
+            .filter_map(|path| self.resolver.resolve(path))
             .any(|path| path.exists())
-            || usual
+            || default_grants
                 .helpers
                 .split_whitespace()
                 .any(|command| !find_programs(&self.program.environment, command).is_empty())
     }
 
-    fn add_listed(&mut self, paths: &str, access: Access) {
+    fn add_path_list(&mut self, paths: &str, access: Access) {
         self.grants.extend(
             paths
                 .split_whitespace()
-                .filter_map(|path| self.places.resolve(path))
+                .filter_map(|path| self.resolver.resolve(path))
                 .map(|path| (path, access)),
         );
     }
 
     /// Adds a path that nobody approved by name, unless it contains the home or the root directory.
     fn add_derived(&mut self, path: &Path, access: Access) {
-        let real = real(path);
-        if !self.places.is_too_wide(&real) {
+        let real = resolve_links(path);
+        if !self.resolver.contains_root_or_home(&real) {
             self.grants.push((real, access));
         }
     }

@@ -8,16 +8,16 @@ use std::path::{Path, PathBuf};
 
 use pravo_model::capability::{Access, Allow, FileGrant};
 
-use super::files::{Files, refused};
+use super::files::{FileGrants, refused};
 use super::helpers::is_manager_variable;
-use super::narrowed::Remainder;
-use super::places::{Places, real};
-use super::secrets::{NULL_DEVICE, Secrets};
+use super::narrowed::RemainingGrants;
+use super::path_resolver::{PathResolver, resolve_links};
+use super::secrets::{CredentialSources, NULL_DEVICE};
 use super::variables::{Variables, matching, select};
 use super::{defaults, is_revoked, scratch, unreviewed};
 use crate::error::{Error, Result};
-use crate::gateway::{GatewayOptions, Setup};
-use crate::program::Program;
+use crate::gateway::{GatewayOptions, GatewaySetup};
+use crate::program::ProviderProgram;
 
 /// The variables that tell TLS libraries which file has the authorities to trust.
 const AUTHORITY_VARIABLES: &str = "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDLE CURL_CA_BUNDLE \
@@ -25,10 +25,10 @@ const AUTHORITY_VARIABLES: &str = "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDL
                                    GRPC_DEFAULT_SSL_ROOTS_FILE_PATH";
 
 pub(super) fn variables(
-    program: &Program,
-    setup: &Setup,
-    secrets: &Secrets,
-    files: &Files<'_>,
+    program: &ProviderProgram,
+    setup: &GatewaySetup,
+    secrets: &CredentialSources,
+    files: &FileGrants<'_>,
 ) -> Variables {
     let mut variables = matching(&program.environment, defaults::SYSTEM_VARIABLES);
     if files.has_shims {
@@ -60,7 +60,10 @@ pub(super) fn variables(
 
 /// Writes the gateway's certificate into the directory of a process, and returns the variables that
 /// make the process trust it.
-pub(super) fn trust(setup: &Setup, private: &Path) -> io::Result<Vec<(&'static str, PathBuf)>> {
+pub(super) fn install_gateway_certificate(
+    setup: &GatewaySetup,
+    private: &Path,
+) -> io::Result<Vec<(&'static str, PathBuf)>> {
     // Such a process only sees the certificates of its own servers.
     if setup.keeps_credentials {
         return Ok(Vec::new());
@@ -92,16 +95,16 @@ pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4
 }
 
 pub(super) fn files<'a>(
-    program: &'a Program,
+    program: &'a ProviderProgram,
     options: &GatewayOptions,
     allow: &Allow,
-    setup: &Setup,
-    secrets: &Secrets,
-) -> Result<Files<'a>> {
-    let mut files = Files::of_system(program, NULL_DEVICE);
+    setup: &GatewaySetup,
+    secrets: &CredentialSources,
+) -> Result<FileGrants<'a>> {
+    let mut files = FileGrants::of_system(program, NULL_DEVICE);
     let system = std::mem::take(&mut files.grants);
     for (path, _) in &system {
-        check_system(&real(path), program, options, secrets)?;
+        check_system(&resolve_links(path), program, options, secrets)?;
     }
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
@@ -109,9 +112,9 @@ pub(super) fn files<'a>(
         if setup.keeps_credentials {
             files.add_own_logins(&setup.redacted.variables);
         }
-        let mut remainder = Remainder::default();
+        let mut remainder = RemainingGrants::default();
         for (path, access) in &files.grants {
-            remainder.add(&real(path), *access, secrets);
+            remainder.add(&resolve_links(path), *access, secrets);
         }
         files.grants = remainder.grants;
         files.narrowed = remainder.narrowed;
@@ -119,7 +122,7 @@ pub(super) fn files<'a>(
     }
     for grant in allow.fs.iter().flatten() {
         let real_path = files.add_allowed(grant)?;
-        check(grant, &real_path, secrets, &files.places)?;
+        check_allowed_path(grant, &real_path, secrets, &files.resolver)?;
     }
     drop_within_writable(&mut files.grants);
     if !options.is_reviewed {
@@ -131,7 +134,11 @@ pub(super) fn files<'a>(
         for directory in &mut files.listable {
             *directory = scope.current(directory);
         }
-        files.grants = [unreviewed::readable(&files.grants, scope)?, in_copy].concat();
+        files.grants = [
+            unreviewed::read_only_without_git(&files.grants, scope)?,
+            in_copy,
+        ]
+        .concat();
     }
     files.grants.extend(system);
     Ok(files)
@@ -140,13 +147,13 @@ pub(super) fn files<'a>(
 /// Checks a real path that no provider can do without.
 fn check_system(
     granted: &Path,
-    program: &Program,
+    program: &ProviderProgram,
     options: &GatewayOptions,
-    secrets: &Secrets,
+    secrets: &CredentialSources,
 ) -> Result<()> {
     let exposed = match secrets.secret_within(granted) {
         Some(secret) => format!("the credentials in {}", secret.display()),
-        None if !options.is_reviewed && real(&program.root).starts_with(granted) => {
+        None if !options.is_reviewed && resolve_links(&program.root).starts_with(granted) => {
             "the checkout with its .git".to_owned()
         }
         None => return Ok(()),
@@ -173,12 +180,20 @@ fn drop_within_writable(grants: &mut Vec<(PathBuf, Access)>) {
     });
 }
 
-fn check(grant: &FileGrant, path: &Path, secrets: &Secrets, places: &Places) -> Result<()> {
+fn check_allowed_path(
+    grant: &FileGrant,
+    path: &Path,
+    secrets: &CredentialSources,
+    resolver: &PathResolver,
+) -> Result<()> {
     if let Some(protected) = secrets.exposed_by(path, grant.access) {
         let advice = "Allow a path that does not overlap with it, or move it";
         return Err(refused(
             grant,
-            &format!("behind the gateway it {}. {advice}", protected.rule(places)),
+            &format!(
+                "behind the gateway it {}. {advice}",
+                protected.rule(resolver)
+            ),
         ));
     }
     if path

@@ -34,14 +34,14 @@ const MAX_COMMANDS: usize = 256;
 const MAX_SHEBANG: u64 = 256;
 
 /// Collects the paths that programs need to read.
-pub(super) struct Helpers<'a> {
+pub(super) struct HelperPrograms<'a> {
     environment: &'a Environment,
     seen: BTreeSet<String>,
     paths: BTreeSet<PathBuf>,
     pub(super) has_shims: bool,
 }
 
-impl<'a> Helpers<'a> {
+impl<'a> HelperPrograms<'a> {
     pub(super) fn new(environment: &'a Environment) -> Self {
         Self {
             environment,

@@ -10,7 +10,7 @@ use pravo_files::Environment;
 use super::defaults::matches;
 use super::variables::Variables;
 
-struct Cloud {
+struct CloudLogin {
     /// The variables that choose a login. A name that ends in `*` is a prefix.
     logins: &'static str,
     /// The variables that such a login needs too.
@@ -22,8 +22,8 @@ struct Cloud {
 
 const NO_METADATA: &str = "AWS_EC2_METADATA_DISABLED";
 
-const CLOUDS: [Cloud; 3] = [
-    Cloud {
+const CLOUDS: [CloudLogin; 3] = [
+    CloudLogin {
         logins: "AWS_ACCESS_KEY_ID AWS_PROFILE AWS_DEFAULT_PROFILE AWS_CONFIG_FILE \
                  AWS_SHARED_CREDENTIALS_FILE AWS_WEB_IDENTITY_TOKEN_FILE AWS_CONTAINER_CREDENTIALS_* \
                  AWS_EC2_METADATA_SERVICE_ENDPOINT",
@@ -31,13 +31,13 @@ const CLOUDS: [Cloud; 3] = [
         guard_variable: NO_METADATA,
         guard_value: "true",
     },
-    Cloud {
+    CloudLogin {
         logins: "GOOGLE_APPLICATION_CREDENTIALS",
         companions: "",
         guard_variable: "GOOGLE_APPLICATION_CREDENTIALS",
         guard_value: "/withheld-by-pravo",
     },
-    Cloud {
+    CloudLogin {
         logins: "AZURE_CLIENT_ID",
         companions: "AZURE_TENANT_ID AZURE_CLIENT_SECRET AZURE_CLIENT_CERTIFICATE_* \
                      AZURE_FEDERATED_TOKEN_FILE",
@@ -53,9 +53,9 @@ fn is_among(name: &str, patterns: &str) -> bool {
 }
 
 /// The variables to add for a process that does not get `withheld`.
-pub(super) fn guards(environment: &Environment, withheld: &BTreeSet<String>) -> Variables {
+pub(super) fn identity_guards(environment: &Environment, withheld: &BTreeSet<String>) -> Variables {
     let is_set = |name: &&String| environment.text(name).is_some();
-    let is_hidden = |cloud: &&Cloud| {
+    let is_hidden = |cloud: &&CloudLogin| {
         withheld
             .iter()
             .filter(is_set)
@@ -66,10 +66,11 @@ pub(super) fn guards(environment: &Environment, withheld: &BTreeSet<String>) -> 
         .filter(is_hidden)
         .map(|cloud| (cloud.guard_variable, cloud.guard_value));
     // The operator's own switch reveals nothing.
-    let own = environment
+    let operator_setting = environment
         .text(NO_METADATA)
         .map(|value| (NO_METADATA, value));
-    own.into_iter()
+    operator_setting
+        .into_iter()
         .chain(guards)
         .map(|(name, value)| (name.to_owned(), value.into()))
         .collect()

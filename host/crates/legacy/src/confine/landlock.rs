@@ -10,36 +10,36 @@ use landlock::{
 };
 use pravo_model::capability::Access;
 
-use super::{Policy, Support};
+use super::{LandlockSupport, ProcessPolicy};
 
 /// The newest interface whose rights the policy accounts for. An older kernel enforces the part
 /// that it knows.
 const KNOWN: ABI = ABI::V9;
 
-pub(super) fn support() -> Support {
-    static SUPPORT: LazyLock<Support> = LazyLock::new(probe);
+pub(super) fn support() -> LandlockSupport {
+    static SUPPORT: LazyLock<LandlockSupport> = LazyLock::new(probe);
     *SUPPORT
 }
 
-fn probe() -> Support {
+fn probe() -> LandlockSupport {
     let probe = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     if probe().handle_access(AccessFs::ResolveUnix).is_ok() {
-        Support::Sockets
+        LandlockSupport::Sockets
     } else if probe().handle_access(AccessNet::ConnectTcp).is_ok() {
-        Support::Ports
+        LandlockSupport::Ports
     } else if probe().handle_access(AccessFs::Refer).is_ok() {
-        Support::Files
+        LandlockSupport::Files
     } else if probe().handle_access(AccessFs::ReadFile).is_ok() {
-        Support::FilesWithoutMoves
+        LandlockSupport::FilesWithoutMoves
     } else {
-        Support::None
+        LandlockSupport::None
     }
 }
 
 /// Permanently restricts the calling thread and the processes that it starts. Also sets
 /// `no_new_privs`, even without Landlock. `ports` is `None` to leave all ports open.
 pub(super) fn restrict_thread(
-    policy: &Policy,
+    policy: &ProcessPolicy,
     ports: Option<&BTreeSet<u16>>,
     private: &Path,
 ) -> Result<(), RulesetError> {

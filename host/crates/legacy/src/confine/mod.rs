@@ -16,7 +16,7 @@ mod isolation;
 #[cfg(target_os = "linux")]
 mod landlock;
 mod narrowed;
-pub(crate) mod places;
+pub(crate) mod path_resolver;
 mod policy;
 mod ports;
 mod replaceable;
@@ -38,11 +38,11 @@ use pravo_files::Environment;
 pub(crate) use self::advice::{command_help, hint, is_denial, note_revocations, with_limit_advice};
 pub use self::defaults::default_grants;
 pub(crate) use self::defaults::{is_variable_of, variable_prefix};
+pub(crate) use self::isolation::{GatewayLink, VARIABLE as GATEWAY_VARIABLE};
 pub use self::isolation::{Isolation, check_full_isolation, gateway_isolation, instance_isolation};
-pub(crate) use self::isolation::{Link, VARIABLE as GATEWAY_VARIABLE};
 #[cfg(target_os = "linux")]
 use self::landlock::support;
-pub(crate) use self::policy::Policy;
+pub(crate) use self::policy::ProcessPolicy;
 pub(crate) use self::scratch::writable;
 
 /// A comma-separated list of the packages that the operator runs without confinement.
@@ -50,7 +50,7 @@ const UNCONFINED: &str = "PRAVO_UNCONFINED";
 
 /// What the system can confine. Each level includes the previous ones.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-enum Support {
+enum LandlockSupport {
     None,
     /// No file can be moved or linked into another directory.
     FilesWithoutMoves,
@@ -60,21 +60,21 @@ enum Support {
 }
 
 #[cfg(not(target_os = "linux"))]
-fn support() -> Support {
-    Support::None
+fn support() -> LandlockSupport {
+    LandlockSupport::None
 }
 
 #[cfg(not(target_os = "linux"))]
-fn restrict_thread(_: &Policy, _: &Path) -> Result<(), String> {
+fn restrict_thread(_: &ProcessPolicy, _: &Path) -> Result<(), String> {
     Ok(())
 }
 
 /// Permanently restricts the calling thread and the processes that it starts.
 #[cfg(target_os = "linux")]
-fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
+fn restrict_thread(policy: &ProcessPolicy, private: &Path) -> Result<(), String> {
     landlock::restrict_thread(policy, policy.ports.as_ref(), private)
         .map_err(|error| error.to_string())?;
-    if policy.ports.is_some() && support() >= Support::Ports {
+    if policy.ports.is_some() && support() >= LandlockSupport::Ports {
         seccomp::restrict_thread().map_err(|error| {
             format!("the system refuses a seccomp filter ({error}); {UNCONFINED} runs it without")
         })?;
@@ -86,27 +86,27 @@ fn restrict_thread(policy: &Policy, private: &Path) -> Result<(), String> {
 #[doc(hidden)]
 pub fn confinement_in(environment: &Environment) -> String {
     let (system, confined, open) = match support() {
-        Support::Sockets => (
+        LandlockSupport::Sockets => (
             "Linux with landlock",
             "environment, files, Unix sockets and TCP ports",
             "hosts or UDP",
         ),
-        Support::Ports => (
+        LandlockSupport::Ports => (
             "Linux with landlock",
             "environment, files and TCP ports",
             "hosts, UDP or Unix sockets",
         ),
-        Support::FilesWithoutMoves | Support::Files => (
+        LandlockSupport::FilesWithoutMoves | LandlockSupport::Files => (
             "Linux with landlock before 6.7",
             "environment and files",
             "ports or hosts",
         ),
-        Support::None if cfg!(target_os = "linux") => (
+        LandlockSupport::None if cfg!(target_os = "linux") => (
             "Linux without landlock",
             "environment",
             "files, ports or hosts",
         ),
-        Support::None => (std::env::consts::OS, "environment", "files, ports or hosts"),
+        LandlockSupport::None => (std::env::consts::OS, "environment", "files, ports or hosts"),
     };
     let exempt = environment
         .text(UNCONFINED)

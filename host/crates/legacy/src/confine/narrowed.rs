@@ -9,19 +9,19 @@ use std::path::{Path, PathBuf};
 
 use pravo_model::capability::Access;
 
-use super::places::Places;
-use super::secrets::{Protected, Secrets};
-use super::watch::Listing;
+use super::path_resolver::PathResolver;
+use super::secrets::{CredentialSources, ProtectedPath};
+use super::watch::DirectorySnapshot;
 
 /// A granted directory that the process gets only in part.
-pub(super) struct Narrowed {
+pub(super) struct NarrowedGrant {
     directory: PathBuf,
     access: Access,
-    cause: Protected,
+    cause: ProtectedPath,
 }
 
-impl Narrowed {
-    pub(super) fn new(directory: &Path, access: Access, cause: Protected) -> Self {
+impl NarrowedGrant {
+    pub(super) fn new(directory: &Path, access: Access, cause: ProtectedPath) -> Self {
         Self {
             directory: directory.to_owned(),
             access,
@@ -34,7 +34,7 @@ impl Narrowed {
         self.access >= access && real.starts_with(&self.directory)
     }
 
-    pub(super) fn summary(&self, places: &Places) -> String {
+    pub(super) fn summary(&self, resolver: &PathResolver) -> String {
         let lost = match (self.access, self.cause.is_readable()) {
             _ if self.is_within_cause() && self.cause.is_readable() => "write to",
             _ if self.is_within_cause() => "use",
@@ -44,16 +44,16 @@ impl Narrowed {
         };
         format!(
             "this provider cannot {lost} {}, because of {}",
-            places.describe(&self.directory),
-            places.spell(&self.cause.path, "")
+            resolver.describe(&self.directory),
+            resolver.portable_path(&self.cause.path, "")
         )
     }
 
     /// The cause and the remedy.
-    pub(super) fn explain(&self, places: &Places) -> String {
-        let rule = self.cause.rule(places);
-        let directory = places.describe(&self.directory);
-        let file = places.spell(&self.cause.path, "");
+    pub(super) fn explain(&self, resolver: &PathResolver) -> String {
+        let rule = self.cause.rule(resolver);
+        let directory = resolver.describe(&self.directory);
+        let file = resolver.portable_path(&self.cause.path, "");
         if self.is_within_cause() {
             return format!("Behind the gateway it {rule}. Keep the provider's files elsewhere.");
         }
@@ -71,16 +71,16 @@ impl Narrowed {
 
 /// Grants that reach no protected file.
 #[derive(Default)]
-pub(super) struct Remainder {
+pub(super) struct RemainingGrants {
     pub(super) grants: Vec<(PathBuf, Access)>,
-    pub(super) narrowed: Vec<Narrowed>,
+    pub(super) narrowed: Vec<NarrowedGrant>,
     /// The directories that were replaced by their entries.
-    pub(super) listings: Vec<Listing>,
+    pub(super) listings: Vec<DirectorySnapshot>,
 }
 
-impl Remainder {
+impl RemainingGrants {
     /// Adds all that may be granted of a real path.
-    pub(super) fn add(&mut self, path: &Path, access: Access, secrets: &Secrets) {
+    pub(super) fn add(&mut self, path: &Path, access: Access, secrets: &CredentialSources) {
         let is_new = !self
             .narrowed
             .iter()
@@ -89,13 +89,13 @@ impl Remainder {
             && is_new
             && path.is_dir()
         {
-            self.narrowed.push(Narrowed::new(path, access, cause));
+            self.narrowed.push(NarrowedGrant::new(path, access, cause));
         }
         self.add_around(path, access, secrets);
     }
 
     /// This only descends along the paths of protected files, which bounds its depth.
-    fn add_around(&mut self, path: &Path, access: Access, secrets: &Secrets) {
+    fn add_around(&mut self, path: &Path, access: Access, secrets: &CredentialSources) {
         let Some(protected) = secrets.exposed_by(path, access) else {
             return self.grants.push((path.to_owned(), access));
         };
@@ -108,7 +108,7 @@ impl Remainder {
         if protected.is_readable() {
             self.grants.push((path.to_owned(), Access::Read));
         }
-        self.listings.push(Listing::of(path));
+        self.listings.push(DirectorySnapshot::of(path));
         // The kernel judges a link by its target, which a grant for the link would open.
         let entries = std::fs::read_dir(path).into_iter().flatten().flatten();
         for entry in entries.filter(|entry| entry.file_type().is_ok_and(|kind| !kind.is_symlink()))

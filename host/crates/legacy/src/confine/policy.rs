@@ -12,32 +12,32 @@ use pravo_model::capability::{Access, Allow};
 use pravo_model::schema::Block;
 use tokio::process::{Child, Command};
 
-use super::files::{Files, names_a_file, refused};
+use super::files::{FileGrants, names_a_file, refused};
 use super::helpers::is_manager_variable;
-use super::isolation::{self, Isolation, Link, Opener};
-use super::narrowed::Narrowed;
-use super::places::{Places, real};
-use super::replaceable::Replaceable;
-use super::secrets::Secrets;
+use super::isolation::{self, FileOpener, GatewayLink, Isolation};
+use super::narrowed::NarrowedGrant;
+use super::path_resolver::{PathResolver, resolve_links};
+use super::replaceable::ReplaceableFiles;
+use super::secrets::CredentialSources;
 use super::variables::{Variables, granted, matching, read_settings, select};
-use super::watch::{Listing, Watch};
+use super::watch::{DirectorySnapshot, FileWatch};
 use super::{
-    Support, defaults, gateway, identities, is_revoked, is_unconfined, ports, restrict_thread,
-    support,
+    LandlockSupport, defaults, gateway, identities, is_revoked, is_unconfined, ports,
+    restrict_thread, support,
 };
 use crate::error::{Error, Result};
-use crate::gateway::{GatewayOptions, Setup};
-use crate::program::Program;
+use crate::gateway::{GatewayOptions, GatewaySetup};
+use crate::program::ProviderProgram;
 
 const DNS: u16 = 53;
 
-pub(crate) struct Policy {
+pub(crate) struct ProcessPolicy {
     pub(crate) variables: Variables,
     /// The operator's variables that the process does not get.
     pub(crate) withheld: BTreeSet<String>,
     /// The files that the process's variables name, each with its variable.
     pub(crate) named_by_variables: Vec<(String, PathBuf)>,
-    pub(crate) places: Places,
+    pub(crate) resolver: PathResolver,
     /// Says where the process finds the files of a checkout.
     scope: Scope,
     /// The granted files and directories, by real path.
@@ -47,31 +47,31 @@ pub(crate) struct Policy {
     /// The TCP ports that the process may connect to, or `None` for all.
     pub(super) ports: Option<BTreeSet<u16>>,
     watched: Vec<PathBuf>,
-    listings: Vec<Listing>,
-    watch: Watch,
-    replaceable: Replaceable,
+    listings: Vec<DirectorySnapshot>,
+    watch: FileWatch,
+    replaceable: ReplaceableFiles,
     caches: Vec<PathBuf>,
     is_exempt: bool,
     /// Set if the process runs behind the gateway.
-    pub(crate) gateway: Option<Setup>,
+    pub(crate) gateway: Option<GatewaySetup>,
     /// Set together with `gateway`.
     pub(crate) isolation: Option<Isolation>,
-    secrets: Secrets,
-    narrowed: Vec<Narrowed>,
+    secrets: CredentialSources,
+    narrowed: Vec<NarrowedGrant>,
 }
 
-impl Policy {
+impl ProcessPolicy {
     /// The policy of a process that is about to start. This creates the directories that it may
     /// write to, because the kernel attaches a rule to a directory, not to a name.
     pub(crate) fn new(
-        program: &Program,
+        program: &ProviderProgram,
         allow: &Allow,
         schema: &Block,
         config: &Value,
     ) -> Result<Self> {
         let policy = match &program.gateway {
             Some(options) => {
-                let setup = Setup::new(program, options, allow, schema, config)?;
+                let setup = GatewaySetup::new(program, options, allow, schema, config)?;
                 Self::behind_gateway(program, options, allow, setup)?
             }
             None => Self::unprepared(program, allow, config)?,
@@ -80,10 +80,10 @@ impl Policy {
     }
 
     fn behind_gateway(
-        program: &Program,
+        program: &ProviderProgram,
         options: &GatewayOptions,
         allow: &Allow,
-        setup: Setup,
+        setup: GatewaySetup,
     ) -> Result<Self> {
         let isolation = isolation::instance_isolation(
             &program.environment,
@@ -93,7 +93,7 @@ impl Policy {
             setup.is_reviewed,
         )
         .map_err(Error::gateway_refuses)?;
-        let secrets = Secrets::of(program, options, &setup);
+        let secrets = CredentialSources::of(program, options, &setup);
         let files = gateway::files(program, options, allow, &setup, &secrets)?;
         let variables = gateway::variables(program, &setup, &secrets, &files);
         let named_by_variables = named_files(&variables, &files);
@@ -104,24 +104,28 @@ impl Policy {
             isolation: Some(isolation),
             scope: program.scope(),
             secrets,
-            ..Self::of(&program.environment, variables, files)
+            ..Self::from_grants(&program.environment, variables, files)
         })
     }
 
     /// Computes a policy without changing anything on disk.
-    pub(crate) fn unprepared(program: &Program, allow: &Allow, config: &Value) -> Result<Self> {
+    pub(crate) fn unprepared(
+        program: &ProviderProgram,
+        allow: &Allow,
+        config: &Value,
+    ) -> Result<Self> {
         let environment = &program.environment;
-        let mut files = Files::new(program);
+        let mut files = FileGrants::new(program);
         if is_unconfined(environment, &program.name) {
             return Ok(Self {
                 is_exempt: true,
-                ..Self::of(environment, select(environment, |_| true), files)
+                ..Self::from_grants(environment, select(environment, |_| true), files)
             });
         }
         let mut variables = granted(environment, &program.name, allow);
         let proxies = matching(environment, defaults::PROXY_VARIABLES);
 
-        let settings = settings(&program.name, &variables, &files);
+        let settings = settings_file_contents(&program.name, &variables, &files);
         if !is_revoked(allow.fs.as_ref()) {
             files.add_credentials(&settings);
             files.add_named_by(&variables);
@@ -163,17 +167,17 @@ impl Policy {
         let mut policy = Self {
             ports,
             named_by_variables,
-            ..Self::of(environment, variables, files)
+            ..Self::from_grants(environment, variables, files)
         };
         policy
             .variables
-            .extend(identities::guards(environment, &policy.withheld));
+            .extend(identities::identity_guards(environment, &policy.withheld));
         Ok(policy)
     }
 
-    fn of(environment: &Environment, variables: Variables, files: Files<'_>) -> Self {
-        let Files {
-            places,
+    fn from_grants(environment: &Environment, variables: Variables, files: FileGrants<'_>) -> Self {
+        let FileGrants {
+            resolver,
             mut grants,
             listable,
             watched,
@@ -190,28 +194,28 @@ impl Policy {
                 .collect(),
             variables,
             named_by_variables: Vec::new(),
-            places,
+            resolver,
             scope: Scope::default(),
             files: grants
                 .into_iter()
-                .map(|(path, access)| (real(&path), access))
+                .map(|(path, access)| (resolve_links(&path), access))
                 .collect(),
             listable,
             ports: None,
             watched,
             listings,
-            watch: Watch::default(),
-            replaceable: Replaceable::default(),
+            watch: FileWatch::default(),
+            replaceable: ReplaceableFiles::default(),
             caches,
             is_exempt: false,
             gateway: None,
             isolation: None,
-            secrets: Secrets::default(),
+            secrets: CredentialSources::default(),
             narrowed,
         }
     }
 
-    pub(super) fn prepared(mut self, program: &Program, allow: &Allow) -> Result<Self> {
+    pub(super) fn prepared(mut self, program: &ProviderProgram, allow: &Allow) -> Result<Self> {
         if !self.confines_files() {
             self.watched.clear();
             self.caches.clear();
@@ -220,13 +224,13 @@ impl Policy {
             if grant.access != Access::Write || self.is_exempt {
                 continue;
             }
-            let Some(path) = self.places.resolve(grant.path.as_str()) else {
+            let Some(path) = self.resolver.resolve(grant.path.as_str()) else {
                 continue;
             };
-            if !self.may_write(&real(&path)) {
+            if !self.may_write(&resolve_links(&path)) {
                 continue;
             }
-            let path = self.as_seen(path);
+            let path = self.path_seen_by_process(path);
             if !path.exists() {
                 std::fs::create_dir_all(path)
                     .map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
@@ -242,21 +246,22 @@ impl Policy {
         let listings = std::mem::take(&mut self.listings);
         let watched: Vec<_> = watched
             .into_iter()
-            .map(|path| self.as_seen(path))
-            .filter(|path| !self.is_within_granted_directory(&real(path)))
+            .map(|path| self.path_seen_by_process(path))
+            .filter(|path| !self.is_within_granted_directory(&resolve_links(path)))
             .collect();
         // A script may leave a daemon behind, which must not depend on pravo to open files.
         if self.gateway.is_none() && !crate::profile::runs_scripts(&program.name) {
-            self.replaceable = Replaceable::new(&watched, |real| self.files.contains_key(real));
+            self.replaceable =
+                ReplaceableFiles::new(&watched, |real| self.files.contains_key(real));
         }
-        self.watch = Watch::new(watched.into_iter(), listings);
+        self.watch = FileWatch::new(watched.into_iter(), listings);
         Ok(self)
     }
 
     /// An absolute path, or its counterpart in the scratch copy.
-    fn as_seen(&self, path: PathBuf) -> PathBuf {
+    fn path_seen_by_process(&self, path: PathBuf) -> PathBuf {
         match self.scope.scratch_copy() {
-            Some(_) => self.scope.current(&real(&path)),
+            Some(_) => self.scope.current(&resolve_links(&path)),
             None => path,
         }
     }
@@ -280,7 +285,7 @@ impl Policy {
 
     /// Lets the process read a directory that pravo has made for it.
     pub(crate) fn grant_read(&mut self, directory: &Path) {
-        self.files.insert(real(directory), Access::Read);
+        self.files.insert(resolve_links(directory), Access::Read);
     }
 
     /// The file that a bare name stands for on the process's `PATH`.
@@ -299,7 +304,7 @@ impl Policy {
         self.permits_in_place(&self.scope.current(real), access)
     }
 
-    /// Like [`Policy::permits`], for the path itself and not its counterpart in a scratch copy.
+    /// Like [`ProcessPolicy::permits`], for the path itself and not its counterpart in a scratch copy.
     pub(crate) fn permits_in_place(&self, real: &Path, access: Access) -> bool {
         self.is_exempt
             || real.ancestors().any(|above| {
@@ -324,7 +329,7 @@ impl Policy {
         {
             return Some(format!(
                 "Behind the gateway it {}.",
-                protected.rule(&self.places)
+                protected.rule(&self.resolver)
             ));
         }
         if access == Access::Write && !self.may_write(real) {
@@ -333,21 +338,21 @@ impl Policy {
                     .to_owned(),
             );
         }
-        let cause = protected.map(|protected| Narrowed::new(real, access, protected));
+        let cause = protected.map(|protected| NarrowedGrant::new(real, access, protected));
         let narrowed = cause.as_ref().or_else(|| {
             self.narrowed
                 .iter()
                 .find(|narrowed| narrowed.would_permit(real, access))
         });
-        narrowed.map(|narrowed| narrowed.explain(&self.places))
+        narrowed.map(|narrowed| narrowed.explain(&self.resolver))
     }
 
     /// A summary and an explanation for each directory that the process gets only in part.
     pub(crate) fn narrowed_grants(&self) -> impl Iterator<Item = (String, String)> {
         self.narrowed.iter().map(|narrowed| {
             (
-                narrowed.summary(&self.places),
-                narrowed.explain(&self.places),
+                narrowed.summary(&self.resolver),
+                narrowed.explain(&self.resolver),
             )
         })
     }
@@ -358,7 +363,7 @@ impl Policy {
 
     /// Whether the system blocks the process's access to files that it was not granted.
     pub(crate) fn confines_files(&self) -> bool {
-        !self.is_exempt && support() != Support::None
+        !self.is_exempt && support() != LandlockSupport::None
     }
 
     /// Whether a process that started now could use a granted file that this one cannot.
@@ -372,7 +377,7 @@ impl Policy {
         &self,
         mut command: Command,
         private: &Path,
-    ) -> Result<io::Result<(Child, Option<Link>)>, String> {
+    ) -> Result<io::Result<(Child, Option<GatewayLink>)>, String> {
         if let Some((setup, isolation)) = self.gateway.as_ref().zip(self.isolation.as_ref()) {
             let cannot_write = |error| {
                 format!(
@@ -382,7 +387,7 @@ impl Policy {
                 )
             };
             command
-                .envs(gateway::trust(setup, private).map_err(cannot_write)?)
+                .envs(gateway::install_gateway_certificate(setup, private).map_err(cannot_write)?)
                 .envs(gateway::private_directories(private));
             return Ok(
                 isolation::spawn(self, setup, isolation.mode, private, command)?
@@ -391,7 +396,7 @@ impl Policy {
         }
         let runtime = tokio::runtime::Handle::current();
         let opener =
-            (!self.replaceable.is_empty()).then(|| Opener::start(self.replaceable.clone()));
+            (!self.replaceable.is_empty()).then(|| FileOpener::start(self.replaceable.clone()));
         self.confined(private, || {
             // A container's runtime may already hold the only listener that a process can have.
             if let Some(Err(error)) = opener.map(|opener| opener?.attach()) {
@@ -430,7 +435,7 @@ impl Policy {
 
 /// The contents of the package's settings files, both in their default locations and where its
 /// variables point.
-fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
+fn settings_file_contents(package: &str, variables: &Variables, files: &FileGrants<'_>) -> String {
     let moved = [
         "AWS_CONFIG_FILE",
         "AWS_SHARED_CREDENTIALS_FILE",
@@ -438,7 +443,8 @@ fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
         "KUBE_CONFIG_PATH",
         "KUBE_CONFIG_PATHS",
     ];
-    let mut lists: Vec<&str> = defaults::words(package, |grants| grants.settings).collect();
+    let mut lists: Vec<&str> =
+        defaults::default_grant_words(package, |grants| grants.settings).collect();
     lists.extend(
         moved
             .into_iter()
@@ -453,14 +459,14 @@ fn settings(package: &str, variables: &Variables, files: &Files<'_>) -> String {
 }
 
 /// Where a credential file for Google's workload identity federation gets its token, as a setting.
-fn federation_source(variables: &Variables, files: &Files<'_>) -> Option<String> {
+fn federation_source(variables: &Variables, files: &FileGrants<'_>) -> Option<String> {
     let path = variables.get("GOOGLE_APPLICATION_CREDENTIALS")?.to_str()?;
-    let file: serde_json::Value = read_settings(&files.places.resolve(path)?).parse().ok()?;
+    let file: serde_json::Value = read_settings(&files.resolver.resolve(path)?).parse().ok()?;
     let token = file.pointer("/credential_source/file")?.as_str()?;
     Some(format!("tokenFile: {token}\n"))
 }
 
-fn named_files(variables: &Variables, files: &Files<'_>) -> Vec<(String, PathBuf)> {
+fn named_files(variables: &Variables, files: &FileGrants<'_>) -> Vec<(String, PathBuf)> {
     let named = variables.iter().filter(|(name, _)| names_a_file(name));
     let paths = named.flat_map(|(name, value)| {
         files

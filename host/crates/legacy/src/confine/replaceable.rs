@@ -11,17 +11,17 @@ use std::path::{Path, PathBuf};
 
 /// Granted files by the last part of their paths.
 #[derive(Clone, Default)]
-pub(super) struct Replaceable(HashMap<OsString, Vec<Granted>>);
+pub(super) struct ReplaceableFiles(HashMap<OsString, Vec<GrantedFile>>);
 
 /// Both paths are real, as of the start of the process.
 #[derive(Clone)]
-struct Granted {
+struct GrantedFile {
     directory: PathBuf,
     /// Elsewhere, if the granted path is a link.
     target: PathBuf,
 }
 
-impl Replaceable {
+impl ReplaceableFiles {
     /// Those of the absolute `paths` that lead to a regular file whose real path is granted.
     pub(super) fn new(paths: &[PathBuf], is_granted: impl Fn(&Path) -> bool) -> Self {
         let mut files = Self::default();
@@ -43,7 +43,7 @@ impl Replaceable {
                 self.0
                     .entry(name.to_owned())
                     .or_default()
-                    .push(Granted { directory, target });
+                    .push(GrantedFile { directory, target });
             }
         }
     }
@@ -99,7 +99,7 @@ mod tests {
             fs::rename(path("next"), path(name)).unwrap();
         };
         link("a/token", "a/1/token");
-        let files = Replaceable::new(&["a/token", "a/key"].map(path), |real| {
+        let files = ReplaceableFiles::new(&["a/token", "a/key"].map(path), |real| {
             real.ends_with("token")
         });
         for (target, is_granted) in [
@@ -117,7 +117,7 @@ mod tests {
         assert_eq!(files.resolve(&path("a/key")), None);
         assert_eq!(files.resolve(&path("b/1/token")), None);
 
-        let files = Replaceable::new(&[path("a/key")], |_| true);
+        let files = ReplaceableFiles::new(&[path("a/key")], |_| true);
         link("a/key", "a/2/key");
         assert_eq!(files.resolve(&path("a/key")), None);
     }

@@ -9,13 +9,13 @@ use pravo_files::Scope;
 use pravo_model::capability::Access;
 
 use crate::error::{Error, Result};
-use crate::program::Program;
+use crate::program::ProviderProgram;
 use crate::supervisor::temporary_directory;
 
 /// The counterparts of grants for real paths. The first grant that reaches the checkout has it
 /// copied.
 pub(super) fn grants_in_copy(
-    program: &Program,
+    program: &ProviderProgram,
     grants: &[(PathBuf, Access)],
     scope: &Scope,
 ) -> Result<Vec<(PathBuf, Access)>> {
@@ -35,7 +35,7 @@ pub(super) fn grants_in_copy(
 }
 
 /// The counterpart of a real path in the copy, which is made if there is none yet.
-fn in_copy(program: &Program, real: &Path) -> Result<PathBuf> {
+fn in_copy(program: &ProviderProgram, real: &Path) -> Result<PathBuf> {
     let parent = temporary_directory(&program.environment);
     match program.scope().copy_checkout(parent) {
         Ok(copy) => Ok(copy.mirror(real)),
@@ -49,7 +49,7 @@ fn in_copy(program: &Program, real: &Path) -> Result<PathBuf> {
 
 /// Where pravo may create a real path for a provider to write to. For a pull request, that is only
 /// ever in the copy.
-pub(crate) fn writable(program: &Program, real: &Path) -> Result<Option<PathBuf>> {
+pub(crate) fn writable(program: &ProviderProgram, real: &Path) -> Result<Option<PathBuf>> {
     if program
         .gateway
         .as_ref()

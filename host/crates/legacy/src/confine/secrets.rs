@@ -9,11 +9,11 @@ use pravo_model::capability::{Access, Grants, SecretSource};
 use pravo_net::credential::CredentialFiles;
 
 use super::defaults;
-use super::places::{Places, normal, real};
+use super::path_resolver::{PathResolver, normalize_lexically, resolve_links};
 use super::variables::Variables;
 use crate::gateway::placeholder::{self, MARK};
-use crate::gateway::{GatewayOptions, Setup};
-use crate::program::Program;
+use crate::gateway::{GatewayOptions, GatewaySetup};
+use crate::program::ProviderProgram;
 
 pub(super) const NULL_DEVICE: &str = "/dev/null";
 
@@ -23,7 +23,7 @@ const MIN_COPIED: usize = 16;
 /// Each path is listed as it is written and with its links resolved, because replacing a link is as
 /// good as replacing its target.
 #[derive(Default)]
-pub(super) struct Secrets {
+pub(super) struct CredentialSources {
     /// Files and directories that hold credentials.
     stores: BTreeSet<PathBuf>,
     /// Programs that print credentials, and may contain them.
@@ -35,52 +35,60 @@ pub(super) struct Secrets {
 }
 
 /// A file or directory that a process must not reach, or must not change.
-pub(super) struct Protected {
+pub(super) struct ProtectedPath {
     pub(super) path: PathBuf,
-    kind: Kind,
+    kind: ProtectionKind,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-enum Kind {
+enum ProtectionKind {
     Credentials,
     Code,
     Authority,
 }
 
-impl Protected {
+impl ProtectedPath {
     /// Whether it only has to stay unchanged.
     pub(super) fn is_readable(&self) -> bool {
-        self.kind != Kind::Credentials
+        self.kind != ProtectionKind::Credentials
     }
 
     /// Continues a sentence about the provider.
-    pub(super) fn rule(&self, places: &Places) -> String {
-        let path = places.spell(&self.path, "");
+    pub(super) fn rule(&self, resolver: &PathResolver) -> String {
+        let path = resolver.portable_path(&self.path, "");
         match self.kind {
-            Kind::Credentials => format!("must not reach {path}, which credentials come from"),
-            Kind::Code => {
+            ProtectionKind::Credentials => {
+                format!("must not reach {path}, which credentials come from")
+            }
+            ProtectionKind::Code => {
                 format!("must not change {path}, where a command for a credential may find code")
             }
-            Kind::Authority => {
+            ProtectionKind::Authority => {
                 format!("must not change {path}, whose certificates pravo relies on")
             }
         }
     }
 }
 
-impl Secrets {
+impl CredentialSources {
     /// The approvals count too, because they include the credentials of the provider's other
     /// instances, and because a process that is not configured has no grants.
-    pub(super) fn of(program: &Program, options: &GatewayOptions, setup: &Setup) -> Self {
+    pub(super) fn of(
+        program: &ProviderProgram,
+        options: &GatewayOptions,
+        setup: &GatewaySetup,
+    ) -> Self {
         let mut secrets = Self::default();
-        let places = Places::new(&program.root, &program.environment);
+        let resolver = PathResolver::new(&program.root, &program.environment);
         if !setup.keeps_credentials {
             let default_locations = defaults::credential_locations(&program.name)
-                .filter_map(|path| places.resolve(path));
-            secrets.stores.extend(default_locations.flat_map(spellings));
+                .filter_map(|path| resolver.resolve(path));
+            secrets
+                .stores
+                .extend(default_locations.flat_map(path_aliases));
         }
         for file in &setup.redacted.secret_files {
-            secrets.stores.extend(spellings(program.root.join(file)));
+            secrets.stores.extend(path_aliases(program.root.join(file)));
         }
         secrets.add_files(&setup.login_files);
         secrets.add(&options.approved, program);
@@ -101,22 +109,22 @@ impl Secrets {
         // This is how users say that a client has no such file.
         secrets
             .stores
-            .retain(|store| real(store) != Path::new(NULL_DEVICE));
+            .retain(|store| resolve_links(store) != Path::new(NULL_DEVICE));
         secrets
     }
 
     fn add_files(&mut self, files: &CredentialFiles) {
         self.stores
-            .extend(files.secrets.iter().cloned().flat_map(spellings));
+            .extend(files.secrets.iter().cloned().flat_map(path_aliases));
         self.scripts
-            .extend(files.scripts.iter().cloned().flat_map(spellings));
+            .extend(files.scripts.iter().cloned().flat_map(path_aliases));
         self.code
-            .extend(files.directories.iter().cloned().flat_map(spellings));
+            .extend(files.directories.iter().cloned().flat_map(path_aliases));
         self.authorities
-            .extend(files.authorities.iter().cloned().flat_map(spellings));
+            .extend(files.authorities.iter().cloned().flat_map(path_aliases));
     }
 
-    fn add(&mut self, grants: &Grants, program: &Program) {
+    fn add(&mut self, grants: &Grants, program: &ProviderProgram) {
         self.add_files(&CredentialFiles::of(
             grants,
             &program.root,
@@ -165,11 +173,11 @@ impl Secrets {
 
     /// What a grant must not reach, but would. Credentials come first, so if the result is
     /// readable, so is all of the grant.
-    pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<Protected> {
-        let granted = real(granted);
+    pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<ProtectedPath> {
+        let granted = resolve_links(granted);
         let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);
         let protected = |kind| {
-            move |path: &PathBuf| Protected {
+            move |path: &PathBuf| ProtectedPath {
                 path: path.clone(),
                 kind,
             }
@@ -185,7 +193,7 @@ impl Secrets {
             .iter()
             .filter(overlaps)
             .chain(scripts)
-            .map(protected(Kind::Credentials));
+            .map(protected(ProtectionKind::Credentials));
         if access != Access::Write {
             return credentials.next();
         }
@@ -196,20 +204,24 @@ impl Secrets {
             .iter()
             .filter(overlaps)
             .chain(absent)
-            .map(protected(Kind::Code));
+            .map(protected(ProtectionKind::Code));
         let authorities = self
             .authorities
             .iter()
             .filter(overlaps)
-            .map(protected(Kind::Authority));
+            .map(protected(ProtectionKind::Authority));
         credentials.chain(code).chain(authorities).next()
     }
 }
 
-fn spellings(path: PathBuf) -> [PathBuf; 3] {
+fn path_aliases(path: PathBuf) -> [PathBuf; 3] {
     let link = path
         .parent()
         .zip(path.file_name())
-        .map(|(directory, name)| real(directory).join(name));
-    [real(&path), normal(&path), link.unwrap_or(path)]
+        .map(|(directory, name)| resolve_links(directory).join(name));
+    [
+        resolve_links(&path),
+        normalize_lexically(&path),
+        link.unwrap_or(path),
+    ]
 }

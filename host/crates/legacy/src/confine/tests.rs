@@ -5,7 +5,7 @@ use pravo_model::capability::Allow;
 
 use super::*;
 use crate::error::Result;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// A home directory with a root in it.
 struct Home(tempfile::TempDir);
@@ -32,8 +32,8 @@ impl Home {
         variables: &[(&str, &str)],
         allow: &str,
         config: &Value,
-    ) -> Result<Policy> {
-        let program = Program {
+    ) -> Result<ProcessPolicy> {
+        let program = ProviderProgram {
             name: name.to_owned(),
             version: String::new(),
             executable: self.path("root/provider"),
@@ -48,10 +48,10 @@ impl Home {
             gateway: None,
         };
         let allow = Allow::parse(allow).unwrap();
-        Policy::unprepared(&program, &allow, config)?.prepared(&program, &allow)
+        ProcessPolicy::unprepared(&program, &allow, config)?.prepared(&program, &allow)
     }
 
-    fn is_readable(&self, policy: &Policy, name: &str) -> bool {
+    fn is_readable(&self, policy: &ProcessPolicy, name: &str) -> bool {
         policy
             .files
             .iter()

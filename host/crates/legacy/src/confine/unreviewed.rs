@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use pravo_files::Scope;
 use pravo_model::capability::Access;
 
-use super::places::real;
+use super::path_resolver::resolve_links;
 use crate::error::{Error, Result};
 
 /// The limits on the directories that are searched for Git's files, and on how deeply they are
@@ -15,16 +15,16 @@ const MAX_DEPTH: usize = 256;
 
 /// Makes grants read-only, and takes Git's files out of them. Landlock has no exceptions, so a
 /// directory that contains such a file is replaced by its other entries.
-pub(super) fn readable(
+pub(super) fn read_only_without_git(
     grants: &[(PathBuf, Access)],
     scope: Scope,
 ) -> Result<Vec<(PathBuf, Access)>> {
-    let mut search = Search {
+    let mut search = GitFreeSearch {
         scope: scope.with_all_but_git(),
         directories: 0,
         readable: Vec::new(),
     };
-    for granted in grants.iter().map(|(path, _)| real(path)) {
+    for granted in grants.iter().map(|(path, _)| resolve_links(path)) {
         let too_large = || {
             Error::unavailable(format!(
                 "cannot be allowed {}: it is too large to be searched for .git",
@@ -40,13 +40,13 @@ pub(super) fn readable(
         .collect())
 }
 
-struct Search {
+struct GitFreeSearch {
     scope: Scope,
     directories: usize,
     readable: Vec<PathBuf>,
 }
 
-impl Search {
+impl GitFreeSearch {
     /// Adds what can be read of a real path, and returns whether that is all of it. Returns `None`
     /// at a limit.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {

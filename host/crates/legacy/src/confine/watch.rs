@@ -12,18 +12,18 @@ type FileId = (u64, u64);
 
 /// Paths, and the files that they pointed to when the process started.
 #[derive(Default)]
-pub(super) struct Watch {
+pub(super) struct FileWatch {
     files: Vec<(PathBuf, Option<FileId>)>,
-    listings: Vec<Listing>,
+    listings: Vec<DirectorySnapshot>,
 }
 
 /// A directory whose entries are granted one by one, and when they last changed.
-pub(super) struct Listing {
+pub(super) struct DirectorySnapshot {
     directory: PathBuf,
     modified: Option<SystemTime>,
 }
 
-impl Listing {
+impl DirectorySnapshot {
     pub(super) fn of(directory: &Path) -> Self {
         Self {
             directory: directory.to_owned(),
@@ -32,10 +32,13 @@ impl Listing {
     }
 }
 
-impl Watch {
-    pub(super) fn new(paths: impl Iterator<Item = PathBuf>, listings: Vec<Listing>) -> Self {
+impl FileWatch {
+    pub(super) fn new(
+        paths: impl Iterator<Item = PathBuf>,
+        listings: Vec<DirectorySnapshot>,
+    ) -> Self {
         Self {
-            files: paths.map(|path| (path.clone(), identify(&path))).collect(),
+            files: paths.map(|path| (path.clone(), file_id(&path))).collect(),
             listings,
         }
     }
@@ -43,7 +46,7 @@ impl Watch {
     pub(super) fn has_changed(&self) -> bool {
         self.files
             .iter()
-            .any(|(path, before)| identify(path).is_some_and(|now| Some(now) != *before))
+            .any(|(path, before)| file_id(path).is_some_and(|now| Some(now) != *before))
             || self
                 .listings
                 .iter()
@@ -57,7 +60,7 @@ fn modified(path: &Path) -> Option<SystemTime> {
         .ok()
 }
 
-fn identify(path: &Path) -> Option<FileId> {
+fn file_id(path: &Path) -> Option<FileId> {
     path.metadata()
         .ok()
         .map(|metadata| (metadata.dev(), metadata.ino()))

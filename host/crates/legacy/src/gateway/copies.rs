@@ -9,11 +9,11 @@ use pravo_secrets::masker::replace_text;
 use pravo_secrets::spellings;
 
 use super::placeholder::{MARK, each_text};
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 
 /// The credentials that are known without running a command or sending a request, each in all its
 /// spellings and with where it comes from.
-pub(super) struct Credentials(Vec<KnownSecret>);
+pub(super) struct KnownCredentials(Vec<KnownSecret>);
 
 struct KnownSecret {
     spelling: String,
@@ -21,11 +21,11 @@ struct KnownSecret {
     origin: String,
 }
 
-impl Credentials {
+impl KnownCredentials {
     pub(super) fn of(
         grants: &Grants,
         login: &Login,
-        settings: &Settings<'_>,
+        settings: &ProviderSettings<'_>,
         environment: &Environment,
     ) -> Self {
         let mut sources: Vec<_> = grants

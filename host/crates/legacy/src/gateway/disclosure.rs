@@ -18,26 +18,26 @@ use super::placeholder::each_text;
 use crate::lock;
 
 #[derive(Clone, Copy, PartialEq)]
-enum Origin {
+enum Sender {
     Pravo,
     Provider,
 }
 
 /// What has passed between pravo and the processes of one session.
 #[derive(Default)]
-pub(crate) struct Disclosure {
+pub(crate) struct DisclosureTracker {
     hasher: RandomState,
     /// Who was the first to send each text, by its hash.
-    origins: Mutex<HashMap<u64, Origin>>,
+    first_senders: Mutex<HashMap<u64, Sender>>,
     /// The texts in the configurations of objects that are read before they are planned.
     announced: Mutex<Vec<String>>,
     has_warned: AtomicBool,
 }
 
-impl Disclosure {
-    pub(crate) fn give(&self, value: &Value, gate: &Gate) {
+impl DisclosureTracker {
+    pub(crate) fn note_sent(&self, value: &Value, gate: &Gate) {
         each_text(value, &mut |text| {
-            if self.origin(text, Origin::Pravo) == Some(Origin::Pravo) {
+            if self.first_sender(text, Sender::Pravo) == Some(Sender::Pravo) {
                 gate.disclose(text);
             }
         });
@@ -45,7 +45,7 @@ impl Disclosure {
 
     pub(crate) fn announce(&self, config: &Value) {
         each_text(config, &mut |text| {
-            if self.origin(text, Origin::Pravo) == Some(Origin::Pravo) {
+            if self.first_sender(text, Sender::Pravo) == Some(Sender::Pravo) {
                 lock(&self.announced).push(text.to_owned());
             }
         });
@@ -61,16 +61,16 @@ impl Disclosure {
         *known = announced.len();
     }
 
-    pub(crate) fn receive(&self, value: &Value) {
+    pub(crate) fn note_received(&self, value: &Value) {
         each_text(value, &mut |text| {
-            self.origin(text, Origin::Provider);
+            self.first_sender(text, Sender::Provider);
         });
     }
 
     /// `None` if the text is too short to matter.
-    fn origin(&self, text: &str, sender: Origin) -> Option<Origin> {
+    fn first_sender(&self, text: &str, sender: Sender) -> Option<Sender> {
         (text.len() >= MIN_HIDDEN).then(|| {
-            *lock(&self.origins)
+            *lock(&self.first_senders)
                 .entry(self.hasher.hash_one(text))
                 .or_insert(sender)
         })
@@ -104,13 +104,13 @@ mod tests {
     #[test]
     fn a_text_belongs_to_whoever_sent_it_first() {
         let (disclosure, configured, guessed) = (
-            Disclosure::default(),
+            DisclosureTracker::default(),
             "from the specification",
             "a guess of the provider",
         );
-        disclosure.give(&configured.into(), &Gate::default());
-        disclosure.receive(&Value::List(vec![configured.into(), guessed.into()]));
-        assert!(disclosure.origin(configured, Origin::Pravo) == Some(Origin::Pravo));
-        assert!(disclosure.origin(guessed, Origin::Pravo) == Some(Origin::Provider));
+        disclosure.note_sent(&configured.into(), &Gate::default());
+        disclosure.note_received(&Value::List(vec![configured.into(), guessed.into()]));
+        assert!(disclosure.first_sender(configured, Sender::Pravo) == Some(Sender::Pravo));
+        assert!(disclosure.first_sender(guessed, Sender::Pravo) == Some(Sender::Provider));
     }
 }

@@ -13,25 +13,25 @@ use crate::location::settings::text;
 
 /// What an instance needs to have approved, given what its provider needs by itself.
 pub(super) fn needs(
-    own: Needs,
+    service_needs: Needs,
     allow: &Allow,
     config: &Value,
     environment: &Environment,
 ) -> Result<Needs, String> {
-    check_wildcards(&own, allow)?;
-    let own = Needs {
-        net: own
+    check_wildcards(&service_needs, allow)?;
+    let service_needs = Needs {
+        net: service_needs
             .net
             .iter()
             .map(|host| with_revocations(host, allow))
             .collect(),
-        ..own
+        ..service_needs
     };
-    let mut needs = combine(own.clone(), allow);
+    let mut needs = combine(service_needs.clone(), allow);
     let pins = needs.pins_for(config, &|name| environment.text(name).map(str::to_owned));
     for pin in pins.map_err(|error| error.to_string())? {
         needs.net.extend(
-            with_login(&pin, &own)
+            grants_with_login(&pin, &service_needs)
                 .into_iter()
                 .filter(is_login_for_setting),
         );
@@ -68,13 +68,18 @@ fn with_revocations(host: &Host, allow: &Allow) -> Host {
 
 /// A well-known provider's own hosts count as its manifest. Any other provider has none, so its
 /// `$allow` may name any wildcard.
-fn check_wildcards(own: &Needs, allow: &Allow) -> Result<(), String> {
-    if own.is_empty() {
+fn check_wildcards(service_needs: &Needs, allow: &Allow) -> Result<(), String> {
+    if service_needs.is_empty() {
         return Ok(());
     }
 
-    let is_foreign =
-        |host: &&Host| host.is_wildcard() && !own.net.iter().any(|service| service.includes(host));
+    let is_foreign = |host: &&Host| {
+        host.is_wildcard()
+            && !service_needs
+                .net
+                .iter()
+                .any(|service| service.includes(host))
+    };
     match allow.net.iter().flatten().find(is_foreign) {
         Some(host) => Err(format!(
             "$allow has the wildcard {host}, which is wider than the provider's own hosts; list \
@@ -86,22 +91,22 @@ fn check_wildcards(own: &Needs, allow: &Allow) -> Result<(), String> {
 
 /// As for a component, `net` replaces the provider's own hosts. Reads add to its own, which it
 /// cannot work without.
-fn combine(own: Needs, allow: &Allow) -> Needs {
+fn combine(service_needs: Needs, allow: &Allow) -> Needs {
     let asked = allow.asked();
     let net = match &allow.net {
         // The hosts of Helm's charts are additions, because a cluster's address is rarely written
         // in the specification.
         Some(hosts) => hosts
             .iter()
-            .flat_map(|host| with_login(host, &own))
-            .chain(unlisted_cluster(hosts, &own))
+            .flat_map(|host| grants_with_login(host, &service_needs))
+            .chain(unlisted_cluster(hosts, &service_needs))
             .collect(),
-        None => own.net.clone(),
+        None => service_needs.net.clone(),
     };
     Needs {
         net,
-        reads: own.reads.into_iter().chain(asked.reads).collect(),
-        clusters: own.clusters,
+        reads: service_needs.reads.into_iter().chain(asked.reads).collect(),
+        clusters: service_needs.clusters,
         ..asked
     }
 }
@@ -115,13 +120,14 @@ fn is_login_for_setting(host: &Host) -> bool {
     service_of(host).is_some() && can_follow_setting(host)
 }
 
-fn unlisted_cluster(hosts: &BTreeSet<Host>, own: &Needs) -> Option<Host> {
+fn unlisted_cluster(hosts: &BTreeSet<Host>, service_needs: &Needs) -> Option<Host> {
     let is_listed = |cluster: &Host| {
         hosts
             .iter()
             .any(|host| host.includes(cluster) && !host.terms().tcp)
     };
-    own.net
+    service_needs
+        .net
         .iter()
         .find(|host| service_of(host) == Some(Service::Kubernetes) && !is_listed(host))
         .cloned()
@@ -129,8 +135,8 @@ fn unlisted_cluster(hosts: &BTreeSet<Host>, own: &Needs) -> Option<Host> {
 
 /// Where `$allow` has a credential of its own for a well-known service, that service's rules for
 /// reads and its TLS settings still apply.
-pub(super) fn with_services(mut grants: Grants, own: &Needs) -> Grants {
-    for server in own
+pub(super) fn with_services(mut grants: Grants, service_needs: &Needs) -> Grants {
+    for server in service_needs
         .net
         .iter()
         .filter(|host| service_of(host).is_some_and(|service| service != Service::Aws))
@@ -152,7 +158,7 @@ pub(super) fn with_services(mut grants: Grants, own: &Needs) -> Grants {
 
 /// The grants for a host in `$allow`. Where it overlaps with the provider's own hosts, and has no
 /// credential, it gets their terms.
-fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
+fn grants_with_login(host: &Host, service_needs: &Needs) -> Vec<Host> {
     if host.terms().has_credential() || host.terms().tcp || host.is_template() {
         return vec![host.clone()];
     }
@@ -165,7 +171,10 @@ fn with_login(host: &Host, own: &Needs) -> Vec<Host> {
         terms.rate = written.rate;
         name.with_terms(terms)
     };
-    let services = own.net.iter().filter(|service| !service.terms().tcp);
+    let services = service_needs
+        .net
+        .iter()
+        .filter(|service| !service.terms().tcp);
     // A host that is wider than one of the provider's own gets the login only for that one.
     let within = services
         .clone()
@@ -235,9 +244,9 @@ mod tests {
     const OWN: &str =
         r#"{"net": [{"host": "*.cloud.example", "credential": {"provider": {"service": "aws"}}}]}"#;
 
-    fn needed(own: &str, allow: &str, config: &Value) -> String {
+    fn needed(service_needs: &str, allow: &str, config: &Value) -> String {
         needs(
-            serde_json::from_str(own).unwrap(),
+            serde_json::from_str(service_needs).unwrap(),
             &Allow::parse(allow).unwrap(),
             config,
             &Environment::default(),

@@ -24,15 +24,15 @@ use pravo_net::credential::{CredentialFiles, Login, MIN_HIDDEN};
 use pravo_net::egress::{Cassette, Egress, Network, Placeholders};
 use pravo_net::gateway::Gateway;
 
-use self::copies::Credentials;
-pub(crate) use self::disclosure::Disclosure;
-use self::services::Instance;
-pub(crate) use self::services::Redacted;
+use self::copies::KnownCredentials;
+pub(crate) use self::disclosure::DisclosureTracker;
+use self::services::ProviderInstance;
+pub(crate) use self::services::RedactedSettings;
 use crate::confine::variables::granted;
 use crate::error::{Error, Result};
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::profile;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// What the gateways of one provider may use in this run.
 #[doc(hidden)]
@@ -55,8 +55,8 @@ pub struct GatewayOptions {
 }
 
 /// What one process gets, and what stands in for its network.
-pub(crate) struct Setup {
-    pub(crate) redacted: Redacted,
+pub(crate) struct GatewaySetup {
+    pub(crate) redacted: RedactedSettings,
     pub(crate) gateway: Arc<Gateway>,
     /// What pravo reads and runs for the provider's login.
     pub(crate) login_files: CredentialFiles,
@@ -73,9 +73,9 @@ pub(crate) struct Setup {
 const NOT_APPROVED: &str = "is installed only for validation, so a test has to mock it; to run it, \
                             commit a pravo.lock that approves it, or set PRAVO_INIT_APPROVE=true for init";
 
-impl Setup {
+impl GatewaySetup {
     pub(crate) fn new(
-        program: &Program,
+        program: &ProviderProgram,
         options: &GatewayOptions,
         allow: &Allow,
         schema: &Block,
@@ -85,13 +85,13 @@ impl Setup {
             .map_err(Error::gateway_refuses)?;
         let service = profile::of(&program.name).gateway;
         let asked = allow.asked();
-        let instance = instance(program, allow, &asked, schema, config);
+        let instance = provider_instance(program, allow, &asked, schema, config);
         let access = if config.is_null() || !config.is_wholly_known() {
             Ok(Default::default())
         } else if program.validates_only {
             Err(NOT_APPROVED.to_owned())
         } else {
-            access(program, options, allow, &instance)
+            approved_access(program, options, allow, &instance)
         };
         let mut redacted = service.redact(
             &instance,
@@ -111,7 +111,7 @@ impl Setup {
         redacted
             .variables
             .extend(variables.map(|(name, value)| (name, value.into())));
-        let mut credentials = Credentials::of(
+        let mut credentials = KnownCredentials::of(
             trusted,
             access.as_ref().map_or(&anonymous, |(_, login)| login),
             &instance.settings,
@@ -123,8 +123,8 @@ impl Setup {
                 secret.len() < MIN_HIDDEN || !value.to_string_lossy().contains(&secret)
             });
         }
-        let copy = credentials.remove_from(&mut redacted.config);
-        let access = match copy {
+        let leak_error = credentials.remove_from(&mut redacted.config);
+        let access = match leak_error {
             Some(reason) if access.is_ok() => Err(reason),
             _ => access,
         };
@@ -176,31 +176,37 @@ fn approved_hosts(asked: &Needs, options: &GatewayOptions) -> Grants {
 
 /// What an instance with this configuration needs to have approved.
 pub(crate) fn needs(
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     schema: &Block,
     config: &Value,
 ) -> Result<Needs, String> {
     unreviewed::check_settings(program, allow, schema, config)?;
     let service = profile::of(&program.name).gateway;
-    let service_needs = service.needs(&instance(program, allow, &allow.asked(), schema, config))?;
+    let service_needs = service.needs(&provider_instance(
+        program,
+        allow,
+        &allow.asked(),
+        schema,
+        config,
+    ))?;
     grants::needs(service_needs, allow, config, &program.environment)
 }
 
 pub(crate) fn exposed_settings(
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     schema: &Block,
     config: &Value,
 ) -> Vec<Path> {
     let service = profile::of(&program.name).gateway;
     let asked = allow.asked();
-    service.exposed_settings(&instance(program, allow, &asked, schema, config))
+    service.exposed_settings(&provider_instance(program, allow, &asked, schema, config))
 }
 
 /// The grant that gives an instance behind the gateway a placeholder for a variable.
 pub(crate) fn grant_for_variable(
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     schema: &Block,
     config: &Value,
@@ -208,7 +214,7 @@ pub(crate) fn grant_for_variable(
 ) -> Option<String> {
     program.gateway.is_some().then(|| {
         services::binding(
-            &instance(program, allow, &allow.asked(), schema, config),
+            &provider_instance(program, allow, &allow.asked(), schema, config),
             "env",
             name,
         )
@@ -217,35 +223,37 @@ pub(crate) fn grant_for_variable(
 
 /// The command that the login of an instance runs, if its approval does not show that.
 pub(crate) fn command_line(
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     schema: &Block,
     config: &Value,
 ) -> Option<Vec<String>> {
     unreviewed::check_settings(program, allow, schema, config).ok()?;
-    profile::of(&program.name).gateway.command_line(&instance(
-        program,
-        allow,
-        &allow.asked(),
-        schema,
-        config,
-    ))
+    profile::of(&program.name)
+        .gateway
+        .command_line(&provider_instance(
+            program,
+            allow,
+            &allow.asked(),
+            schema,
+            config,
+        ))
 }
 
 /// The files that the login of an instance comes from, as far as its configuration is known and
 /// approved.
 pub(crate) fn login_files(
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     schema: &Block,
     config: &Value,
 ) -> CredentialFiles {
     let asked = allow.asked();
-    let instance = instance(program, allow, &asked, schema, config);
+    let instance = provider_instance(program, allow, &asked, schema, config);
     let (_, login) = program
         .gateway
         .as_ref()
-        .and_then(|options| access(program, options, allow, &instance).ok())
+        .and_then(|options| approved_access(program, options, allow, &instance).ok())
         .unwrap_or_default();
     let mut files = CredentialFiles::of_login(&login, &program.root, &program.environment);
     let redacted = profile::of(&program.name).gateway.redact(
@@ -277,28 +285,32 @@ pub fn describe_need(capability: &Capability) -> String {
 
 /// Whether an instance has to log in by itself, and so keeps its credential files and its
 /// certificate authorities.
-pub(crate) fn keeps_credentials(program: &Program, allow: &Allow) -> bool {
+pub(crate) fn keeps_credentials(program: &ProviderProgram, allow: &Allow) -> bool {
     profile::of(&program.name)
         .gateway
         .keeps_credentials(&allow.asked())
 }
 
 /// Why a type cannot work behind the gateway.
-pub(crate) fn unsupported(program: &Program, kind: Kind, type_name: &str) -> Option<&'static str> {
+pub(crate) fn unsupported(
+    program: &ProviderProgram,
+    kind: Kind,
+    type_name: &str,
+) -> Option<&'static str> {
     profile::of(&program.name)
         .gateway
         .unsupported(kind, type_name)
 }
 
-fn instance<'a>(
-    program: &'a Program,
+fn provider_instance<'a>(
+    program: &'a ProviderProgram,
     allow: &Allow,
     asked: &'a Needs,
     schema: &'a Block,
     config: &'a Value,
-) -> Instance<'a> {
-    Instance {
-        settings: Settings::of_binary(
+) -> ProviderInstance<'a> {
+    ProviderInstance {
+        settings: ProviderSettings::of_binary(
             &program.environment,
             &program.name,
             allow,
@@ -312,11 +324,11 @@ fn instance<'a>(
 }
 
 /// No credential is read before the hosts that it goes to are known to be approved.
-fn access(
-    program: &Program,
+fn approved_access(
+    program: &ProviderProgram,
     options: &GatewayOptions,
     allow: &Allow,
-    instance: &Instance<'_>,
+    instance: &ProviderInstance<'_>,
 ) -> Result<(Grants, Login), String> {
     let service = profile::of(&program.name).gateway;
     let config = instance.settings.config;

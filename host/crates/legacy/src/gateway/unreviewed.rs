@@ -11,13 +11,13 @@ use pravo_net::credential::{CredentialFiles, Login};
 use super::GatewayOptions;
 use super::grants::require_approval;
 use crate::inputs::Inputs;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// Checks that the variables and files that an instance names are approved. pravo reads them to
 /// find the provider's hosts and location, which a plan shows. The error does not quote a path,
 /// because a variable in it may have been expanded.
 pub(crate) fn check_settings(
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     schema: &Block,
     config: &Value,
@@ -67,7 +67,7 @@ pub(crate) fn check_settings(
 /// Checks that the change controls no command that a login runs, and no file that it reads. The
 /// files in an approval are exempt, because they have been compared with the target branch's.
 pub(super) fn check_login(
-    program: &Program,
+    program: &ProviderProgram,
     options: &GatewayOptions,
     login: &Login,
 ) -> Result<(), String> {

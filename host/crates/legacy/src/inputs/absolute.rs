@@ -7,22 +7,22 @@ use pravo_model::capability::Access;
 use pravo_model::schema::Kind;
 use pravo_model::{Name, Path, PathStep, Value};
 
-use super::named::{Certainty, Named, WORKING_DIRECTORY};
-use super::{Inputs, Owner, Role};
-use crate::confine::Policy;
-use crate::confine::places::real;
+use super::named::{Certainty, NamedPath, WORKING_DIRECTORY};
+use super::{ConfigOwner, Inputs, PathRole};
+use crate::confine::ProcessPolicy;
+use crate::confine::path_resolver::resolve_links;
 
 impl Inputs {
     /// Points the paths that a data source names at the copy. Other strings may only look like
     /// paths, so they are left alone.
-    pub(crate) fn point_at_copy(&self, owner: Owner<'_>, config: &mut Value) {
+    pub(crate) fn point_at_copy(&self, owner: ConfigOwner<'_>, config: &mut Value) {
         let Some(copy) = self.scope.scratch_copy() else {
             return;
         };
         let has_command = self
             .rules(owner)
             .iter()
-            .any(|rule| rule.role == Role::Command);
+            .any(|rule| rule.role == PathRole::Command);
         let attributes = self
             .find(owner, config)
             .into_iter()
@@ -31,9 +31,9 @@ impl Inputs {
             .chain(has_command.then(|| Path::attribute(WORKING_DIRECTORY)));
         for attribute in attributes {
             if let Some(Value::String(text)) =
-                attribute.steps().iter().try_fold(&mut *config, member)
+                attribute.steps().iter().try_fold(&mut *config, member_mut)
                 && FilePath::new(text).is_absolute()
-                && self.scope.is_in_checkout(&real(text.as_ref()))
+                && self.scope.is_in_checkout(&resolve_links(text.as_ref()))
             {
                 text.insert_str(0, &copy.base().to_string_lossy());
             }
@@ -44,22 +44,27 @@ impl Inputs {
     /// random, so no other text contains it.
     pub(crate) fn point_at_checkout(&self, result: &mut Value) {
         if let Some(copy) = self.scope.scratch_copy() {
-            remove(&copy.base().to_string_lossy(), result);
+            remove_from_strings(&copy.base().to_string_lossy(), result);
         }
     }
 
     /// Whether an input keeps its path in the checkout, where the provider does not find what the
     /// copy has: a file has been written since, or a directory holds `.git` and cannot be listed.
-    pub(super) fn bypasses_copy(&self, owner: Owner<'_>, named: &Named, policy: &Policy) -> bool {
+    pub(super) fn bypasses_copy(
+        &self,
+        owner: ConfigOwner<'_>,
+        named: &NamedPath,
+        policy: &ProcessPolicy,
+    ) -> bool {
         let written_at = |path: &FilePath| {
             let file = path.metadata().ok().filter(std::fs::Metadata::is_file)?;
             file.modified().ok()
         };
         let is_redirected =
-            matches!(owner, Owner::Body(Kind::Data, _)) && named.certainty == Certainty::Sure;
+            matches!(owner, ConfigOwner::Body(Kind::Data, _)) && named.certainty == Certainty::Sure;
         self.scope.scratch_copy().is_some()
             && !is_redirected
-            && named.role == Role::Input
+            && named.role == PathRole::Input
             && FilePath::new(&named.text).is_absolute()
             && policy.permits(&named.real, Access::Read)
             && (written_at(&self.scope.current(&named.real)) > written_at(&named.real)
@@ -67,7 +72,7 @@ impl Inputs {
     }
 }
 
-fn member<'v>(value: &'v mut Value, step: &PathStep) -> Option<&'v mut Value> {
+fn member_mut<'v>(value: &'v mut Value, step: &PathStep) -> Option<&'v mut Value> {
     match (value, step) {
         (Value::Map(entries), PathStep::Attribute(name) | PathStep::Key(name)) => {
             entries.get_mut(name.as_str())
@@ -79,15 +84,15 @@ fn member<'v>(value: &'v mut Value, step: &PathStep) -> Option<&'v mut Value> {
     }
 }
 
-fn remove(prefix: &str, value: &mut Value) {
+fn remove_from_strings(prefix: &str, value: &mut Value) {
     match value {
         Value::String(text) => *text = text.replace(prefix, ""),
         Value::List(elements) => elements
             .iter_mut()
-            .for_each(|element| remove(prefix, element)),
+            .for_each(|element| remove_from_strings(prefix, element)),
         Value::Map(entries) => {
             let without = |(key, mut entry): (Name, Value)| {
-                remove(prefix, &mut entry);
+                remove_from_strings(prefix, &mut entry);
                 (key.replace(prefix, ""), entry)
             };
             *value = Value::object(std::mem::take(entries).into_iter().map(without));

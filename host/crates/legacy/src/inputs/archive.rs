@@ -6,7 +6,7 @@ use pravo_protected::contents;
 use walkdir::{DirEntry, WalkDir};
 
 use super::Inputs;
-use crate::confine::places::real;
+use crate::confine::path_resolver::resolve_links;
 
 pub(super) const TYPE: &str = "archive_file";
 /// What the data source leaves out without being told to.
@@ -35,10 +35,10 @@ impl Inputs {
             return Vec::new();
         }
         let source = config.attribute("source_dir").as_str();
-        let Some(top) = source.map(|source| real(&self.root.join(source))) else {
+        let Some(top) = source.map(|source| resolve_links(&self.root.join(source))) else {
             return Vec::new();
         };
-        let root = real(&self.root);
+        let root = resolve_links(&self.root);
         let is_own = |entry: &DirEntry| {
             let name = reserved::fold(entry.file_name());
             name == ".pravo"
@@ -58,7 +58,7 @@ impl Inputs {
                 entries.skip_current_dir();
             }
             let relative = entry.path().strip_prefix(&top).unwrap_or(entry.path());
-            missing.push(pattern(&relative.to_string_lossy()));
+            missing.push(literal_glob(&relative.to_string_lossy()));
         }
         missing.retain(|own| excludes(config).all(|listed| listed.as_str() != Some(own)));
         missing
@@ -77,7 +77,7 @@ fn excludes(config: &Value) -> impl Iterator<Item = &Value> {
 }
 
 /// The glob that matches only this path.
-fn pattern(path: &str) -> String {
+fn literal_glob(path: &str) -> String {
     let escape = |c| r"\*?[{".contains(c).then_some('\\');
     path.chars()
         .flat_map(|c| escape(c).into_iter().chain([c]))

@@ -9,18 +9,18 @@ use pravo_model::capability::Access;
 use serde_json::Value as Json;
 
 use super::named::working_directory;
-use crate::confine::Policy;
+use crate::confine::ProcessPolicy;
 
 /// The attribute of `external` with the arguments of its program. They are often JSON.
 pub(super) const QUERY: &str = "query";
 
 /// The real paths. One without `..` is within the root, or may be meant for another machine.
-pub(super) fn unreadable(config: &Value, policy: &Policy) -> BTreeSet<PathBuf> {
+pub(super) fn unreadable(config: &Value, policy: &ProcessPolicy) -> BTreeSet<PathBuf> {
     if !policy.confines_files() {
         return BTreeSet::new();
     }
     let Some(directory) = policy
-        .places
+        .resolver
         .resolve(working_directory(config).unwrap_or("."))
     else {
         return BTreeSet::new();

@@ -1,8 +1,6 @@
 //! Rejects a configuration that names a file which the provider is not granted. Otherwise the
 //! provider might silently skip the file, or fail halfway through an apply.
 
-use std::path::PathBuf;
-
 use pravo_model::capability::Access;
 use pravo_model::provider::ProviderDiagnostic;
 use pravo_model::schema::Kind;
@@ -10,11 +8,11 @@ use pravo_model::text::{one_line, printable};
 use pravo_model::{Path, Value};
 
 use super::archive::EXCLUDES;
-use super::missing::{MissingGrant, Need, Part};
-use super::named::{Certainty, Named, Role, split_variable};
-use super::{Inputs, Owner, arguments, kubeconfig, script};
-use crate::confine::Policy;
-use crate::confine::places::{normal, real};
+use super::missing::{MissingGrant, MissingPart, PathNeed};
+use super::named::{Certainty, NamedPath, PathRole, split_variable};
+use super::{ConfigOwner, Inputs, arguments, kubeconfig, script};
+use crate::confine::ProcessPolicy;
+use crate::confine::path_resolver::{normalize_lexically, resolve_links};
 use crate::confine::variables::read_settings;
 use crate::error::{MAX_DETAIL, MAX_SUMMARY};
 use crate::reply::MAX_DIAGNOSTICS;
@@ -23,20 +21,20 @@ use crate::reply::MAX_DIAGNOSTICS;
 /// variables that a script loses.
 pub(crate) fn check(
     inputs: &Inputs,
-    owner: Owner<'_>,
+    owner: ConfigOwner<'_>,
     config: &Value,
-    policy: &Policy,
+    policy: &ProcessPolicy,
 ) -> Vec<ProviderDiagnostic> {
     let mut diagnostics = Vec::new();
     let mut found = inputs.find(owner, config);
-    if matches!(owner, Owner::Provider) {
+    if matches!(owner, ConfigOwner::Provider) {
         let readable = found
             .iter()
             .filter(|named| policy.permits(&named.real, Access::Read));
         // The provider may log what it finds there.
         for file in readable
             .clone()
-            .filter(|named| named.role == Role::Credential && named.real.is_file())
+            .filter(|named| named.role == PathRole::Credential && named.real.is_file())
         {
             pravo_secrets::publish_credentials(&read_settings(&file.real));
         }
@@ -48,10 +46,10 @@ pub(crate) fn check(
     {
         if policy.confines_files() {
             diagnostics.extend(
-                Need::new(owner, named, config, policy)
+                PathNeed::new(owner, named, config, policy)
                     .missing()
                     .iter()
-                    .map(|lack| explain(named, lack, policy)),
+                    .map(|missing_grant| explain_missing_grant(named, missing_grant, policy)),
             );
         }
         if inputs.bypasses_copy(owner, named, policy) {
@@ -66,7 +64,7 @@ pub(crate) fn check(
                 named.attribute.clone(),
             ));
         }
-        if named.role == Role::Credential {
+        if named.role == PathRole::Credential {
             let written = config
                 .get(&named.attribute)
                 .and_then(Value::as_str)
@@ -89,7 +87,7 @@ pub(crate) fn check(
     for rule in inputs
         .rules(owner)
         .iter()
-        .filter(|rule| rule.role == Role::Command)
+        .filter(|rule| rule.role == PathRole::Command)
     {
         let Some(name) = rule.steps.first() else {
             continue;
@@ -105,12 +103,12 @@ pub(crate) fn check(
             Path::attribute(name.clone()),
         ));
     }
-    if let Owner::Body(Kind::Resource, type_name) = owner {
+    if let ConfigOwner::Body(Kind::Resource, type_name) = owner {
         diagnostics.extend(packed_own_files(
             &inputs.missing_excludes(type_name, config),
         ));
     }
-    if let (Owner::Provider, Some(isolation)) = (owner, &policy.isolation) {
+    if let (ConfigOwner::Provider, Some(isolation)) = (owner, &policy.isolation) {
         diagnostics.extend(
             isolation
                 .warning()
@@ -127,11 +125,11 @@ pub(crate) fn check(
 }
 
 /// The error for a path that a script gets as an argument, but is not allowed to read.
-fn unreadable_argument(real: &std::path::Path, policy: &Policy) -> ProviderDiagnostic {
-    let path = policy.places.spell(real, "..");
+fn unreadable_argument(real: &std::path::Path, policy: &ProcessPolicy) -> ProviderDiagnostic {
+    let path = policy.resolver.portable_path(real, "..");
     let detail = format!(
         "It could take that for empty. To allow it,\n{}",
-        grant(&path, Access::Read)
+        grant_advice(&path, Access::Read)
     );
     diagnostic(
         true,
@@ -158,7 +156,7 @@ fn packed_own_files(missing: &[String]) -> Option<ProviderDiagnostic> {
 }
 
 /// Errors for the files that the provider's variables name, if `$allow` has removed access to them.
-pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
+pub(crate) fn check_variables(policy: &ProcessPolicy) -> Vec<ProviderDiagnostic> {
     for (_, file) in policy
         .named_by_variables
         .iter()
@@ -172,16 +170,16 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
 
     let mut errors = Vec::new();
     for (variable, file) in &policy.named_by_variables {
-        let real = real(file);
+        let real = resolve_links(file);
         if policy.permits(&real, Access::Read) {
             continue;
         }
-        let path = policy.places.spell(&real, "");
+        let path = policy.resolver.portable_path(&real, "");
         let detail = match policy.why_withheld(&real, Access::Read) {
             Some(reason) => format!("{reason} Unset {variable}."),
             None => format!(
                 "It could fall back to other credentials. Unset {variable}, or allow the file:\n{}",
-                grant(&path, Access::Read)
+                grant_advice(&path, Access::Read)
             ),
         };
         errors.push(diagnostic(
@@ -194,41 +192,54 @@ pub(crate) fn check_variables(policy: &Policy) -> Vec<ProviderDiagnostic> {
     errors
 }
 
-fn explain(named: &Named, lack: &MissingGrant, policy: &Policy) -> ProviderDiagnostic {
-    let verb = if lack.access == Access::Write {
+fn explain_missing_grant(
+    named: &NamedPath,
+    missing_grant: &MissingGrant,
+    policy: &ProcessPolicy,
+) -> ProviderDiagnostic {
+    let verb = if missing_grant.access == Access::Write {
         "write"
     } else {
         "read"
     };
-    let path = policy.places.spell(&lack.real, &named.text);
-    let subject = match lack.part {
-        Part::Itself => named.text.clone(),
-        Part::Entry => path.clone(),
-        Part::Link => format!(
+    let path = policy
+        .resolver
+        .portable_path(&missing_grant.real, &named.text);
+    let subject = match missing_grant.part {
+        MissingPart::Itself => named.text.clone(),
+        MissingPart::Entry => path.clone(),
+        MissingPart::Link => format!(
             "{path}, where the link {} leads",
-            policy.places.spell(&normal(&lack.path), &named.text)
+            policy
+                .resolver
+                .portable_path(&normalize_lexically(&missing_grant.path), &named.text)
         ),
     };
-    let reason = match (lack.is_sure, named.role) {
+    let reason = match (missing_grant.is_sure, named.role) {
         (false, _) => "That matters only if the provider opens it on this machine.",
-        _ if lack.part == Part::Entry => {
+        _ if missing_grant.part == MissingPart::Entry => {
             "It may hold secrets. Exclude it, or move it out of the directory."
         }
-        (true, Role::Credential) => "It could fall back to other credentials.",
+        (true, PathRole::Credential) => "It could fall back to other credentials.",
         (true, _) => "It could skip the file, or fail halfway through an apply.",
     };
     let detail = policy
-        .why_withheld(&lack.real, lack.access)
-        .unwrap_or_else(|| format!("{reason} To allow it,\n{}", grant(&path, lack.access)));
+        .why_withheld(&missing_grant.real, missing_grant.access)
+        .unwrap_or_else(|| {
+            format!(
+                "{reason} To allow it,\n{}",
+                grant_advice(&path, missing_grant.access)
+            )
+        });
     diagnostic(
-        lack.is_sure,
+        missing_grant.is_sure,
         &format!("pravo does not let this provider {verb} {subject}"),
         &detail,
         named.attribute.clone(),
     )
 }
 
-fn grant(path: &str, access: Access) -> String {
+fn grant_advice(path: &str, access: Access) -> String {
     format!(
         "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance (for \
          .tf files, in $terraform: $allow: PROVIDER) and run pravo init.",

@@ -13,7 +13,7 @@ use std::time::{Duration, SystemTime, UNIX_EPOCH};
 use blake3::{Hash, Hasher};
 use pravo_protected::contents;
 
-use super::named::{Certainty, Named, Role};
+use super::named::{Certainty, NamedPath, PathRole};
 use super::tree::{self, MAX_ENTRIES};
 use crate::lock;
 
@@ -26,14 +26,14 @@ const COARSE_TICK: Duration = Duration::from_secs(2);
 
 /// Changes whenever a file does.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-struct Stamp {
+struct FileStamp {
     file: (u64, u64),
     size: u64,
     modified: (i64, i64),
     changed: (i64, i64),
 }
 
-impl Stamp {
+impl FileStamp {
     fn of(metadata: &Metadata) -> Self {
         Self {
             file: (metadata.dev(), metadata.ino()),
@@ -60,15 +60,15 @@ impl Stamp {
 }
 
 /// The hashes of the files that this run has read.
-pub(super) struct Hashes {
+pub(super) struct FileHashes {
     /// `None` for pravo's own files.
-    contents: Mutex<HashMap<Stamp, Option<Hash>>>,
+    contents: Mutex<HashMap<FileStamp, Option<Hash>>>,
     /// The hash of a tree that is too large. It differs on every run, so the tree always counts as
     /// changed.
     run: String,
 }
 
-impl Default for Hashes {
+impl Default for FileHashes {
     fn default() -> Self {
         Self {
             contents: Mutex::default(),
@@ -77,10 +77,11 @@ impl Default for Hashes {
     }
 }
 
-impl Hashes {
-    pub(super) fn digest(&self, named: &[Named]) -> Option<[u8; 32]> {
-        let is_input = |one: &&Named| {
-            matches!(one.role, Role::Input | Role::Command) && one.certainty != Certainty::Missing
+impl FileHashes {
+    pub(super) fn digest(&self, named: &[NamedPath]) -> Option<[u8; 32]> {
+        let is_input = |file: &&NamedPath| {
+            matches!(file.role, PathRole::Input | PathRole::Command)
+                && file.certainty != Certainty::Missing
         };
         let mut inputs = named
             .iter()
@@ -90,8 +91,8 @@ impl Hashes {
         inputs.peek()?;
         let left_out: Vec<&Path> = named
             .iter()
-            .filter(|one| one.is_written() || one.role == Role::Credential)
-            .map(|one| &*one.real)
+            .filter(|file| file.is_written() || file.role == PathRole::Credential)
+            .map(|file| &*file.real)
             .collect();
         let mut hasher = Hasher::new();
         let mut budget = MAX_BYTES;
@@ -118,7 +119,8 @@ impl Hashes {
             let Ok(metadata) = entry.metadata() else {
                 continue;
             };
-            let Some(contents) = self.of_file(entry.path(), Stamp::of(&metadata), budget) else {
+            let Some(contents) = self.of_file(entry.path(), FileStamp::of(&metadata), budget)
+            else {
                 continue;
             };
             let name = entry.path().strip_prefix(top).unwrap_or(entry.path());
@@ -131,7 +133,7 @@ impl Hashes {
         hasher.finalize()
     }
 
-    fn of_file(&self, path: &Path, stamp: Stamp, budget: &mut u64) -> Option<Hash> {
+    fn of_file(&self, path: &Path, stamp: FileStamp, budget: &mut u64) -> Option<Hash> {
         let Some(left) = budget.checked_sub(stamp.size) else {
             if contents::is_pravos(path) {
                 return None;

@@ -15,7 +15,7 @@ use pravo_files::Environment;
 use pravo_model::capability::GrantPath;
 
 use super::{private, tree};
-use crate::confine::places::{Places, normal, real};
+use crate::confine::path_resolver::{PathResolver, normalize_lexically, resolve_links};
 use crate::lock;
 
 /// The most entries that are looked at to grant more than was named.
@@ -31,7 +31,7 @@ pub struct PrivateFiles(Arc<Mutex<BTreeSet<PathBuf>>>);
 impl PrivateFiles {
     /// Adds absolute paths.
     pub fn add(&self, paths: impl IntoIterator<Item = PathBuf>) {
-        lock(&self.0).extend(paths.into_iter().map(|path| real(&path)));
+        lock(&self.0).extend(paths.into_iter().map(|path| resolve_links(&path)));
     }
 
     /// Whether a real path is one of them, or is above or below one.
@@ -50,7 +50,7 @@ pub(crate) fn contents_of(approval: &GrantPath) -> Option<&str> {
 
 /// What a process gets of the directory.
 #[derive(Default)]
-pub(crate) struct Opened {
+pub(crate) struct OpenedInputs {
     pub(crate) readable: BTreeSet<PathBuf>,
     /// The directories that it may list, and of which only some entries are readable.
     pub(crate) listable: Vec<PathBuf>,
@@ -60,7 +60,7 @@ pub(crate) struct Opened {
 pub(crate) struct InputDirectory {
     /// The real paths of the approved directories.
     tops: Vec<PathBuf>,
-    places: Places,
+    resolver: PathResolver,
     private: PrivateFiles,
     /// The credential files that variables name. Logins in CI often write them into the checkout.
     logins: Vec<PathBuf>,
@@ -76,25 +76,29 @@ impl InputDirectory {
         environment: &Environment,
         private: PrivateFiles,
     ) -> Self {
-        let places = Places::new(root, environment);
+        let resolver = PathResolver::new(root, environment);
         let logins = environment
             .variables()
             .filter(|(name, _)| name.to_str().is_some_and(private::names_login_file))
             .flat_map(|(_, value)| std::env::split_paths(value))
-            .filter_map(|path| places.resolve(path.to_str()?))
+            .filter_map(|path| resolver.resolve(path.to_str()?))
             .filter(|path| path.is_file())
-            .map(|path| real(&path))
+            .map(|path| resolve_links(&path))
             .collect();
-        let main = approved.and_then(|path| places.resolve(path.as_str()));
+        let main = approved.and_then(|path| resolver.resolve(path.as_str()));
         let others = inputs
             .iter()
-            .filter_map(|input| places.resolve(contents_of(input)?))
+            .filter_map(|input| resolver.resolve(contents_of(input)?))
             .filter(|path| {
-                normal(path) == real(path) && !normal(path).iter().any(tree::is_own_name)
+                normalize_lexically(path) == resolve_links(path)
+                    && !normalize_lexically(path).iter().any(tree::is_own_name)
             });
         Self {
-            tops: others.chain(main).map(|path| real(&path)).collect(),
-            places,
+            tops: others
+                .chain(main)
+                .map(|path| resolve_links(&path))
+                .collect(),
+            resolver,
             private,
             logins,
             named: BTreeSet::new(),
@@ -116,13 +120,13 @@ impl InputDirectory {
 
     /// Whether neither a real path nor anything below it is private.
     pub(super) fn is_ordinary(&self, real: &Path) -> bool {
-        self.parts(real, tree::MAX_ENTRIES) == Some(vec![real.to_owned()])
+        self.grantable_paths(real, tree::MAX_ENTRIES) == Some(vec![real.to_owned()])
     }
 
     /// Whether the approval covers a directory, apart from the private files in it.
     pub(super) fn opens(&self, real: &Path) -> bool {
         self.includes(real)
-            && !self.places.includes_home(real)
+            && !self.resolver.includes_home(real)
             && !real.file_name().is_some_and(private::has_private_name)
             && self.search(real, tree::MAX_ENTRIES).is_some()
     }
@@ -137,7 +141,7 @@ impl InputDirectory {
     }
 
     /// What a process gets for the paths that were named. It is checked again for each process.
-    pub(crate) fn grants(&self) -> Opened {
+    pub(crate) fn grants(&self) -> OpenedInputs {
         let mut readable = BTreeSet::new();
         let mut listable = Vec::new();
         for path in &self.named {
@@ -153,11 +157,14 @@ impl InputDirectory {
                 }
             } else if path.symlink_metadata().is_ok_and(|found| found.is_dir()) && self.opens(path)
             {
-                readable.extend(self.parts(path, tree::MAX_ENTRIES).unwrap_or_default());
+                readable.extend(
+                    self.grantable_paths(path, tree::MAX_ENTRIES)
+                        .unwrap_or_default(),
+                );
                 listable.push(path.clone());
             }
         }
-        Opened { readable, listable }
+        OpenedInputs { readable, listable }
     }
 
     /// The widest directory around a path that includes neither the root nor too many entries, or else the
@@ -166,12 +173,12 @@ impl InputDirectory {
         let above: Vec<_> = path
             .ancestors()
             .skip(1)
-            .filter(|one| self.may_enter(one))
+            .filter(|ancestor| self.may_enter(ancestor))
             .collect();
         let widest = above
             .iter()
             .rev()
-            .find_map(|directory| self.parts(directory, MAX_SURROUNDINGS));
+            .find_map(|directory| self.grantable_paths(directory, MAX_SURROUNDINGS));
         widest.unwrap_or_else(|| {
             let entries = path.parent().and_then(|parent| parent.read_dir().ok());
             entries
@@ -192,12 +199,12 @@ impl InputDirectory {
         let is_ordinary = |below: &Path| !below.iter().any(private::has_private_name);
         self.tops.iter().any(|top| {
             real.strip_prefix(top).is_ok_and(is_ordinary)
-                && (self.places.is_in_root(real) || !self.places.includes_home(top))
+                && (self.resolver.is_in_root(real) || !self.resolver.includes_home(top))
         })
     }
 
     fn may_enter(&self, real: &Path) -> bool {
-        self.includes(real) && !self.places.is_too_wide(real)
+        self.includes(real) && !self.resolver.contains_root_or_home(real)
     }
 
     fn has_listed_file(&self, real: &Path) -> bool {
@@ -205,12 +212,12 @@ impl InputDirectory {
     }
 
     /// All that may be granted at or below a real path, or `None` if it has more than `limit` entries.
-    fn parts(&self, real: &Path, limit: usize) -> Option<Vec<PathBuf>> {
+    fn grantable_paths(&self, real: &Path, limit: usize) -> Option<Vec<PathBuf>> {
         self.search(real, limit).map(|search| search.parts)
     }
 
-    fn search(&self, real: &Path, limit: usize) -> Option<Search<'_>> {
-        let mut search = Search {
+    fn search(&self, real: &Path, limit: usize) -> Option<GrantableSearch<'_>> {
+        let mut search = GrantableSearch {
             directory: self,
             remaining: limit,
             parts: Vec::new(),
@@ -220,14 +227,14 @@ impl InputDirectory {
     }
 }
 
-struct Search<'a> {
+struct GrantableSearch<'a> {
     directory: &'a InputDirectory,
     remaining: usize,
     parts: Vec<PathBuf>,
     private: Vec<PathBuf>,
 }
 
-impl Search<'_> {
+impl GrantableSearch<'_> {
     /// Adds what may be granted of a path, and returns whether that is all of it. Returns `None` at a limit.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
         if depth > MAX_DEPTH {

@@ -8,8 +8,8 @@ use pravo_model::schema::Kind;
 use pravo_model::{PathStep, Value};
 use pravo_protected::contents;
 
-use super::named::Named;
-use super::{Owner, archive};
+use super::named::NamedPath;
+use super::{ConfigOwner, archive};
 
 /// The rules for one directory. The last rule that matches a path decides.
 pub(super) struct Exclusions(Vec<ExclusionRule>);
@@ -22,7 +22,7 @@ struct ExclusionRule {
 }
 
 impl Exclusions {
-    pub(super) fn of(owner: Owner<'_>, named: &Named, config: &Value) -> Self {
+    pub(super) fn of(owner: ConfigOwner<'_>, named: &NamedPath, config: &Value) -> Self {
         let ignore_file = |name| contents::text(&named.real.join(name)).unwrap_or_default();
         let attribute = match named.attribute.steps().last() {
             Some(PathStep::Attribute(name)) => name.as_str(),
@@ -35,14 +35,14 @@ impl Exclusions {
         }
     }
 
-    fn configured(owner: Owner<'_>, excludes: &Value) -> Self {
+    fn configured(owner: ConfigOwner<'_>, excludes: &Value) -> Self {
         let listed = excludes.as_list().into_iter().flatten();
         let mut patterns: Vec<_> = listed.filter_map(Value::as_str).collect();
         // A later call has the real list.
         if !excludes.is_wholly_known() {
             patterns.push("**");
         }
-        if matches!(owner, Owner::Body(Kind::Data, archive::TYPE)) {
+        if matches!(owner, ConfigOwner::Body(Kind::Data, archive::TYPE)) {
             patterns.extend(archive::OWN_FILES);
         }
         patterns.retain(|pattern| !pattern.starts_with('!'));

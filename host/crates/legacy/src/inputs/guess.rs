@@ -4,7 +4,7 @@ use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting};
 use pravo_model::{Name, Type};
 use pravo_secrets::classifier::names_credential_file;
 
-use super::named::{ANY_KEY, Evidence, Role, Rule};
+use super::named::{ANY_KEY, PathEvidence, PathRole, PathRule};
 use crate::words::is_among;
 
 /// The last word in the name of a file, and in that of a directory.
@@ -39,17 +39,17 @@ const SAYS_WRITTEN: [&str; 6] = [
 ];
 const SAYS_REMOTE: &str = "container remote repository bucket volume guest server instance node vm";
 
-type Judge = fn(&Description<'_>) -> Option<(Role, Evidence)>;
+type Judge = fn(&StringAttribute<'_>) -> Option<(PathRole, PathEvidence)>;
 
 /// What a schema says about a string attribute.
-struct Description<'a> {
+struct StringAttribute<'a> {
     name: &'a str,
     /// In lower case.
     text: String,
     is_nested: bool,
 }
 
-impl Description<'_> {
+impl StringAttribute<'_> {
     fn ends_in(&self, words: &str) -> bool {
         self.name
             .rsplit('_')
@@ -66,15 +66,15 @@ impl Description<'_> {
     }
 }
 
-pub(super) fn of_body(block: &Block) -> Vec<Rule> {
-    Search::run(block, judge_in_body)
+pub(super) fn of_body(block: &Block) -> Vec<PathRule> {
+    SchemaWalk::run(block, judge_in_body)
 }
 
-pub(super) fn of_provider(block: &Block) -> Vec<Rule> {
-    Search::run(block, judge_in_provider)
+pub(super) fn of_provider(block: &Block) -> Vec<PathRule> {
+    SchemaWalk::run(block, judge_in_provider)
 }
 
-fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
+fn judge_in_body(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvidence)> {
     let is_path = attribute.ends_in(DIRECTORY) || attribute.ends_in("path paths");
     let is_named_so =
         attribute.ends_in(FILE) || (is_path && attribute.has_word("file source src local"));
@@ -83,35 +83,35 @@ fn judge_in_body(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
         return None;
     }
     if !(is_named_so || is_path || attribute.ends_in(PATH_LIKE) || attribute.says(&SAYS_PATH)) {
-        return (!attribute.has_word(WRITTEN)).then_some((Role::Input, Evidence::Spelling));
+        return (!attribute.has_word(WRITTEN)).then_some((PathRole::Input, PathEvidence::Spelling));
     }
     if attribute.has_word(WRITTEN)
         || (attribute.says(&SAYS_WRITTEN) && !attribute.has_word("source src"))
     {
-        return Some((Role::Output, Evidence::Weak));
+        return Some((PathRole::Output, PathEvidence::Weak));
     }
     let says_remote = attribute
         .text
         .split(|c: char| !c.is_alphanumeric())
         .any(|word| is_among(word, SAYS_REMOTE));
     let evidence = match attribute.name {
-        _ if says_local => Evidence::Exists,
-        _ if says_remote => Evidence::Weak,
-        _ if is_named_so && attribute.is_nested => Evidence::Nested,
-        _ if is_named_so => Evidence::Exists,
-        "source" if !attribute.is_nested => Evidence::IsFile,
-        _ => Evidence::Weak,
+        _ if says_local => PathEvidence::Exists,
+        _ if says_remote => PathEvidence::Weak,
+        _ if is_named_so && attribute.is_nested => PathEvidence::Nested,
+        _ if is_named_so => PathEvidence::Exists,
+        "source" if !attribute.is_nested => PathEvidence::IsFile,
+        _ => PathEvidence::Weak,
     };
     let role = if names_credential_file(attribute.name) {
-        Role::Credential
+        PathRole::Credential
     } else {
-        Role::Input
+        PathRole::Input
     };
     Some((role, evidence))
 }
 
 /// A provider's own settings are about this machine, so an existing file is enough.
-fn judge_in_provider(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
+fn judge_in_provider(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvidence)> {
     let may_be_file = attribute.ends_in(FILE)
         || attribute.ends_in("path paths")
         || attribute.says(&SAYS_PATH)
@@ -125,31 +125,31 @@ fn judge_in_provider(attribute: &Description<'_>) -> Option<(Role, Evidence)> {
     if attribute.has_word(WRITTEN) {
         None
     } else if attribute.ends_in("dir dirs directory") && !attribute.has_word(REMOTE) {
-        Some((Role::Credential, Evidence::Exists))
+        Some((PathRole::Credential, PathEvidence::Exists))
     } else {
-        may_be_file.then_some((Role::Credential, Evidence::IsFile))
+        may_be_file.then_some((PathRole::Credential, PathEvidence::IsFile))
     }
 }
 
 /// A walk over the string attributes that can be configured.
-struct Search {
+struct SchemaWalk {
     judge: Judge,
     steps: Vec<Name>,
-    rules: Vec<Rule>,
+    rules: Vec<PathRule>,
 }
 
-impl Search {
-    fn run(block: &Block, judge: Judge) -> Vec<Rule> {
-        let mut search = Self {
+impl SchemaWalk {
+    fn run(block: &Block, judge: Judge) -> Vec<PathRule> {
+        let mut walk = Self {
             judge,
             steps: Vec::new(),
             rules: Vec::new(),
         };
-        search.block(block);
-        search.rules
+        walk.visit_block(block);
+        walk.rules
     }
 
-    fn below(&mut self, name: &Name, nesting: Nesting, visit: impl FnOnce(&mut Self)) {
+    fn descend(&mut self, name: &Name, nesting: Nesting, visit: impl FnOnce(&mut Self)) {
         let depth = self.steps.len();
         self.steps.push(name.clone());
         if nesting == Nesting::Map {
@@ -159,53 +159,55 @@ impl Search {
         self.steps.truncate(depth);
     }
 
-    fn block(&mut self, block: &Block) {
+    fn visit_block(&mut self, block: &Block) {
         block
             .attributes
             .iter()
-            .for_each(|(name, attribute)| self.attribute(name, attribute));
+            .for_each(|(name, attribute)| self.visit_attribute(name, attribute));
         block.blocks.iter().for_each(|(name, nested)| {
-            self.below(name, nested.nesting, |search| search.block(&nested.block))
+            self.descend(name, nested.nesting, |walk| walk.visit_block(&nested.block))
         });
     }
 
-    fn attribute(&mut self, name: &Name, attribute: &Attribute) {
+    fn visit_attribute(&mut self, name: &Name, attribute: &Attribute) {
         match &attribute.kind {
             _ if !attribute.required && !attribute.optional => {}
-            AttributeKind::Type(kind) => self.below(name, Nesting::Single, |search| {
-                search.typed(name, &attribute.description, kind)
+            AttributeKind::Type(kind) => self.descend(name, Nesting::Single, |walk| {
+                walk.visit_type(name, &attribute.description, kind)
             }),
             AttributeKind::Nested(nesting, attributes) => {
-                self.below(name, *nesting, |search| {
+                self.descend(name, *nesting, |walk| {
                     attributes
                         .iter()
-                        .for_each(|(name, attribute)| search.attribute(name, attribute))
+                        .for_each(|(name, attribute)| walk.visit_attribute(name, attribute))
                 });
             }
         }
     }
 
-    fn typed(&mut self, name: &str, description: &str, kind: &Type) {
+    fn visit_type(&mut self, name: &str, description: &str, kind: &Type) {
         match kind {
             Type::String => {
                 let is_nested = self.steps.iter().filter(|step| *step != ANY_KEY).count() > 1;
-                let judged = (self.judge)(&Description {
+                let judged = (self.judge)(&StringAttribute {
                     name,
                     text: description.to_lowercase(),
                     is_nested,
                 });
-                self.rules.extend(judged.map(|(role, evidence)| Rule {
+                self.rules.extend(judged.map(|(role, evidence)| PathRule {
                     steps: self.steps.clone(),
                     role,
                     evidence,
                 }));
             }
-            Type::List(element) | Type::Set(element) => self.typed(name, description, element),
-            Type::Map(element) => self.below(&ANY_KEY.into(), Nesting::Single, |search| {
-                search.typed(name, description, element)
+            Type::List(element) | Type::Set(element) => self.visit_type(name, description, element),
+            Type::Map(element) => self.descend(&ANY_KEY.into(), Nesting::Single, |walk| {
+                walk.visit_type(name, description, element)
             }),
             Type::Object(fields) => fields.iter().for_each(|(name, kind)| {
-                self.below(name, Nesting::Single, |search| search.typed(name, "", kind))
+                self.descend(name, Nesting::Single, |walk| {
+                    walk.visit_type(name, "", kind)
+                })
             }),
             Type::Bool | Type::Number | Type::Dynamic | Type::Tuple(_) => {}
         }

@@ -1,15 +1,15 @@
 //! Turns the local paths that profiles list into rules.
 
-use super::named::Rule;
-use crate::profile::{self, Paths, Types};
+use super::named::PathRule;
+use crate::profile::{self, PathAttributes, TypePaths};
 
 /// A type is recognised by its own name, which stays the same in a renamed fork of its provider.
-fn all_types() -> impl Iterator<Item = Types> {
+fn all_types() -> impl Iterator<Item = TypePaths> {
     profile::ALL.iter().map(|profile| profile.types)
 }
 
 /// All rules of a resource, data source or ephemeral type; `None` if they have to be guessed.
-pub(super) fn of_type(name: &str) -> Option<Vec<Rule>> {
+pub(super) fn of_type(name: &str) -> Option<Vec<PathRule>> {
     if let Some(paths) = all_types().find_map(|types| profile::entry(types.paths, name)) {
         return Some(rules(paths));
     }
@@ -20,26 +20,28 @@ pub(super) fn of_type(name: &str) -> Option<Vec<Rule>> {
 }
 
 /// The data sources that read what a resource of the same name writes.
-pub(super) fn of_data_source(name: &str) -> Option<Vec<Rule>> {
+pub(super) fn of_data_source(name: &str) -> Option<Vec<PathRule>> {
     all_types()
         .find_map(|types| profile::entry(types.data_source_paths, name))
         .map(rules)
 }
 
 /// The rules of a package's own configuration that a guess would miss or underrate.
-pub(super) fn of_provider(package: &str) -> Vec<Rule> {
+pub(super) fn of_provider(package: &str) -> Vec<PathRule> {
     rules(profile::of(package).setting_paths)
 }
 
-fn rules(paths: Paths) -> Vec<Rule> {
+fn rules(paths: PathAttributes) -> Vec<PathRule> {
     paths
         .iter()
         .flat_map(|&(attributes, role, evidence)| {
-            attributes.split_whitespace().map(move |attribute| Rule {
-                steps: attribute.split('.').map(Into::into).collect(),
-                role,
-                evidence,
-            })
+            attributes
+                .split_whitespace()
+                .map(move |attribute| PathRule {
+                    steps: attribute.split('.').map(Into::into).collect(),
+                    role,
+                    evidence,
+                })
         })
         .collect()
 }

@@ -5,23 +5,23 @@ use pravo_model::{Path, Value};
 use pravo_net::kubeconfig::referenced::{self, Selection};
 
 use super::Inputs;
-use super::named::{Certainty, Named, Role};
-use crate::confine::places::{normal, real};
+use super::named::{Certainty, NamedPath, PathRole};
+use crate::confine::path_resolver::{normalize_lexically, resolve_links};
 use crate::confine::variables::read_settings;
 
 /// The existing files that the kubeconfigs among `named` refer to for the selected context.
 pub(super) fn referenced<'n>(
     inputs: &Inputs,
     config: &Value,
-    named: impl Iterator<Item = &'n Named>,
-) -> Vec<Named> {
+    named: impl Iterator<Item = &'n NamedPath>,
+) -> Vec<NamedPath> {
     let candidates: Vec<_> = named
-        .filter(|one| one.role == Role::Credential && one.real.is_file())
+        .filter(|file| file.role == PathRole::Credential && file.real.is_file())
         .collect();
     // The context is set in the same block as the path.
     let setting = |name: &str, variable: &str| {
-        let configured = candidates.iter().find_map(|one| {
-            let steps = one.attribute.steps();
+        let configured = candidates.iter().find_map(|file| {
+            let steps = file.attribute.steps();
             (0..steps.len()).find_map(|depth| {
                 config
                     .get(&Path(steps.get(..depth)?.into()))?
@@ -40,22 +40,22 @@ pub(super) fn referenced<'n>(
     };
     let texts: Vec<_> = candidates
         .iter()
-        .map(|one| read_settings(&one.real))
+        .map(|file| read_settings(&file.real))
         .collect();
     let files = referenced::files(&texts, &selection).into_iter();
     files
         .filter_map(|(index, written)| {
             let kubeconfig = candidates.get(index)?;
-            let path = normal(&kubeconfig.path.parent()?.join(&written));
-            path.is_file().then(|| Named {
+            let path = normalize_lexically(&kubeconfig.path.parent()?.join(&written));
+            path.is_file().then(|| NamedPath {
                 attribute: kubeconfig.attribute.clone(),
                 text: std::path::Path::new(&kubeconfig.text)
                     .with_file_name(written)
                     .display()
                     .to_string(),
-                real: real(&path),
+                real: resolve_links(&path),
                 path,
-                role: Role::Credential,
+                role: PathRole::Credential,
                 certainty: Certainty::Sure,
             })
         })

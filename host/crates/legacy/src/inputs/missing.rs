@@ -9,9 +9,9 @@ use walkdir::WalkDir;
 
 use super::archive::EXCLUDES;
 use super::exclusions::Exclusions;
-use super::named::{Certainty, Named, Role};
-use super::{InputDirectory, Inputs, Owner, private, tree};
-use crate::confine::Policy;
+use super::named::{Certainty, NamedPath, PathRole};
+use super::{ConfigOwner, InputDirectory, Inputs, private, tree};
+use crate::confine::ProcessPolicy;
 
 /// A path that the provider needs and is not granted.
 #[derive(Clone)]
@@ -22,14 +22,14 @@ pub(super) struct MissingGrant {
     pub(super) real: PathBuf,
     pub(super) access: Access,
     pub(super) is_sure: bool,
-    pub(super) part: Part,
+    pub(super) part: MissingPart,
     /// Whether it is a directory that may be granted without its private files.
     pub(super) is_divisible: bool,
 }
 
 /// How a missing path relates to the named one.
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum Part {
+pub(super) enum MissingPart {
     Itself,
     /// The target of a link in the named directory.
     Link,
@@ -38,13 +38,13 @@ pub(super) enum Part {
 }
 
 impl MissingGrant {
-    pub(super) fn of(named: &Named, real: &Path, access: Access) -> Self {
+    pub(super) fn of(named: &NamedPath, real: &Path, access: Access) -> Self {
         Self {
             path: named.path.clone(),
             real: real.to_owned(),
             access,
             is_sure: named.certainty == Certainty::Sure,
-            part: Part::Itself,
+            part: MissingPart::Itself,
             is_divisible: false,
         }
     }
@@ -60,19 +60,19 @@ impl MissingGrant {
 }
 
 /// One path of a configuration, and the process that is to use it.
-pub(super) struct Need<'a> {
-    named: &'a Named,
+pub(super) struct PathNeed<'a> {
+    named: &'a NamedPath,
     config: &'a Value,
-    policy: &'a Policy,
+    policy: &'a ProcessPolicy,
     exclusions: Exclusions,
 }
 
-impl<'a> Need<'a> {
+impl<'a> PathNeed<'a> {
     pub(super) fn new(
-        owner: Owner<'_>,
-        named: &'a Named,
+        owner: ConfigOwner<'_>,
+        named: &'a NamedPath,
         config: &'a Value,
-        policy: &'a Policy,
+        policy: &'a ProcessPolicy,
     ) -> Self {
         Self {
             named,
@@ -86,53 +86,55 @@ impl<'a> Need<'a> {
         let Self { named, policy, .. } = self;
         let to_write = |real| vec![MissingGrant::of(named, real, Access::Write)];
         let mut needed = match named.role {
-            Role::Input | Role::Credential | Role::Command => self.to_read(),
+            PathRole::Input | PathRole::Credential | PathRole::Command => self.needed_to_read(),
             _ if named.certainty != Certainty::Sure
                 || policy.permits(&named.real, Access::Write) =>
             {
                 Vec::new()
             }
-            Role::Output => to_write(named.real.parent().unwrap_or(&named.real)),
-            Role::Cache => to_write(&named.real),
+            PathRole::Output => to_write(named.real.parent().unwrap_or(&named.real)),
+            PathRole::Cache => to_write(&named.real),
         };
-        needed.retain(|lack| !policy.permits(&lack.real, lack.access));
+        needed.retain(|missing_grant| !policy.permits(&missing_grant.real, missing_grant.access));
         needed
     }
 
     /// The named path, and wherever the links in it lead.
-    fn to_read(&self) -> Vec<MissingGrant> {
-        let places = &self.policy.places;
+    fn needed_to_read(&self) -> Vec<MissingGrant> {
+        let resolver = &self.policy.resolver;
         let mut needed = Vec::new();
         let mut seen = HashSet::new();
         let mut pending = vec![MissingGrant::of(self.named, &self.named.real, Access::Read)];
-        while let Some(mut one) = pending.pop() {
-            if !seen.insert(one.real.clone()) {
+        while let Some(mut candidate) = pending.pop() {
+            if !seen.insert(candidate.real.clone()) {
                 continue;
             }
-            let is_permitted = self.policy.permits(&one.real, Access::Read);
+            let is_permitted = self.policy.permits(&candidate.real, Access::Read);
             // A directory with the root in it always has private files, which only exclusions can avoid.
-            let is_too_wide = places.includes_home(&one.real)
-                || (places.is_too_wide(&one.real) && self.exclusions.is_empty());
-            if one.real.is_dir() && (is_permitted || !is_too_wide) {
-                one.is_divisible = self.named.is_input();
-                if one.part == Part::Itself || places.is_in_repository(&one.real) {
-                    pending.extend(self.links(&one).into_iter().rev());
+            let is_too_wide = resolver.includes_home(&candidate.real)
+                || (resolver.contains_root_or_home(&candidate.real) && self.exclusions.is_empty());
+            if candidate.real.is_dir() && (is_permitted || !is_too_wide) {
+                candidate.is_divisible = self.named.is_input();
+                if candidate.part == MissingPart::Itself
+                    || resolver.is_in_repository(&candidate.real)
+                {
+                    pending.extend(self.link_targets(&candidate).into_iter().rev());
                 }
-                if !is_permitted && self.policy.lists(&one.real) {
-                    needed.extend(self.unreadable_entries(&one));
+                if !is_permitted && self.policy.lists(&candidate.real) {
+                    needed.extend(self.unreadable_entries(&candidate));
                     continue;
                 }
             }
-            needed.push(one);
+            needed.push(candidate);
         }
         needed
     }
 
-    fn links(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
+    fn link_targets(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
         let follow = |(link, real): (PathBuf, PathBuf)| {
             Some(MissingGrant {
                 real,
-                part: Part::Link,
+                part: MissingPart::Link,
                 // The provider may understand a pattern that pravo does not.
                 is_sure: directory.is_sure && self.config.attribute(EXCLUDES).is_null(),
                 ..self.entry(directory, &link)?
@@ -155,7 +157,7 @@ impl<'a> Need<'a> {
         is_used.then(|| MissingGrant {
             path,
             real: real.to_owned(),
-            part: Part::Entry,
+            part: MissingPart::Entry,
             is_divisible: false,
             ..*directory
         })
@@ -187,14 +189,14 @@ impl<'a> Need<'a> {
             let Some(entry) = entry.ok().filter(|entry| !entry.path_is_symlink()) else {
                 continue;
             };
-            let lack = self.missing_entry(directory, entry.path());
+            let missing_grant = self.missing_entry(directory, entry.path());
             if entry.file_type().is_dir() {
-                if lack.is_some() && !private::has_private_name(entry.file_name()) {
+                if missing_grant.is_some() && !private::has_private_name(entry.file_name()) {
                     continue;
                 }
                 entries.skip_current_dir();
             }
-            missing.extend(lack);
+            missing.extend(missing_grant);
         }
         missing
     }
@@ -204,17 +206,17 @@ impl<'a> Need<'a> {
 /// process would get from the directory of inputs.
 pub(crate) fn unopened_inputs(
     inputs: &Inputs,
-    owner: Owner<'_>,
+    owner: ConfigOwner<'_>,
     config: &Value,
-    policy: &Policy,
+    policy: &ProcessPolicy,
     directory: &InputDirectory,
 ) -> Vec<PathBuf> {
     let found = inputs.find(owner, config);
     found
         .iter()
         .filter(|named| named.is_input() && named.certainty != Certainty::Missing)
-        .flat_map(|named| Need::new(owner, named, config, policy).missing())
-        .filter(|lack| lack.is_within(directory))
-        .map(|lack| lack.real)
+        .flat_map(|named| PathNeed::new(owner, named, config, policy).missing())
+        .filter(|missing_grant| missing_grant.is_within(directory))
+        .map(|missing_grant| missing_grant.real)
         .collect()
 }

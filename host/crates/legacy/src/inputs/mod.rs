@@ -39,29 +39,29 @@ use pravo_model::schema::{Block, Kind, ProviderSchema};
 
 pub(crate) use self::archive::restore_excludes;
 pub(crate) use self::check::{check, check_variables};
-use self::digest::Hashes;
+use self::digest::FileHashes;
 pub use self::directory::PrivateFiles;
 pub(crate) use self::directory::{InputDirectory, contents_of};
 pub(crate) use self::missing::unopened_inputs;
-use self::named::{Certainty, Named, Rule};
-pub(crate) use self::named::{Evidence, Role};
+use self::named::{Certainty, NamedPath, PathRule};
+pub(crate) use self::named::{PathEvidence, PathRole};
 pub use self::ordinary::is_ordinary_grant;
 pub(crate) use self::ordinary::{is_ordinary, is_safe_grant};
-pub(crate) use self::outputs::Reserved;
+pub(crate) use self::outputs::ReservedOutputs;
 pub use self::propose::{ApprovedFiles, Proposal, Proposals, describe_inputs};
 pub(crate) use self::script::lost_by_words;
-use crate::confine::places::{Places, real};
+use crate::confine::path_resolver::{PathResolver, resolve_links};
 use crate::lock;
 
 /// What a configuration belongs to.
 #[derive(Clone, Copy)]
-pub(crate) enum Owner<'a> {
+pub(crate) enum ConfigOwner<'a> {
     Provider,
     Body(Kind, &'a str),
     Action(&'a str),
 }
 
-impl Owner<'_> {
+impl ConfigOwner<'_> {
     fn is_archive(self) -> bool {
         matches!(self, Self::Body(_, archive::TYPE))
     }
@@ -78,11 +78,11 @@ pub struct Inputs {
     root: PathBuf,
     schema: Arc<ProviderSchema>,
     environment: Environment,
-    places: Places,
+    resolver: PathResolver,
     scope: Scope,
     /// The rules of resource types, which every plan asks for.
-    of_resources: Mutex<HashMap<String, Arc<[Rule]>>>,
-    hashes: Hashes,
+    of_resources: Mutex<HashMap<String, Arc<[PathRule]>>>,
+    hashes: FileHashes,
 }
 
 impl Inputs {
@@ -94,16 +94,16 @@ impl Inputs {
         environment: &Environment,
     ) -> Self {
         let root = std::path::absolute(root).unwrap_or_else(|_| root.to_owned());
-        let places = Places::new(&root, environment);
+        let resolver = PathResolver::new(&root, environment);
         Self {
             package: package.to_owned(),
             root,
             schema,
             environment: environment.clone(),
-            places,
+            resolver,
             scope: Scope::default(),
             of_resources: Mutex::default(),
-            hashes: Hashes::default(),
+            hashes: FileHashes::default(),
         }
     }
 
@@ -117,7 +117,7 @@ impl Inputs {
     /// if it names none.
     pub fn digest(&self, type_name: &str, config: &Value) -> Option<[u8; 32]> {
         self.hashes
-            .digest(&self.find(Owner::Body(Kind::Resource, type_name), config))
+            .digest(&self.find(ConfigOwner::Body(Kind::Resource, type_name), config))
     }
 
     /// Like [`Inputs::digest`], but `None` unless each file is below one of the `granted` paths or
@@ -129,14 +129,15 @@ impl Inputs {
         granted: &BTreeSet<GrantPath>,
         may_read: impl Fn(&Path) -> bool,
     ) -> Option<[u8; 32]> {
-        let mut named = self.find(Owner::Body(Kind::Resource, type_name), config);
-        let is_read = |one: &&Named| !one.is_written() && one.certainty != Certainty::Missing;
+        let mut named = self.find(ConfigOwner::Body(Kind::Resource, type_name), config);
+        let is_read =
+            |file: &&NamedPath| !file.is_written() && file.certainty != Certainty::Missing;
         let is_readable = named
             .iter()
             .filter(is_read)
-            .all(|one| may_read(&one.real) || self.is_below(granted, &one.real));
-        for one in &mut named {
-            one.real = self.scope.current(&one.real);
+            .all(|file| may_read(&file.real) || self.is_below(granted, &file.real));
+        for file in &mut named {
+            file.real = self.scope.current(&file.real);
         }
         is_readable.then(|| self.hashes.digest(&named)).flatten()
     }
@@ -144,9 +145,9 @@ impl Inputs {
     /// Whether a provider's configuration names a file to read that does not exist. An apply may
     /// have to create it first.
     pub fn names_missing_file(&self, config: &Value) -> bool {
-        self.find(Owner::Provider, config)
-            .iter()
-            .any(|one| one.certainty == Certainty::Sure && !one.is_written() && !one.path.exists())
+        self.find(ConfigOwner::Provider, config).iter().any(|file| {
+            file.certainty == Certainty::Sure && !file.is_written() && !file.path.exists()
+        })
     }
 
     /// The attributes of a provider's configuration that name a file other than these, and not
@@ -157,13 +158,16 @@ impl Inputs {
         files: &[PathBuf],
         granted: &BTreeSet<GrantPath>,
     ) -> Vec<pravo_model::Path> {
-        let is_other = |one: &Named| {
-            !self.is_below(granted, &one.real) && files.iter().all(|file| real(file) != one.real)
+        let is_other = |file: &NamedPath| {
+            !self.is_below(granted, &file.real)
+                && files.iter().all(|known| resolve_links(known) != file.real)
         };
-        let named = self.find(Owner::Provider, config).into_iter();
+        let named = self.find(ConfigOwner::Provider, config).into_iter();
         named
-            .filter(|one| one.certainty == Certainty::Sure && !one.is_written() && is_other(one))
-            .map(|one| one.attribute)
+            .filter(|file| {
+                file.certainty == Certainty::Sure && !file.is_written() && is_other(file)
+            })
+            .map(|file| file.attribute)
             .collect()
     }
 
@@ -171,20 +175,20 @@ impl Inputs {
         granted
             .iter()
             .filter_map(|grant| {
-                self.places
+                self.resolver
                     .resolve(contents_of(grant).unwrap_or(grant.as_str()))
             })
-            .any(|grant| path.starts_with(real(&grant)))
+            .any(|grant| path.starts_with(resolve_links(&grant)))
     }
 
-    fn find(&self, owner: Owner<'_>, config: &Value) -> Vec<Named> {
+    fn find(&self, owner: ConfigOwner<'_>, config: &Value) -> Vec<NamedPath> {
         self.rules(owner)
             .iter()
             .flat_map(|rule| rule.find(config, self))
             .collect()
     }
 
-    fn rules(&self, owner: Owner<'_>) -> Arc<[Rule]> {
+    fn rules(&self, owner: ConfigOwner<'_>) -> Arc<[PathRule]> {
         let of_type = |name, block: Option<&Block>| {
             known::of_type(name)
                 .or_else(|| block.map(guess::of_body))
@@ -192,7 +196,7 @@ impl Inputs {
                 .into()
         };
         match owner {
-            Owner::Provider => {
+            ConfigOwner::Provider => {
                 let mut rules = known::of_provider(&self.package);
                 let guessed = guess::of_provider(&self.schema.provider).into_iter();
                 rules.extend(
@@ -202,11 +206,11 @@ impl Inputs {
                 );
                 rules.into()
             }
-            Owner::Action(name) => of_type(
+            ConfigOwner::Action(name) => of_type(
                 name,
                 self.schema.actions.get(name).map(|action| &action.block),
             ),
-            Owner::Body(Kind::Resource, name) => {
+            ConfigOwner::Body(Kind::Resource, name) => {
                 let mut cached = lock(&self.of_resources);
                 if let Some(rules) = cached.get(name) {
                     return Arc::clone(rules);
@@ -219,10 +223,12 @@ impl Inputs {
                 );
                 Arc::clone(cached.entry(name.to_owned()).or_insert(rules))
             }
-            Owner::Body(Kind::Data, name) if let Some(rules) = known::of_data_source(name) => {
+            ConfigOwner::Body(Kind::Data, name)
+                if let Some(rules) = known::of_data_source(name) =>
+            {
                 rules.into()
             }
-            Owner::Body(kind, name) => of_type(
+            ConfigOwner::Body(kind, name) => of_type(
                 name,
                 self.schema.get(kind, name).map(|schema| &schema.block),
             ),

@@ -5,7 +5,7 @@ use std::path::{Path as FilePath, PathBuf};
 use pravo_model::{Name, Path, PathStep, Value};
 
 use super::Inputs;
-use crate::confine::places::real;
+use crate::confine::path_resolver::resolve_links;
 
 /// The longest path, in bytes.
 const MAX_PATH: usize = 4096;
@@ -18,7 +18,7 @@ pub(super) const WORKING_DIRECTORY: &str = "working_dir";
 
 /// What the provider does with a file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Role {
+pub(crate) enum PathRole {
     /// The provider reads the file, and the result depends on its contents.
     Input,
     /// The provider reads the file to log in.
@@ -33,7 +33,7 @@ pub(crate) enum Role {
 
 /// The condition under which the value of an attribute counts as a local path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Evidence {
+pub(crate) enum PathEvidence {
     /// The value is always a local path.
     Always,
     /// It exists, or begins with `./` or `../`.
@@ -66,42 +66,42 @@ pub(super) enum Certainty {
 
 /// An attribute that may hold paths.
 #[derive(Clone, Debug)]
-pub(super) struct Rule {
+pub(super) struct PathRule {
     /// The names that lead to it, through any lists.
     pub(super) steps: Vec<Name>,
-    pub(super) role: Role,
-    pub(super) evidence: Evidence,
+    pub(super) role: PathRole,
+    pub(super) evidence: PathEvidence,
 }
 
 /// A file or directory that a configuration names.
 #[derive(Debug)]
-pub(super) struct Named {
+pub(super) struct NamedPath {
     pub(super) attribute: Path,
     pub(super) text: String,
     /// The absolute path, without following links.
     pub(super) path: PathBuf,
     pub(super) real: PathBuf,
-    pub(super) role: Role,
+    pub(super) role: PathRole,
     pub(super) certainty: Certainty,
 }
 
-impl Named {
+impl NamedPath {
     /// Whether it is read, and not to log in.
     pub(super) fn is_input(&self) -> bool {
-        matches!(self.role, Role::Input | Role::Command)
+        matches!(self.role, PathRole::Input | PathRole::Command)
     }
 
     pub(super) fn is_written(&self) -> bool {
-        matches!(self.role, Role::Output | Role::Cache)
+        matches!(self.role, PathRole::Output | PathRole::Cache)
     }
 }
 
-impl Rule {
-    pub(super) fn find(&self, config: &Value, inputs: &Inputs) -> Vec<Named> {
+impl PathRule {
+    pub(super) fn find(&self, config: &Value, inputs: &Inputs) -> Vec<NamedPath> {
         let mut texts = Vec::new();
-        self.collect(&self.steps, config, &Path::root(), &mut texts);
+        self.collect_strings(&self.steps, config, &Path::root(), &mut texts);
         let directory = match working_directory(config) {
-            Some(directory) if self.role == Role::Command => FilePath::new(directory),
+            Some(directory) if self.role == PathRole::Command => FilePath::new(directory),
             _ => FilePath::new(""),
         };
         texts
@@ -124,7 +124,7 @@ impl Rule {
         index: usize,
         directory: &FilePath,
         inputs: &Inputs,
-    ) -> Option<Named> {
+    ) -> Option<NamedPath> {
         if text.is_empty()
             || text.len() > MAX_PATH
             || text.contains(char::is_control)
@@ -133,39 +133,39 @@ impl Rule {
             return None;
         }
         let (text, evidence) = match self.role {
-            Role::Credential => (expand_variables(text, inputs), self.evidence),
+            PathRole::Credential => (expand_variables(text, inputs), self.evidence),
             // After the interpreter and its script come arguments, which may mean anything.
-            Role::Command => (
+            PathRole::Command => (
                 directory.join(text).to_str()?.to_owned(),
                 if index < 2 {
-                    Evidence::IsFile
+                    PathEvidence::IsFile
                 } else {
-                    Evidence::Weak
+                    PathEvidence::Weak
                 },
             ),
-            _ if matches!(self.evidence, Evidence::Glob | Evidence::Spelling) => {
+            _ if matches!(self.evidence, PathEvidence::Glob | PathEvidence::Spelling) => {
                 (self.evidence.fixed_part(text)?.to_owned(), self.evidence)
             }
             // Any attribute that may hold a path may hold a glob.
-            Role::Input if self.evidence != Evidence::Always && text.contains('*') => (
-                Evidence::Spelling.fixed_part(text)?.to_owned(),
-                Evidence::Spelling,
+            PathRole::Input if self.evidence != PathEvidence::Always && text.contains('*') => (
+                PathEvidence::Spelling.fixed_part(text)?.to_owned(),
+                PathEvidence::Spelling,
             ),
             _ => (text.to_owned(), self.evidence),
         };
-        let path = inputs.places.resolve(&text)?;
-        let certainty = evidence.weigh(&text, &path, inputs)?;
-        Some(Named {
+        let path = inputs.resolver.resolve(&text)?;
+        let certainty = evidence.certainty(&text, &path, inputs)?;
+        Some(NamedPath {
             attribute,
             text,
-            real: real(&path),
+            real: resolve_links(&path),
             path,
             role: self.role,
             certainty,
         })
     }
 
-    fn collect<'v>(
+    fn collect_strings<'v>(
         &self,
         steps: &[Name],
         value: &'v Value,
@@ -176,19 +176,19 @@ impl Rule {
             (Value::String(text), None) => texts.push((at.clone(), text)),
             (Value::List(elements), _) => {
                 (0..).zip(elements).for_each(|(index, element)| {
-                    self.collect(steps, element, &at.then(PathStep::Index(index)), texts)
+                    self.collect_strings(steps, element, &at.then(PathStep::Index(index)), texts)
                 });
             }
             (Value::Map(entries), Some((step, rest))) if step == ANY_KEY => {
                 entries.iter().for_each(|(key, entry)| {
-                    self.collect(rest, entry, &at.then(PathStep::Key(key.clone())), texts)
+                    self.collect_strings(rest, entry, &at.then(PathStep::Key(key.clone())), texts)
                 });
             }
             (Value::Map(_), Some((step, rest))) => {
                 let inner = value.attribute(step);
                 let is_destination = || rest.is_empty() && self.names_destination(step, value);
                 if !inner.is_null() && !is_destination() {
-                    self.collect(
+                    self.collect_strings(
                         rest,
                         inner,
                         &at.then(PathStep::Attribute(step.clone())),
@@ -202,7 +202,7 @@ impl Rule {
 
     /// If the content is given too, a `filename` is where that content is written.
     fn names_destination(&self, name: &str, object: &Value) -> bool {
-        self.evidence != Evidence::Always
+        self.evidence != PathEvidence::Always
             && ["file", "filename", "file_name", "file_path", "path"].contains(&name)
             && ["content", "contents", "content_base64"]
                 .iter()
@@ -214,7 +214,7 @@ fn is_dotted(text: &str) -> bool {
     text.starts_with("./") || text.starts_with("../")
 }
 
-impl Evidence {
+impl PathEvidence {
     /// The path, or the directory that a glob searches; `None` if the spelling rules both out.
     fn fixed_part(self, text: &str) -> Option<&str> {
         let directory = text.split_once(['*', '?', '[']).map(|(fixed, _)| {
@@ -231,14 +231,14 @@ impl Evidence {
         }
     }
 
-    fn weigh(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
+    fn certainty(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
         let is_dotted = is_dotted(text);
         let is_near =
-            || FilePath::new(text).is_relative() || inputs.places.is_in_root_or_home(path);
+            || FilePath::new(text).is_relative() || inputs.resolver.is_in_root_or_home(path);
         let in_copy = inputs
             .scope
             .scratch_copy()
-            .map(|_| inputs.scope.current(&real(path)));
+            .map(|_| inputs.scope.current(&resolve_links(path)));
         let path = in_copy.as_deref().unwrap_or(path);
         match self {
             Self::Always | Self::Glob => Some(Certainty::Sure),

@@ -7,27 +7,29 @@ use pravo_files::Environment;
 use pravo_model::capability::GrantPath;
 
 use super::tree;
-use crate::confine::places::{Places, normal, real};
+use crate::confine::path_resolver::{PathResolver, normalize_lexically, resolve_links};
 
 /// Whether an absolute path is free of links, and exposes neither the home directory nor files of
 /// Git or pravo.
-pub(crate) fn is_safe_grant(places: &Places, path: &Path) -> bool {
-    let real = real(path);
-    normal(path) == real && !places.is_too_wide(&real) && !tree::may_expose_own_files(&real)
+pub(crate) fn is_safe_grant(resolver: &PathResolver, path: &Path) -> bool {
+    let real = resolve_links(path);
+    normalize_lexically(path) == real
+        && !resolver.contains_root_or_home(&real)
+        && !tree::may_expose_own_files(&real)
 }
 
 /// Like [`is_safe_grant`], and it exposes no state, plan or variable file of Terraform either. Inputs
 /// that are approved already are not held to this.
-pub(crate) fn is_ordinary(places: &Places, path: &Path) -> bool {
-    is_safe_grant(places, path) && !tree::may_expose_secrets(&normal(path))
+pub(crate) fn is_ordinary(resolver: &PathResolver, path: &Path) -> bool {
+    is_safe_grant(resolver, path) && !tree::may_expose_secrets(&normalize_lexically(path))
 }
 
 /// Whether a path that `init` has proposed for a root is still free of links and protected files.
 pub fn is_ordinary_grant(path: &GrantPath, root: &Path, environment: &Environment) -> bool {
     std::path::absolute(root).is_ok_and(|root| {
-        let places = Places::new(&root, environment);
-        places
+        let resolver = PathResolver::new(&root, environment);
+        resolver
             .resolve(path.as_str())
-            .is_some_and(|path| is_ordinary(&places, &path))
+            .is_some_and(|path| is_ordinary(&resolver, &path))
     })
 }

@@ -6,37 +6,37 @@ use std::path::{Path, PathBuf};
 
 use pravo_model::Value;
 
-use super::{Inputs, Owner, Role, is_ordinary};
-use crate::confine::places::normal;
+use super::{ConfigOwner, Inputs, PathRole, is_ordinary};
+use crate::confine::path_resolver::normalize_lexically;
 use crate::confine::writable;
 use crate::error::{Error, Result};
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// The empty files that were created for one call. Those that it has not filled are removed, so
 /// that nothing takes them for its result.
 #[derive(Default)]
 #[must_use]
-pub(crate) struct Reserved(Vec<PathBuf>);
+pub(crate) struct ReservedOutputs(Vec<PathBuf>);
 
-impl Reserved {
+impl ReservedOutputs {
     /// Creates the approved files and directories that a configuration writes to.
     pub(crate) fn new(
         inputs: &Inputs,
-        owner: Owner<'_>,
+        owner: ConfigOwner<'_>,
         config: &Value,
-        program: &Program,
+        program: &ProviderProgram,
     ) -> Result<Self> {
         let mut reserved = Self::default();
         let mut written = inputs.find(owner, config);
-        written.retain(|named| named.role == Role::Output && !named.real.exists());
+        written.retain(|named| named.role == PathRole::Output && !named.real.exists());
         for grant in &program.outputs {
             if let Some(path) = inputs
-                .places
+                .resolver
                 .resolve(grant.as_str())
-                .map(|path| normal(&path))
+                .map(|path| normalize_lexically(&path))
                 && let Some(named) = written.iter().find(|named| named.real.starts_with(&path))
                 && (named.real != path || owner.never_deletes())
-                && is_ordinary(&inputs.places, &path)
+                && is_ordinary(&inputs.resolver, &path)
                 && let Some(place) = writable(program, &path)?
                 && !place.exists()
             {
@@ -68,7 +68,7 @@ impl Reserved {
     }
 }
 
-impl Drop for Reserved {
+impl Drop for ReservedOutputs {
     fn drop(&mut self) {
         for file in &self.0 {
             if file.metadata().is_ok_and(|metadata| metadata.len() == 0)

@@ -12,15 +12,17 @@ use pravo_model::specification::{Body, Instance, InstanceId};
 use pravo_model::text::one_line;
 use pravo_model::{Path, Value};
 
-use super::missing::{MissingGrant, Need, Part};
-use super::named::{Certainty, Named, Role};
-use super::wanted::{Chooser, Wanted};
-use super::{InputDirectory, Inputs, Owner, PrivateFiles, is_ordinary, kubeconfig, private, urls};
-use crate::confine::places::{normal, real};
-use crate::confine::{Policy, is_revoked};
+use super::missing::{MissingGrant, MissingPart, PathNeed};
+use super::named::{Certainty, NamedPath, PathRole};
+use super::wanted::{GrantChooser, WantedPath};
+use super::{
+    ConfigOwner, InputDirectory, Inputs, PrivateFiles, is_ordinary, kubeconfig, private, urls,
+};
+use crate::confine::path_resolver::{normalize_lexically, resolve_links};
+use crate::confine::{ProcessPolicy, is_revoked};
 use crate::error::MAX_SUMMARY;
 use crate::gateway::keeps_credentials;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// If more files than this are named in one directory outside that of the inputs, it is proposed instead.
 const MAX_FILES: usize = 16;
@@ -84,7 +86,7 @@ pub struct ApprovedFiles<'a> {
 pub struct Proposals {
     /// The states, their keys and the variable files, wherever they are.
     protected: PrivateFiles,
-    instances: HashMap<InstanceId, Subject>,
+    instances: HashMap<InstanceId, InstanceAccess>,
     /// The approved directories of inputs of each binary.
     directories: HashMap<String, InputDirectory>,
     /// The directory to propose for each binary whose entry in the lock file has none.
@@ -93,14 +95,14 @@ pub struct Proposals {
     wide: BTreeMap<(String, PathBuf), GrantPath>,
     /// The real paths that settings name for a login.
     credentials: HashSet<PathBuf>,
-    wanted: Vec<Wanted>,
+    wanted: Vec<WantedPath>,
     written: HashSet<PathBuf>,
     /// Each package's hosts, with the first body that names them.
     hosts: BTreeMap<(String, Host), String>,
 }
 
 /// A provider instance.
-struct Subject {
+struct InstanceAccess {
     inputs: Arc<Inputs>,
     files: FileAccess,
     /// Its approved hosts, if others may be proposed.
@@ -113,16 +115,16 @@ struct Subject {
 enum FileAccess {
     /// Its manifest or its `$allow` decides, so nothing is proposed.
     Fixed,
-    Binary(Box<Policy>),
+    Binary(Box<ProcessPolicy>),
     /// The grants of a bundled component, by real path.
     Bundled(Vec<(PathBuf, Access)>),
 }
 
 impl FileAccess {
-    fn lacks(
+    fn missing_grants(
         &self,
-        owner: Owner<'_>,
-        named: &Named,
+        owner: ConfigOwner<'_>,
+        named: &NamedPath,
         config: &Value,
         directory: Option<&InputDirectory>,
     ) -> Vec<MissingGrant> {
@@ -136,18 +138,18 @@ impl FileAccess {
         };
         match self {
             Self::Binary(policy) => {
-                let need = Need::new(owner, named, config, policy);
+                let need = PathNeed::new(owner, named, config, policy);
                 let mut missing = Vec::new();
-                for lack in need.missing() {
+                for missing_grant in need.missing() {
                     // A directory is granted without its private files, so each needs its own grant.
-                    if lack.is_divisible
+                    if missing_grant.is_divisible
                         && let Some(directory) = directory
                     {
-                        for real in directory.private_entries(&lack.real) {
-                            missing.extend(need.missing_entry(&lack, &real));
+                        for real in directory.private_entries(&missing_grant.real) {
+                            missing.extend(need.missing_entry(&missing_grant, &real));
                         }
                     }
-                    missing.push(lack);
+                    missing.push(missing_grant);
                 }
                 missing
             }
@@ -160,13 +162,13 @@ impl FileAccess {
     }
 }
 
-impl Wanted {
+impl WantedPath {
     fn proposal(&self, path: GrantPath) -> Proposal {
         Proposal {
             package: self.inputs.package.clone(),
             grant: Capability::Fs(FileGrant {
                 path,
-                access: self.lack.access,
+                access: self.missing_grant.access,
             }),
             named_by: self.named_by.clone(),
             is_required: false,
@@ -202,7 +204,7 @@ impl Proposals {
         instance: &Instance,
     ) {
         self.add_directories(&inputs, approved);
-        let program = Program {
+        let program = ProviderProgram {
             name: inputs.package.clone(),
             version: String::new(),
             executable: PathBuf::new(),
@@ -223,11 +225,11 @@ impl Proposals {
         let allow = allow
             .map(|allow| allow.capabilities)
             .filter(|allow| !is_revoked(allow.fs.as_ref()));
-        let policy =
-            allow.and_then(|allow| Policy::unprepared(&program, &allow, &instance.config).ok());
+        let policy = allow
+            .and_then(|allow| ProcessPolicy::unprepared(&program, &allow, &instance.config).ok());
         self.instances.insert(
             instance.id,
-            Subject {
+            InstanceAccess {
                 inputs,
                 files: policy
                     .map(Box::new)
@@ -239,7 +241,7 @@ impl Proposals {
         let hidden = [&instance.sensitive[..], &instance.ephemeral].concat();
         self.add(
             instance.id,
-            Owner::Provider,
+            ConfigOwner::Provider,
             &instance.address.to_string(),
             &instance.config,
             &hidden,
@@ -251,7 +253,7 @@ impl Proposals {
             package,
             root,
             environment,
-            places,
+            resolver,
             ..
         } = inputs;
         let new = |main| {
@@ -276,7 +278,9 @@ impl Proposals {
         }
         for grant in approved.inputs {
             // Within the directory of inputs, only a private file can have led to such an approval.
-            if let Some(path) = places.resolve(grant.as_str()).map(|path| real(&path))
+            if let Some(path) = resolver
+                .resolve(grant.as_str())
+                .map(|path| resolve_links(&path))
                 && path.is_dir()
                 && !path.file_name().is_some_and(private::has_private_name)
                 && (directory.includes(&path) || !directory.private_entries(&path).is_empty())
@@ -303,7 +307,7 @@ impl Proposals {
         };
         let resolve = |grant: &FileGrant| {
             Some((
-                normal(&inputs.places.resolve(grant.path.as_str())?),
+                normalize_lexically(&inputs.resolver.resolve(grant.path.as_str())?),
                 grant.access,
             ))
         };
@@ -314,7 +318,7 @@ impl Proposals {
                 .fs
                 .iter()
                 .filter_map(resolve)
-                .filter(|(path, _)| is_ordinary(&inputs.places, path));
+                .filter(|(path, _)| is_ordinary(&inputs.resolver, path));
             FileAccess::Bundled(
                 needs
                     .fs
@@ -327,7 +331,7 @@ impl Proposals {
         let hosts = allow.net.is_none().then(|| named.net.clone());
         self.instances.insert(
             instance.id,
-            Subject {
+            InstanceAccess {
                 inputs,
                 files,
                 hosts,
@@ -340,7 +344,7 @@ impl Proposals {
     pub fn add_component(&mut self, inputs: Arc<Inputs>, instance: &Instance) {
         self.instances.insert(
             instance.id,
-            Subject {
+            InstanceAccess {
                 inputs,
                 files: FileAccess::Fixed,
                 hosts: None,
@@ -365,7 +369,7 @@ impl Proposals {
         }
         self.add(
             body.instance,
-            Owner::Body(body.kind, &body.type_name),
+            ConfigOwner::Body(body.kind, &body.type_name),
             &body.address.to_string(),
             &body.config,
             &hidden,
@@ -377,7 +381,7 @@ impl Proposals {
         let hidden = [&body.sensitive[..], &body.ephemeral].concat();
         self.add(
             body.instance,
-            Owner::Action(&body.type_name),
+            ConfigOwner::Action(&body.type_name),
             &body.address.to_string(),
             &body.config,
             &hidden,
@@ -387,7 +391,7 @@ impl Proposals {
     fn add(
         &mut self,
         instance: InstanceId,
-        owner: Owner<'_>,
+        owner: ConfigOwner<'_>,
         address: &str,
         config: &Value,
         hidden: &[Path],
@@ -399,36 +403,41 @@ impl Proposals {
         let mut found = subject.inputs.find(owner, config);
         let written: Vec<PathBuf> = found
             .iter()
-            .filter(|named| named.role == Role::Output)
+            .filter(|named| named.role == PathRole::Output)
             .map(|named| named.real.clone())
             .collect();
-        let logins = found.iter().filter(|named| named.role == Role::Credential);
+        let logins = found
+            .iter()
+            .filter(|named| named.role == PathRole::Credential);
         self.credentials
             .extend(logins.map(|named| named.real.clone()));
         let directory = self.directories.get(&subject.inputs.package);
         found.retain(|named| {
             is_shown(&named.attribute, hidden)
-                && !(subject.is_behind_gateway && named.role == Role::Credential)
+                && !(subject.is_behind_gateway && named.role == PathRole::Credential)
         });
-        if matches!(owner, Owner::Provider) && is_binary {
+        if matches!(owner, ConfigOwner::Provider) && is_binary {
             found.extend(kubeconfig::referenced(
                 &subject.inputs,
                 config,
                 found.iter(),
             ));
         }
-        for named in found.iter().filter(|named| named.role != Role::Cache) {
-            for lack in subject.files.lacks(owner, named, config, directory) {
-                self.wanted.push(Wanted {
+        for named in found.iter().filter(|named| named.role != PathRole::Cache) {
+            for missing_grant in subject
+                .files
+                .missing_grants(owner, named, config, directory)
+            {
+                self.wanted.push(WantedPath {
                     inputs: Arc::clone(&subject.inputs),
                     named_by: address.to_owned(),
                     text: named.text.clone(),
                     is_missing: named.certainty == Certainty::Missing,
                     is_input: named.is_input(),
                     may_be_anywhere: is_binary
-                        && (lack.access == Access::Read || owner.is_archive()),
+                        && (missing_grant.access == Access::Read || owner.is_archive()),
                     may_be_single: owner.never_deletes(),
-                    lack,
+                    missing_grant,
                 });
             }
         }
@@ -439,65 +448,71 @@ impl Proposals {
     /// The grants to propose, and a line for each file or host that is needed and not among them.
     pub fn finish(self) -> (Vec<Proposal>, Vec<String>) {
         let mut of_directories = BTreeMap::new();
-        let mut wanted = Vec::new();
-        let is_needed = |one: &&Wanted| !one.is_missing || self.written.contains(&one.lack.real);
-        for one in self.wanted.iter().filter(is_needed) {
-            let package = &one.inputs.package;
-            let is_within = |directory| one.is_input && one.lack.is_within(directory);
+        let mut individual = Vec::new();
+        let is_needed = |wanted: &&WantedPath| {
+            !wanted.is_missing || self.written.contains(&wanted.missing_grant.real)
+        };
+        for wanted in self.wanted.iter().filter(is_needed) {
+            let package = &wanted.inputs.package;
+            let is_within =
+                |directory| wanted.is_input && wanted.missing_grant.is_within(directory);
             match self.unapproved.get(package) {
                 _ if self.directories.get(package).is_some_and(is_within) => {}
                 Some((path, directory)) if is_within(directory) => {
                     let new = || Proposal {
                         is_input_directory: true,
-                        ..one.proposal(path.clone())
+                        ..wanted.proposal(path.clone())
                     };
                     of_directories
                         .entry(package)
                         .or_insert_with(new)
-                        .is_required |= one.lack.is_sure;
+                        .is_required |= wanted.missing_grant.is_sure;
                 }
-                _ => wanted.push(one),
+                _ => individual.push(wanted),
             }
         }
         let mut siblings: HashMap<_, HashSet<_>> = HashMap::new();
-        for one in &wanted {
+        for wanted in &individual {
             siblings
-                .entry(one.neighbourhood())
+                .entry(wanted.neighbourhood())
                 .or_default()
-                .insert(&one.lack.real);
+                .insert(&wanted.missing_grant.real);
         }
-        let mut chooser = Chooser::new(&self.protected);
+        let mut chooser = GrantChooser::new(&self.protected);
         let mut proposals = BTreeMap::new();
         let mut notes = self.notes_on_wide_grants();
-        for one in wanted {
-            let package = &one.inputs.package;
-            let lack = &one.lack;
+        for wanted in individual {
+            let package = &wanted.inputs.package;
+            let missing_grant = &wanted.missing_grant;
             let is_crowded = siblings
-                .get(&one.neighbourhood())
+                .get(&wanted.neighbourhood())
                 .is_some_and(|files| files.len() > MAX_FILES);
-            match chooser.choose(one, self.directories.get(package), is_crowded) {
+            match chooser.choose(wanted, self.directories.get(package), is_crowded) {
                 Ok(path) => {
-                    let new = || one.proposal(path.clone());
+                    let new = || wanted.proposal(path.clone());
                     proposals
-                        .entry((package, path.clone(), lack.access))
+                        .entry((package, path.clone(), missing_grant.access))
                         .or_insert_with(new)
-                        .is_required |= lack.is_sure;
+                        .is_required |= missing_grant.is_sure;
                 }
-                Err(_) if lack.is_sure && lack.part == Part::Entry => {
+                Err(_) if missing_grant.is_sure && missing_grant.part == MissingPart::Entry => {
                     let note = format!(
                         "no permission is proposed for {}, because it may hold secrets. Exclude it \
                          from {}, or move it out of {}.",
-                        one.inputs.places.spell(&lack.real, &one.text),
-                        one.named_by,
-                        one.text
+                        wanted
+                            .inputs
+                            .resolver
+                            .portable_path(&missing_grant.real, &wanted.text),
+                        wanted.named_by,
+                        wanted.text
                     );
                     notes.insert(one_line(&note, MAX_SUMMARY));
                 }
-                Err(reason) if lack.is_sure => {
+                Err(reason) if missing_grant.is_sure => {
                     let note = format!(
                         "no permission is proposed for {}, which {} names: {reason}. You can allow \
                          it only in $allow.",
-                        one.text, one.named_by
+                        wanted.text, wanted.named_by
                     );
                     notes.insert(one_line(&note, MAX_SUMMARY));
                 }

@@ -11,7 +11,7 @@ use pravo_model::Value;
 use pravo_protected::contents;
 
 use super::named::working_directory;
-use crate::confine::{Policy, is_variable_of};
+use crate::confine::{ProcessPolicy, is_variable_of};
 use crate::profile;
 
 /// Limits on the number of scripts searched, the bytes read from each, and the words in each that
@@ -29,7 +29,7 @@ const REPLACED: &str = "_ PWD OLDPWD SHLVL SHELL HOSTNAME IFS PS1 TERM TMPDIR";
 pub(super) fn lost_variables<'p>(
     command: &Value,
     config: &Value,
-    policy: &'p Policy,
+    policy: &'p ProcessPolicy,
 ) -> Vec<&'p str> {
     let words: Vec<&str> = command
         .as_list()
@@ -45,27 +45,27 @@ pub(super) fn lost_variables<'p>(
 pub(crate) fn lost_by_words<'p>(
     words: &[&str],
     directory: &str,
-    policy: &'p Policy,
+    policy: &'p ProcessPolicy,
 ) -> Vec<&'p str> {
-    let Some(directory) = policy.places.resolve(directory) else {
+    let Some(directory) = policy.resolver.resolve(directory) else {
         return Vec::new();
     };
     let line = words.join("\n");
-    let mut open: VecDeque<PathBuf> = words
+    let mut pending: VecDeque<PathBuf> = words
         .iter()
         .take(2)
         .map(|word| directory.join(word))
         .collect();
-    open.extend(
+    pending.extend(
         words
             .first()
             .and_then(|command| on_search_path(command, policy)),
     );
-    open.extend(scripts_in(&line, &[&directory]));
+    pending.extend(scripts_in(&line, &[&directory]));
 
-    let mut lost: BTreeSet<&str> = mentioned(&line, policy).collect();
+    let mut lost: BTreeSet<&str> = mentioned_variables(&line, policy).collect();
     let mut seen = BTreeSet::new();
-    while let Some(script) = open.pop_front()
+    while let Some(script) = pending.pop_front()
         && seen.len() < MAX_SCRIPTS
     {
         let Ok(real) = script.canonicalize() else {
@@ -77,8 +77,8 @@ pub(crate) fn lost_by_words<'p>(
         let Some(text) = code_of(&real) else {
             continue;
         };
-        lost.extend(mentioned(&text, policy));
-        open.extend(scripts_in(
+        lost.extend(mentioned_variables(&text, policy));
+        pending.extend(scripts_in(
             &text,
             &[&directory, script.parent().unwrap_or(&directory)],
         ));
@@ -88,7 +88,7 @@ pub(crate) fn lost_by_words<'p>(
 
 /// The user's own command of this name. Those of the system and the shims of version managers are
 /// not searched.
-fn on_search_path(command: &str, policy: &Policy) -> Option<PathBuf> {
+fn on_search_path(command: &str, policy: &ProcessPolicy) -> Option<PathBuf> {
     policy.find_program(command).filter(|file| {
         !file.starts_with("/usr")
             && !file.starts_with("/bin")
@@ -152,7 +152,7 @@ fn scripts_in(text: &str, directories: &[&Path]) -> Vec<PathBuf> {
         .collect()
 }
 
-fn mentioned<'p>(text: &str, policy: &'p Policy) -> impl Iterator<Item = &'p str> {
+fn mentioned_variables<'p>(text: &str, policy: &'p ProcessPolicy) -> impl Iterator<Item = &'p str> {
     let words: BTreeSet<&str> = text
         .split(|c: char| !is_name_character(c) && !"-/".contains(c))
         .collect();
@@ -173,13 +173,13 @@ fn mentioned<'p>(text: &str, policy: &'p Policy) -> impl Iterator<Item = &'p str
         .filter(|name| !REPLACED.split(' ').any(|replaced| replaced == *name));
     withheld.filter(move |name| {
         packages.iter().any(|package| is_variable_of(package, name))
-            || text.lines().any(|line| reads(line, name))
+            || text.lines().any(|line| reads_variable(line, name))
     })
 }
 
 /// Whether a line has the name after a `$`, in quotes, or together with a word such as `environ`,
 /// `getenv` or `process.env`.
-fn reads(line: &str, name: &str) -> bool {
+fn reads_variable(line: &str, name: &str) -> bool {
     line.match_indices(name).any(|(start, _)| {
         let before = line.get(..start).unwrap_or_default();
         let after = line.get(start + name.len()..).unwrap_or_default();

@@ -7,7 +7,7 @@ use pravo_model::capability::is_git_name;
 use pravo_protected::{Kind, contents, names};
 use walkdir::WalkDir;
 
-use crate::confine::places::real;
+use crate::confine::path_resolver::resolve_links;
 
 /// The most entries of one directory tree that are looked at.
 pub(super) const MAX_ENTRIES: usize = 100_000;
@@ -42,7 +42,7 @@ pub(super) fn links_out_of(directory: &Path) -> Vec<(PathBuf, PathBuf)> {
         .filter(walkdir::DirEntry::path_is_symlink)
         .map(walkdir::DirEntry::into_path);
     links
-        .map(|link| (link.clone(), real(&link)))
+        .map(|link| (link.clone(), resolve_links(&link)))
         .filter(|(_, target)| target.exists() && !target.starts_with(directory))
         .collect()
 }

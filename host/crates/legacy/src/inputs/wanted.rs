@@ -8,17 +8,17 @@ use pravo_model::capability::{Access, GrantPath};
 
 use super::missing::MissingGrant;
 use super::{InputDirectory, Inputs, PrivateFiles, is_ordinary, private, tree};
-use crate::confine::places::{normal, real};
+use crate::confine::path_resolver::{normalize_lexically, resolve_links};
 
 /// The path to grant, or why there is none.
-pub(super) type Verdict = Result<GrantPath, &'static str>;
+pub(super) type GrantChoice = Result<GrantPath, &'static str>;
 
 /// A path that a configuration names and its provider cannot use.
-pub(super) struct Wanted {
+pub(super) struct WantedPath {
     pub(super) inputs: Arc<Inputs>,
     pub(super) named_by: String,
     pub(super) text: String,
-    pub(super) lack: MissingGrant,
+    pub(super) missing_grant: MissingGrant,
     pub(super) is_missing: bool,
     pub(super) is_input: bool,
     /// Only what binaries read, such as credentials, and archives may be outside the repository.
@@ -27,22 +27,22 @@ pub(super) struct Wanted {
     pub(super) may_be_single: bool,
 }
 
-impl Wanted {
+impl WantedPath {
     /// What it shares with the others that one grant for their directory could replace.
     pub(super) fn neighbourhood(&self) -> (&str, Option<&Path>, Access) {
         (
             &self.inputs.package,
-            self.lack.real.parent(),
-            self.lack.access,
+            self.missing_grant.real.parent(),
+            self.missing_grant.access,
         )
     }
 
-    fn spell(&self, real: &Path) -> Verdict {
-        let places = &self.inputs.places;
-        let spelled = places.spell(real, &self.text);
-        let leads_there = places
+    fn grant_path(&self, real: &Path) -> GrantChoice {
+        let resolver = &self.inputs.resolver;
+        let spelled = resolver.portable_path(real, &self.text);
+        let leads_there = resolver
             .resolve(&spelled)
-            .is_some_and(|path| normal(&path) == real);
+            .is_some_and(|path| normalize_lexically(&path) == real);
         match spelled.parse() {
             Ok(path) if leads_there => Ok(path),
             _ => Err("its name cannot be written in a permission"),
@@ -51,13 +51,13 @@ impl Wanted {
 }
 
 /// Remembers its searches, because many files share a directory.
-pub(super) struct Chooser<'a> {
+pub(super) struct GrantChooser<'a> {
     protected: &'a PrivateFiles,
     is_ordinary: HashMap<PathBuf, bool>,
     is_divisible: HashMap<PathBuf, bool>,
 }
 
-impl<'a> Chooser<'a> {
+impl<'a> GrantChooser<'a> {
     pub(super) fn new(protected: &'a PrivateFiles) -> Self {
         Self {
             protected,
@@ -70,52 +70,58 @@ impl<'a> Chooser<'a> {
     /// one are wanted too.
     pub(super) fn choose(
         &mut self,
-        wanted: &Wanted,
+        wanted: &WantedPath,
         directory: Option<&InputDirectory>,
         is_crowded: bool,
-    ) -> Verdict {
-        let places = &wanted.inputs.places;
-        let lack = &wanted.lack;
-        let file = real(&lack.path);
-        let is_outside = !places.is_in_repository(&file);
-        if is_outside && normal(&lack.path) != file {
+    ) -> GrantChoice {
+        let resolver = &wanted.inputs.resolver;
+        let missing_grant = &wanted.missing_grant;
+        let file = resolve_links(&missing_grant.path);
+        let is_outside = !resolver.is_in_repository(&file);
+        if is_outside && normalize_lexically(&missing_grant.path) != file {
             return Err("a link leads out of the root directory and its Git repository");
         }
-        let around = if is_crowded { lack.real.parent() } else { None };
-        if lack.access == Access::Read
+        let crowded_directory = if is_crowded {
+            missing_grant.real.parent()
+        } else {
+            None
+        };
+        if missing_grant.access == Access::Read
             && let Some(directory) = directory
         {
-            let around = around.filter(|above| {
-                wanted.is_input && directory.at(above).covers(&file) && !places.is_too_wide(above)
+            let crowded_directory = crowded_directory.filter(|above| {
+                wanted.is_input
+                    && directory.at(above).covers(&file)
+                    && !resolver.contains_root_or_home(above)
             });
-            let mut candidates = around
+            let mut candidates = crowded_directory
                 .into_iter()
-                .chain(lack.is_divisible.then_some(&*file));
-            return match candidates.find(|top| self.can_divide(top, directory)) {
-                Some(top) => wanted.spell(&top.join("*")),
-                None => self.whole(&file, wanted),
+                .chain(missing_grant.is_divisible.then_some(&*file));
+            return match candidates.find(|top| self.can_grant_in_part(top, directory)) {
+                Some(top) => wanted.grant_path(&top.join("*")),
+                None => self.grant_whole(&file, wanted),
             };
         }
-        let single = self.whole(&file, wanted)?;
-        if is_outside && is_setting(&file) {
+        let single = self.grant_whole(&file, wanted)?;
+        if is_outside && looks_like_settings_file(&file) {
             return Err("programs keep their settings or credentials there");
         }
         if directory.is_some() && wanted.may_be_single && (is_outside || has_other_files(&file)) {
             return Ok(single);
         }
         if directory.is_none()
-            && let Some(parent) = around
-            && let Ok(path) = self.whole(parent, wanted)
+            && let Some(parent) = crowded_directory
+            && let Ok(path) = self.grant_whole(parent, wanted)
         {
             return Ok(path);
         }
-        match self.whole(&lack.real, wanted) {
+        match self.grant_whole(&missing_grant.real, wanted) {
             Err(_) if wanted.may_be_single => Ok(single),
             verdict => verdict,
         }
     }
 
-    fn can_divide(&mut self, top: &Path, directory: &InputDirectory) -> bool {
+    fn can_grant_in_part(&mut self, top: &Path, directory: &InputDirectory) -> bool {
         let search = || !top.iter().any(tree::is_own_name) && directory.at(top).opens(top);
         *self
             .is_divisible
@@ -124,12 +130,12 @@ impl<'a> Chooser<'a> {
     }
 
     /// The grant for a real path and everything below it.
-    fn whole(&mut self, real: &Path, wanted: &Wanted) -> Verdict {
-        let places = &wanted.inputs.places;
-        if !wanted.may_be_anywhere && !places.is_in_repository(real) {
+    fn grant_whole(&mut self, real: &Path, wanted: &WantedPath) -> GrantChoice {
+        let resolver = &wanted.inputs.resolver;
+        if !wanted.may_be_anywhere && !resolver.is_in_repository(real) {
             return Err("it is outside the root directory and its Git repository");
         }
-        let search = || is_ordinary(places, real) && !self.protected.overlap(real);
+        let search = || is_ordinary(resolver, real) && !self.protected.overlap(real);
         if !*self
             .is_ordinary
             .entry(real.to_owned())
@@ -139,11 +145,11 @@ impl<'a> Chooser<'a> {
                 "it could expose .git, states, variable files, pravo's own files or the home directory",
             );
         }
-        wanted.spell(real)
+        wanted.grant_path(real)
     }
 }
 
-fn is_setting(file: &Path) -> bool {
+fn looks_like_settings_file(file: &Path) -> bool {
     file.iter().any(private::has_private_name)
         || file
             .file_name()

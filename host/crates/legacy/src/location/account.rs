@@ -7,15 +7,15 @@ use pravo_model::capability::Allow;
 use pravo_model::provider::{Called, Provider, Reply};
 use pravo_model::schema::Kind;
 
-use super::settings::{Settings, blocks};
+use super::settings::{ProviderSettings, blocks};
 use crate::profile;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// A time limit is needed because providers keep retrying an unresponsive server for many minutes.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// How to ask a provider for its account.
-pub(crate) struct Probe {
+pub(crate) struct AccountProbe {
     /// The first of these that the provider offers is read.
     pub(crate) data_sources: &'static [&'static str],
     pub(crate) config: Value,
@@ -27,7 +27,7 @@ pub(crate) struct Probe {
     pub(crate) login_failures: &'static [&'static str],
 }
 
-impl Probe {
+impl AccountProbe {
     /// For data sources that take no arguments, and that every login may read.
     pub(crate) fn new(
         data_sources: &'static [&'static str],
@@ -51,11 +51,11 @@ impl Probe {
 /// Returns `None` if the provider has no way to ask, or its login is not allowed to.
 pub(crate) async fn account(
     provider: &dyn Provider,
-    program: &Program,
+    program: &ProviderProgram,
     allow: &Allow,
     config: &Value,
 ) -> Called<Option<String>> {
-    let probe = (profile::of(&program.name).account)(&Settings::of_binary(
+    let probe = (profile::of(&program.name).account)(&ProviderSettings::of_binary(
         &program.environment,
         &program.name,
         allow,

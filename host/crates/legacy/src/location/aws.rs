@@ -5,18 +5,18 @@ use std::collections::BTreeMap;
 use pravo_model::Location;
 use pravo_net::aws::{CONFIG_FILE, CREDENTIALS_FILE, PROFILE_VARIABLES, go_sdk};
 
-use super::settings::{Settings, blocks, is_true, text};
-use super::{at, server};
+use super::settings::{ProviderSettings, blocks, is_true, text};
+use super::{location_from, server};
 
 /// The key for all services that have no endpoint of their own.
 pub(crate) const ANY_SERVICE: &str = "";
 
-pub(crate) fn location(settings: &Settings<'_>) -> Location {
+pub(crate) fn location(settings: &ProviderSettings<'_>) -> Location {
     let files = SharedFiles::read(settings);
     // It does not matter which service uses which server, so adding another override for the same
     // server does not change the location.
     let servers = server::origins(files.endpoints(settings).into_values());
-    let mut location = at([
+    let mut location = location_from([
         ("region", files.region(settings)),
         ("endpoints", Some(servers)),
     ]);
@@ -27,7 +27,7 @@ pub(crate) fn location(settings: &Settings<'_>) -> Location {
 }
 
 /// Unlike the location, this tells which service uses which endpoint.
-pub(crate) fn endpoints(settings: &Settings<'_>) -> BTreeMap<String, String> {
+pub(crate) fn endpoints(settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
     let endpoints = SharedFiles::read(settings).endpoints(settings).into_iter();
     endpoints
         .map(|(service, url)| (service, server::url(&url, "https")))
@@ -36,7 +36,7 @@ pub(crate) fn endpoints(settings: &Settings<'_>) -> BTreeMap<String, String> {
 
 /// Whether a request for the caller's identity would only go to hosts that the provider contacts
 /// anyway.
-pub(crate) fn reaches_sts(settings: &Settings<'_>) -> bool {
+pub(crate) fn reaches_sts(settings: &ProviderSettings<'_>) -> bool {
     let endpoints = SharedFiles::read(settings).endpoints(settings);
     settings.flag("skip_credentials_validation", &[]) != Some(true)
         || endpoints.contains_key("sts")
@@ -51,12 +51,12 @@ pub(crate) struct SharedFiles {
 }
 
 impl SharedFiles {
-    fn read(settings: &Settings<'_>) -> Self {
-        Self::at(&Self::paths(settings), settings)
+    fn read(settings: &ProviderSettings<'_>) -> Self {
+        Self::from_paths(&Self::paths(settings), settings)
     }
 
     /// Reads these config files and credentials files.
-    pub(crate) fn at(paths: &[Vec<String>; 2], settings: &Settings<'_>) -> Self {
+    pub(crate) fn from_paths(paths: &[Vec<String>; 2], settings: &ProviderSettings<'_>) -> Self {
         let [config, credentials] = paths.each_ref().map(|paths| {
             paths
                 .iter()
@@ -69,7 +69,7 @@ impl SharedFiles {
     }
 
     /// The paths of the config files and of the credentials files, as they are written.
-    pub(crate) fn paths(settings: &Settings<'_>) -> [Vec<String>; 2] {
+    pub(crate) fn paths(settings: &ProviderSettings<'_>) -> [Vec<String>; 2] {
         [
             ("shared_config_files", CONFIG_FILE),
             ("shared_credentials_files", CREDENTIALS_FILE),
@@ -84,7 +84,7 @@ impl SharedFiles {
         })
     }
 
-    pub(crate) fn region(&self, settings: &Settings<'_>) -> Option<String> {
+    pub(crate) fn region(&self, settings: &ProviderSettings<'_>) -> Option<String> {
         settings
             .get("region", &["AWS_REGION", "AWS_DEFAULT_REGION"])
             .or_else(|| self.profile.get("region").cloned())
@@ -94,7 +94,7 @@ impl SharedFiles {
     /// overrides them.
     pub(crate) fn services(
         &self,
-        settings: &Settings<'_>,
+        settings: &ProviderSettings<'_>,
     ) -> impl Iterator<Item = (String, String)> + use<> {
         let section = match self.profile.get("services") {
             Some(name) if settings.variable(&["AWS_ENDPOINT_URL"]).is_none() => {
@@ -108,7 +108,7 @@ impl SharedFiles {
     }
 
     /// The overridden endpoints by service. Later sources take precedence over earlier ones.
-    pub(crate) fn endpoints(&self, settings: &Settings<'_>) -> BTreeMap<String, String> {
+    pub(crate) fn endpoints(&self, settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
         let service = |name: &str| name.replace('_', "").to_lowercase();
         let mut found = BTreeMap::new();
         let ignored = settings
@@ -154,13 +154,13 @@ impl SharedFiles {
     }
 }
 
-fn profile_name(settings: &Settings<'_>) -> Option<String> {
+fn profile_name(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.get("profile", &PROFILE_VARIABLES)
 }
 
 /// The account if the settings name one, or else the profile that has the credentials. Access keys
 /// do not reveal the account.
-fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
+fn login(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
     let account = |arn: &str| Some(("account", arn.split(':').nth(4)?.to_owned()));
     // The last role of a chain is the one that acts.
     let assumed = |block| {
@@ -172,8 +172,8 @@ fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, 
     if let Some(arn) = assumed("assume_role").or_else(|| assumed("assume_role_with_web_identity")) {
         return account(&arn);
     }
-    let variables_count = settings.get("profile", &[]).is_none();
-    let key_variables: &[&str] = if variables_count {
+    let uses_variables = settings.get("profile", &[]).is_none();
+    let key_variables: &[&str] = if uses_variables {
         &["AWS_ACCESS_KEY_ID"]
     } else {
         &[]
@@ -185,7 +185,7 @@ fn login(settings: &Settings<'_>, files: &SharedFiles) -> Option<(&'static str, 
     let has_web_token = settings
         .variable(&["AWS_WEB_IDENTITY_TOKEN_FILE"])
         .is_some();
-    let web_role = if variables_count && has_web_token {
+    let web_role = if uses_variables && has_web_token {
         settings.variable(&["AWS_ROLE_ARN"])
     } else {
         None

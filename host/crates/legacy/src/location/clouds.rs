@@ -3,10 +3,10 @@
 use pravo_model::Location;
 use serde_json::Value as Json;
 
-use super::settings::Settings;
-use super::{at, server};
+use super::settings::ProviderSettings;
+use super::{location_from, server};
 
-pub(crate) fn google(settings: &Settings<'_>) -> Location {
+pub(crate) fn google(settings: &ProviderSettings<'_>) -> Location {
     let attributes = settings
         .config
         .as_map()
@@ -36,7 +36,7 @@ pub(crate) fn google(settings: &Settings<'_>) -> Location {
     let universe = settings
         .get("universe_domain", &[])
         .filter(|domain| domain != "googleapis.com");
-    at([
+    location_from([
         ("project", project),
         ("region", region),
         ("universe", universe),
@@ -45,21 +45,21 @@ pub(crate) fn google(settings: &Settings<'_>) -> Location {
 }
 
 /// A subscription belongs to one tenant, so the tenant adds nothing.
-pub(crate) fn azure(settings: &Settings<'_>) -> Location {
+pub(crate) fn azure(settings: &ProviderSettings<'_>) -> Location {
     let subscription = settings
         .get("subscription_id", &["ARM_SUBSCRIPTION_ID"])
         .or_else(|| default_of_the_cli(settings, "id"));
     in_azure(settings, "subscription", subscription)
 }
 
-pub(crate) fn entra(settings: &Settings<'_>) -> Location {
+pub(crate) fn entra(settings: &ProviderSettings<'_>) -> Location {
     let tenant = settings
         .get("tenant_id", &["ARM_TENANT_ID"])
         .or_else(|| default_of_the_cli(settings, "tenantId"));
     in_azure(settings, "tenant", tenant)
 }
 
-fn in_azure(settings: &Settings<'_>, key: &str, id: Option<String>) -> Location {
+fn in_azure(settings: &ProviderSettings<'_>, key: &str, id: Option<String>) -> Location {
     let environment = settings
         .get("environment", &["ARM_ENVIRONMENT"])
         .map(|name| name.to_lowercase());
@@ -70,7 +70,7 @@ fn in_azure(settings: &Settings<'_>, key: &str, id: Option<String>) -> Location 
         "resource_manager_endpoint",
         &["ARM_RESOURCE_MANAGER_ENDPOINT"],
     );
-    at([
+    location_from([
         (key, id.map(|id| id.to_lowercase())),
         (
             "environment",
@@ -82,7 +82,7 @@ fn in_azure(settings: &Settings<'_>, key: &str, id: Option<String>) -> Location 
 }
 
 /// A field of the subscription that `az account set` chose.
-fn default_of_the_cli(settings: &Settings<'_>, field: &str) -> Option<String> {
+fn default_of_the_cli(settings: &ProviderSettings<'_>, field: &str) -> Option<String> {
     if settings.flag("use_cli", &["ARM_USE_CLI"]) == Some(false) {
         return None;
     }

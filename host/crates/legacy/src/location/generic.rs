@@ -7,8 +7,8 @@ use pravo_model::schema::{Attribute, AttributeKind, Block};
 use pravo_model::{Location, Name, Type, Value};
 use pravo_secrets::classifier::is_connection_string;
 
-use super::kubernetes::Client;
-use super::settings::{Settings, blocks, text};
+use super::kubernetes::KubernetesClient;
+use super::settings::{ProviderSettings, blocks, text};
 use super::{digest, server};
 use crate::confine::variable_prefix;
 use crate::words::{has_word, is_among, is_secret_or_transient};
@@ -29,7 +29,7 @@ const UNRELATED: &str = "agent allowed billing ca callback cert default delay di
                          timeout tls type use user username version webhook";
 
 #[derive(Clone, Copy, PartialEq)]
-enum Role {
+enum SelectorRole {
     Server,
     Scope,
     Login,
@@ -37,14 +37,18 @@ enum Role {
 
 /// An attribute that selects a location.
 struct Selector {
-    role: Role,
+    role: SelectorRole,
     is_sensitive: bool,
     values: Vec<String>,
 }
 
-pub(super) fn location(package: &str, schema: &Block, settings: &Settings<'_>) -> Option<Location> {
+pub(super) fn location(
+    package: &str,
+    schema: &Block,
+    settings: &ProviderSettings<'_>,
+) -> Option<Location> {
     let mut selectors = BTreeMap::new();
-    collect(
+    collect_selectors(
         "",
         &schema.attributes,
         std::slice::from_ref(settings.config),
@@ -72,9 +76,9 @@ pub(super) fn location(package: &str, schema: &Block, settings: &Settings<'_>) -
         .into_iter()
         .filter(|(_, selector)| !selector.values.is_empty())
     {
-        let is_login =
-            selector.role == Role::Login || selector.values.iter().any(|value| is_local(value));
-        let value = selector.shown();
+        let is_login = selector.role == SelectorRole::Login
+            || selector.values.iter().any(|value| is_local(value));
+        let value = selector.into_text();
         if is_login {
             location.login.insert(key, value);
         } else {
@@ -86,7 +90,7 @@ pub(super) fn location(package: &str, schema: &Block, settings: &Settings<'_>) -
 
 /// Many providers have copied the settings of `hashicorp/kubernetes`, at the top or as a block of
 /// that name.
-fn cluster(schema: &Block, settings: &Settings<'_>) -> Option<Location> {
+fn cluster(schema: &Block, settings: &ProviderSettings<'_>) -> Option<Location> {
     let nested = match schema
         .attributes
         .get("kubernetes")
@@ -99,11 +103,11 @@ fn cluster(schema: &Block, settings: &Settings<'_>) -> Option<Location> {
             .map(|nested| &nested.block.attributes),
     };
     if is_kubernetes(&schema.attributes) {
-        return Some(Client::Kubernetes.location(settings));
+        return Some(KubernetesClient::Kubernetes.location(settings));
     }
     nested
         .is_some_and(is_kubernetes)
-        .then(|| Client::Kubernetes.location(&settings.within("kubernetes")))
+        .then(|| KubernetesClient::Kubernetes.location(&settings.within("kubernetes")))
 }
 
 fn is_kubernetes(attributes: &BTreeMap<Name, Attribute>) -> bool {
@@ -116,7 +120,7 @@ fn collect_block(
     objects: &[Value],
     found: &mut BTreeMap<String, Selector>,
 ) {
-    collect(&format!("{name}."), &block.attributes, objects, found);
+    collect_selectors(&format!("{name}."), &block.attributes, objects, found);
     for (inner, nested) in &block.blocks {
         collect_block(
             &format!("{name}.{inner}"),
@@ -127,7 +131,7 @@ fn collect_block(
     }
 }
 
-fn collect(
+fn collect_selectors(
     prefix: &str,
     attributes: &BTreeMap<Name, Attribute>,
     objects: &[Value],
@@ -139,9 +143,9 @@ fn collect(
         .filter(|(name, _)| !(is_cluster && (name.starts_with("config_") || *name == "host")))
     {
         let key = format!("{prefix}{name}");
-        match (&attribute.kind, role(&key)) {
+        match (&attribute.kind, role_of(&key)) {
             (AttributeKind::Nested(_, inner), _) => {
-                collect(&format!("{key}."), inner, &members(objects, name), found)
+                collect_selectors(&format!("{key}."), inner, &members(objects, name), found)
             }
             _ if has_word(name, "header headers") => add_headers(&members(objects, name), found),
             (AttributeKind::Type(Type::Bool), _) | (_, None) => {}
@@ -149,7 +153,7 @@ fn collect(
                 let mut values = Vec::new();
                 objects
                     .iter()
-                    .for_each(|object| texts(object.attribute(name), &mut values));
+                    .for_each(|object| collect_texts(object.attribute(name), &mut values));
                 let selector = Selector {
                     role,
                     is_sensitive: attribute.sensitive,
@@ -182,7 +186,7 @@ fn add_headers(maps: &[Value], found: &mut BTreeMap<String, Selector>) {
             found.insert(
                 format!("header {name}"),
                 Selector {
-                    role: Role::Scope,
+                    role: SelectorRole::Scope,
                     is_sensitive: true,
                     values: text(value).into_iter().collect(),
                 },
@@ -200,13 +204,15 @@ fn members(objects: &[Value], name: &str) -> Vec<Value> {
         .collect()
 }
 
-fn texts(value: &Value, found: &mut Vec<String>) {
+fn collect_texts(value: &Value, found: &mut Vec<String>) {
     match value {
-        Value::List(elements) => elements.iter().for_each(|element| texts(element, found)),
+        Value::List(elements) => elements
+            .iter()
+            .for_each(|element| collect_texts(element, found)),
         Value::Map(entries) => entries
             .iter()
             .filter(|(name, _)| !is_secret_or_transient(name))
-            .for_each(|(_, entry)| texts(entry, found)),
+            .for_each(|(_, entry)| collect_texts(entry, found)),
         plain => found.extend(text(plain)),
     }
 }
@@ -216,7 +222,7 @@ fn texts(value: &Value, found: &mut Vec<String>) {
 /// prefix but matches no attribute counts under its own name.
 fn add_variables(
     package: &str,
-    settings: &Settings<'_>,
+    settings: &ProviderSettings<'_>,
     selectors: &mut BTreeMap<String, Selector>,
 ) {
     let own = format!("{}_", variable_prefix(package));
@@ -229,13 +235,13 @@ fn add_variables(
         // The words before the suffix may change its meaning, as in `ACME_PROXY_URL`.
         let rest = name
             .split_once('_')
-            .and_then(|(_, rest)| role(&canonical(rest)));
+            .and_then(|(_, rest)| role_of(&canonical(rest)));
         let Some(key) =
             unprefixed.or_else(|| endings.find(|ending| selectors.contains_key(ending)))
         else {
             continue;
         };
-        if let (Some(role), Some(value)) = (rest.and(role(&key)), settings.variable(&[name])) {
+        if let (Some(role), Some(value)) = (rest.and(role_of(&key)), settings.variable(&[name])) {
             let selector = selectors.entry(key).or_insert(Selector {
                 role,
                 is_sensitive: false,
@@ -250,10 +256,10 @@ fn add_variables(
 
 /// Whether the name of a setting suggests that it holds the address of a server.
 pub(crate) fn is_server_setting(name: &str) -> bool {
-    role(name) == Some(Role::Server)
+    role_of(name) == Some(SelectorRole::Server)
 }
 
-fn role(name: &str) -> Option<Role> {
+fn role_of(name: &str) -> Option<SelectorRole> {
     let last = name
         .rsplit(['_', '.'])
         .find(|word| !is_among(word, "id name slug"))
@@ -266,11 +272,11 @@ fn role(name: &str) -> Option<Role> {
     if is_secret_or_transient(name) || name.split(['_', '.']).any(is_unrelated) {
         None
     } else if has_word(name, SERVER) && !is_among(last, SCOPE) || is_connection_string(name) {
-        Some(Role::Server)
+        Some(SelectorRole::Server)
     } else if has_word(name, SCOPE) {
-        Some(Role::Scope)
+        Some(SelectorRole::Scope)
     } else {
-        is_among(last, LOGIN).then_some(Role::Login)
+        is_among(last, LOGIN).then_some(SelectorRole::Login)
     }
 }
 
@@ -297,7 +303,7 @@ fn is_local(value: &str) -> bool {
 }
 
 impl Selector {
-    fn shown(self) -> String {
+    fn into_text(self) -> String {
         let mut values: Vec<String> = self
             .values
             .iter()
@@ -313,12 +319,12 @@ impl Selector {
     }
 }
 
-fn normalised(role: Role, value: &str) -> String {
+fn normalised(role: SelectorRole, value: &str) -> String {
     let is_pairs = value.split_once('=').is_some_and(|(key, _)| {
         key.chars()
             .all(|c| c.is_ascii_alphanumeric() || c == ' ' || c == '_')
     });
-    if role == Role::Server && is_pairs {
+    if role == SelectorRole::Server && is_pairs {
         // A connection string: `host=db password=…` or `Server=db;Password=…`.
         let pairs = value
             .split(if value.contains(';') { ';' } else { ' ' })
@@ -335,7 +341,7 @@ fn normalised(role: Role, value: &str) -> String {
         kept.map(|(key, value)| format!("{key}={value}"))
             .collect::<Vec<_>>()
             .join(" ")
-    } else if value.contains("://") || role == Role::Server && !is_local(value) {
+    } else if value.contains("://") || role == SelectorRole::Server && !is_local(value) {
         let url = server::url(value, "https");
         url.strip_prefix("https://")
             .map_or_else(|| url.clone(), str::to_owned)

@@ -42,7 +42,7 @@ pub fn with_servers(
         .collect();
     let mut servers = Servers {
         settings: BTreeMap::new(),
-        granted: granted(hosts, schema, config, variables),
+        granted: granted_hosts(hosts, schema, config, variables),
     };
     let mut values = BTreeMap::new();
     flatten("", config, &mut values);
@@ -96,7 +96,7 @@ pub fn with_servers(
 
 /// The hosts that are listed or configured. A setting that is not valid is reported when the
 /// provider starts.
-fn granted(
+fn granted_hosts(
     hosts: &BTreeSet<Host>,
     schema: &Block,
     config: &Value,
@@ -167,7 +167,7 @@ fn names_one_of(text: &str, hosts: &BTreeSet<Host>) -> bool {
 
 /// URLs, hosts or ports, without credentials or differences in spelling.
 fn normalised(texts: &[String]) -> String {
-    let one = |text: &String| {
+    let normalise = |text: &String| {
         // A URL parser would take a port for an IP address.
         if text.parse::<u16>().is_ok() {
             text.clone()
@@ -177,7 +177,7 @@ fn normalised(texts: &[String]) -> String {
                 .to_owned()
         }
     };
-    let distinct: BTreeSet<_> = texts.iter().map(one).collect();
+    let distinct: BTreeSet<_> = texts.iter().map(normalise).collect();
     distinct.into_iter().collect::<Vec<_>>().join(", ")
 }
 

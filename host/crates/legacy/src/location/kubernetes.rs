@@ -4,22 +4,22 @@
 use pravo_model::{Location, Value};
 use pravo_net::kubeconfig::lenient::{self, Outline};
 
-use super::settings::Settings;
+use super::settings::ProviderSettings;
 use super::{digest, server};
 
 /// What the kubectl providers read if nothing names a kubeconfig.
 pub(crate) const DEFAULT_KUBECONFIG: &str = "~/.kube/config";
 
 #[derive(Clone, Copy, PartialEq, Eq)]
-pub(crate) enum Client {
+pub(crate) enum KubernetesClient {
     Kubernetes,
     Helm,
     Kubectl,
 }
 
-impl Client {
+impl KubernetesClient {
     /// The settings of the cluster, among those of the provider.
-    pub(crate) fn settings<'a>(self, outer: &Settings<'a>) -> Settings<'a> {
+    pub(crate) fn settings<'a>(self, outer: &ProviderSettings<'a>) -> ProviderSettings<'a> {
         if self == Self::Helm {
             outer.within("kubernetes")
         } else {
@@ -28,7 +28,7 @@ impl Client {
     }
 
     /// The paths of the kubeconfigs, as they are written.
-    pub(crate) fn kubeconfigs(self, outer: &Settings<'_>) -> Vec<String> {
+    pub(crate) fn kubeconfigs(self, outer: &ProviderSettings<'_>) -> Vec<String> {
         let settings = self.settings(outer);
         let first_of = |variables: &[&str]| {
             let single = settings
@@ -61,7 +61,7 @@ impl Client {
         }
     }
 
-    pub(crate) fn location(self, outer: &Settings<'_>) -> Location {
+    pub(crate) fn location(self, outer: &ProviderSettings<'_>) -> Location {
         let mut location = cluster(&self.settings(outer), &self.kubeconfigs(outer));
         if self == Self::Helm {
             // Helm finds only the releases that were stored with the same driver.
@@ -78,13 +78,13 @@ impl Client {
     }
 }
 
-fn paths_variable(settings: &Settings<'_>) -> Option<Vec<String>> {
+fn paths_variable(settings: &ProviderSettings<'_>) -> Option<Vec<String>> {
     settings
         .variable(&["KUBE_CONFIG_PATHS"])
         .map(|list| list.split(':').map(str::to_owned).collect())
 }
 
-fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
+fn cluster(settings: &ProviderSettings<'_>, kubeconfigs: &[String]) -> Location {
     let mut location = Location::default();
     let server = settings.get("host", &["KUBE_HOST"]).or_else(|| {
         let mut files = Vec::new();
@@ -111,7 +111,7 @@ fn cluster(settings: &Settings<'_>, kubeconfigs: &[String]) -> Location {
     location
 }
 
-fn in_cluster_server(settings: &Settings<'_>) -> Option<String> {
+fn in_cluster_server(settings: &ProviderSettings<'_>) -> Option<String> {
     let host = settings.variable(&["KUBERNETES_SERVICE_HOST"])?;
     let port = settings.variable(&["KUBERNETES_SERVICE_PORT"])?;
     Some(if host.contains(':') {

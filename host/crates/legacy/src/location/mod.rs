@@ -26,10 +26,10 @@ use pravo_model::schema::Block;
 use pravo_model::settings::Connection;
 use pravo_model::{Location, Value};
 
-pub(crate) use self::account::{Probe, account};
+pub(crate) use self::account::{AccountProbe, account};
 pub(crate) use self::generic::is_server_setting;
 pub use self::grants::with_servers;
-pub(crate) use self::settings::Settings;
+pub(crate) use self::settings::ProviderSettings;
 use crate::confine::variables::matching;
 use crate::profile;
 
@@ -46,7 +46,7 @@ pub fn location(
     locate(
         name,
         schema,
-        &Settings::of_binary(environment, name, allow, root, config),
+        &ProviderSettings::of_binary(environment, name, allow, root, config),
     )
 }
 
@@ -59,7 +59,7 @@ pub fn connection(
     environment: &Environment,
 ) -> Connection {
     let profile = profile::of(name);
-    let settings = Settings::of_binary(environment, name, allow, root, config);
+    let settings = ProviderSettings::of_binary(environment, name, allow, root, config);
     Connection {
         classes: profile.classes,
         endpoints: (profile.endpoints)(&settings),
@@ -85,10 +85,14 @@ pub fn component_location(
         .map(|variable| variable.as_str())
         .collect();
     let variables = matching(environment, &patterns.join(" "));
-    generic::location(name, schema, &Settings::without_files(variables, config))
+    generic::location(
+        name,
+        schema,
+        &ProviderSettings::without_files(variables, config),
+    )
 }
 
-fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Location> {
+fn locate(name: &str, schema: &Block, settings: &ProviderSettings<'_>) -> Option<Location> {
     let profile = profile::of(name);
     let mut location = match profile.location {
         Some(locate) => locate(settings),
@@ -99,7 +103,7 @@ fn locate(name: &str, schema: &Block, settings: &Settings<'_>) -> Option<Locatio
 }
 
 /// A location with those parts of an address that have a value.
-fn at<const N: usize>(parts: [(&str, Option<String>); N]) -> Location {
+fn location_from<const N: usize>(parts: [(&str, Option<String>); N]) -> Location {
     let mut location = Location::default();
     location
         .address

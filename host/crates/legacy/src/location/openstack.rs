@@ -7,8 +7,8 @@ use std::collections::BTreeMap;
 
 use serde::Deserialize;
 
-use super::settings::Settings;
-use super::{at, server};
+use super::settings::ProviderSettings;
+use super::{location_from, server};
 
 #[derive(Deserialize)]
 struct Clouds {
@@ -30,7 +30,7 @@ struct Auth {
     project_name: Option<String>,
 }
 
-pub(crate) fn details(settings: &Settings<'_>) -> BTreeMap<String, String> {
+pub(crate) fn details(settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
     let mut region = settings.get("region", &["OS_REGION_NAME"]);
     let auth = match settings.get("cloud", &["OS_CLOUD"]) {
         Some(name) => {
@@ -47,7 +47,7 @@ pub(crate) fn details(settings: &Settings<'_>) -> BTreeMap<String, String> {
         },
     };
     let name = auth.project_name.map(|name| name.to_lowercase());
-    at([
+    location_from([
         ("identity service", Some(server::origins(auth.auth_url))),
         ("project", name),
         ("project ID", auth.project_id),
@@ -57,7 +57,7 @@ pub(crate) fn details(settings: &Settings<'_>) -> BTreeMap<String, String> {
 }
 
 /// An entry of the first `clouds.yaml` that exists.
-fn cloud(settings: &Settings<'_>, name: &str) -> Option<Cloud> {
+fn cloud(settings: &ProviderSettings<'_>, name: &str) -> Option<Cloud> {
     let files = [
         settings.variable(&["OS_CLIENT_CONFIG_FILE"]),
         Some("clouds.yaml".to_owned()),

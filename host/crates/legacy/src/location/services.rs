@@ -4,10 +4,10 @@ use pravo_model::Location;
 use serde_json::Value as Json;
 use sha2::{Digest, Sha256};
 
-use super::settings::{Settings, is_true};
-use super::{at, server};
+use super::settings::{ProviderSettings, is_true};
+use super::{location_from, server};
 
-pub(crate) fn vault(settings: &Settings<'_>) -> Location {
+pub(crate) fn vault(settings: &ProviderSettings<'_>) -> Location {
     // Without a namespace of its own, the provider works in that of its login.
     let of_login = || {
         if settings.flag("set_namespace_from_token", &[]) == Some(false) {
@@ -27,27 +27,27 @@ pub(crate) fn vault(settings: &Settings<'_>) -> Location {
         .or_else(of_login)
         .map(|name| name.trim_matches('/').to_owned());
     let address = vault_address(settings);
-    served(
-        at([("namespace", namespace.filter(|name| name != "root"))]),
+    with_server(
+        location_from([("namespace", namespace.filter(|name| name != "root"))]),
         address.as_deref().unwrap_or("127.0.0.1:8200"),
         "https",
     )
 }
 
 /// Vault's client prefers an agent even to a configured address.
-pub(crate) fn vault_address(settings: &Settings<'_>) -> Option<String> {
+pub(crate) fn vault_address(settings: &ProviderSettings<'_>) -> Option<String> {
     settings
         .variable(&["VAULT_AGENT_ADDR"])
         .or_else(|| settings.get("address", &["VAULT_ADDR"]))
 }
 
-pub(crate) fn consul(settings: &Settings<'_>) -> Location {
+pub(crate) fn consul(settings: &ProviderSettings<'_>) -> Location {
     let is_secure = settings
         .variable(&["CONSUL_HTTP_SSL"])
         .is_some_and(|flag| is_true(&flag));
     let scheme = settings.get("scheme", &["CONSUL_SCHEME", "CONSUL_HTTP_SCHEME"]);
     let address = settings.get("address", &["CONSUL_ADDRESS", "CONSUL_HTTP_ADDR"]);
-    let location = at([
+    let location = location_from([
         ("datacenter", settings.get("datacenter", &[])),
         (
             "namespace",
@@ -62,7 +62,7 @@ pub(crate) fn consul(settings: &Settings<'_>) -> Location {
                 .filter(|name| name != "default"),
         ),
     ]);
-    served(
+    with_server(
         location,
         address.as_deref().unwrap_or("127.0.0.1:8500"),
         scheme
@@ -71,22 +71,22 @@ pub(crate) fn consul(settings: &Settings<'_>) -> Location {
     )
 }
 
-pub(crate) fn nomad(settings: &Settings<'_>) -> Location {
+pub(crate) fn nomad(settings: &ProviderSettings<'_>) -> Location {
     let address = settings.get("address", &["NOMAD_ADDR"]);
-    served(
-        at([("region", settings.get("region", &["NOMAD_REGION"]))]),
+    with_server(
+        location_from([("region", settings.get("region", &["NOMAD_REGION"]))]),
         address.as_deref().unwrap_or("127.0.0.1:4646"),
         "http",
     )
 }
 
 /// The database counts because some objects, such as foreign servers, do not record theirs.
-pub(crate) fn postgresql(settings: &Settings<'_>) -> Location {
+pub(crate) fn postgresql(settings: &ProviderSettings<'_>) -> Location {
     let (host, port) = postgresql_server(settings);
     let database = settings
         .get("database", &["PGDATABASE"])
         .unwrap_or_else(|| "postgres".to_owned());
-    let mut location = at([("port", Some(port)), ("database", Some(database))]);
+    let mut location = location_from([("port", Some(port)), ("database", Some(database))]);
     if host.starts_with('/') || host.contains('@') || host.contains("://") {
         server::add(&mut location, "host", &host, "postgres");
     } else {
@@ -98,7 +98,7 @@ pub(crate) fn postgresql(settings: &Settings<'_>) -> Location {
 }
 
 /// The host and the port.
-pub(crate) fn postgresql_server(settings: &Settings<'_>) -> (String, String) {
+pub(crate) fn postgresql_server(settings: &ProviderSettings<'_>) -> (String, String) {
     let or = |name, variable, default: &str| {
         settings
             .get(name, &[variable])
@@ -110,13 +110,13 @@ pub(crate) fn postgresql_server(settings: &Settings<'_>) -> (String, String) {
     )
 }
 
-pub(crate) fn docker(settings: &Settings<'_>) -> Location {
+pub(crate) fn docker(settings: &ProviderSettings<'_>) -> Location {
     let Some(context) = settings
         .get("context", &["DOCKER_CONTEXT"])
         .filter(|name| name != "default")
     else {
         let host = settings.get("host", &["DOCKER_HOST"]);
-        return served(
+        return with_server(
             Location::default(),
             host.as_deref().unwrap_or("unix:///var/run/docker.sock"),
             "tcp",
@@ -132,13 +132,13 @@ pub(crate) fn docker(settings: &Settings<'_>) -> Location {
         .pointer("/Endpoints/docker/Host")
         .and_then(Json::as_str)
     {
-        return served(location, host, "tcp");
+        return with_server(location, host, "tcp");
     }
     location.login.insert("context".to_owned(), context);
     location
 }
 
-pub(crate) fn github(settings: &Settings<'_>) -> Location {
+pub(crate) fn github(settings: &ProviderSettings<'_>) -> Location {
     let configured = settings.get("owner", &[]).map(|name| name.to_lowercase());
     let preferred = settings
         .get("organization", &["GITHUB_ORGANIZATION", "GITHUB_OWNER"])
@@ -157,14 +157,14 @@ pub(crate) fn github(settings: &Settings<'_>) -> Location {
             .unwrap_or("api.github.com"),
         "https",
     );
-    at([
+    location_from([
         ("server", Some(base.trim_end_matches("/api/v3").to_owned())),
         ("owner", preferred.or(configured)),
         ("configured owner", overridden),
     ])
 }
 
-fn served(mut location: Location, address: &str, default_scheme: &str) -> Location {
+fn with_server(mut location: Location, address: &str, default_scheme: &str) -> Location {
     server::add(&mut location, "server", address, default_scheme);
     location
 }

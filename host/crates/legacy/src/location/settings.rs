@@ -17,7 +17,7 @@ use crate::plugin::is_reattached_in;
 const UNKNOWN: &str = "(unknown)";
 
 #[derive(Clone)]
-pub(crate) struct Settings<'a> {
+pub(crate) struct ProviderSettings<'a> {
     pub(crate) config: &'a Value,
     variables: Environment,
     /// All of the operator's variables, for what pravo looks up on the provider's behalf.
@@ -29,7 +29,7 @@ pub(crate) struct Settings<'a> {
     has_usual_files: bool,
 }
 
-impl<'a> Settings<'a> {
+impl<'a> ProviderSettings<'a> {
     pub(crate) fn of_binary(
         environment: &Environment,
         name: &str,
@@ -94,7 +94,7 @@ impl<'a> Settings<'a> {
             .filter_map(|(name, _)| name.to_str())
     }
 
-    /// Like [`Settings::get`], for a boolean in Go's syntax.
+    /// Like [`ProviderSettings::get`], for a boolean in Go's syntax.
     pub(crate) fn flag(&self, attribute: &str, variables: &[&str]) -> Option<bool> {
         self.get(attribute, variables).map(|text| is_true(&text))
     }
@@ -124,7 +124,7 @@ impl<'a> Settings<'a> {
             .unwrap_or_default()
     }
 
-    /// Like [`Settings::path`], for a path that is needed.
+    /// Like [`ProviderSettings::path`], for a path that is needed.
     pub(crate) fn locate(&self, path: &str) -> Result<PathBuf, String> {
         self.path(path)
             .ok_or_else(|| format!("cannot find {path:?}, because HOME is not set"))

@@ -28,13 +28,18 @@ impl Machine {
     }
 
     /// `variables` are `NAME=value`, separated by blanks.
-    fn settings<'a>(&'a self, package: &str, config: &'a Value, variables: &str) -> Settings<'a> {
+    fn settings<'a>(
+        &'a self,
+        package: &str,
+        config: &'a Value,
+        variables: &str,
+    ) -> ProviderSettings<'a> {
         let variables = variables
             .split_whitespace()
             .map(|pair| pair.split_once('=').unwrap());
         let environment =
             Environment::from_iter(variables).with_variable("HOME", self.directory.path());
-        Settings::of_binary(
+        ProviderSettings::of_binary(
             &environment,
             package,
             &self.allow,

@@ -6,12 +6,12 @@ use pravo_net::aws::{AwsSource, CONFIG_FILE, CREDENTIALS_FILE, Config, Files, Se
 use pravo_net::command::SecretCommand;
 use pravo_net::login::MAX_SECRET;
 
-use super::Delegation;
+use super::LoginDelegation;
 use crate::confine::variables::read_settings;
 use crate::location::aws::SharedFiles;
 
 /// For the providers `aws` and `awscc`.
-pub(crate) fn delegate(delegation: &mut Delegation<'_>) -> Result<(), String> {
+pub(crate) fn delegate(delegation: &mut LoginDelegation<'_>) -> Result<(), String> {
     if delegation.settings.get("access_key", &[]).is_some() {
         return Ok(());
     }
@@ -22,7 +22,7 @@ pub(crate) fn delegate(delegation: &mut Delegation<'_>) -> Result<(), String> {
 /// Without a name, the variables select the profile. Whatever cannot be read is left to the provider, which
 /// has its own errors for that.
 pub(super) fn delegate_profile(
-    delegation: &mut Delegation<'_>,
+    delegation: &mut LoginDelegation<'_>,
     name: Option<String>,
 ) -> Result<(), String> {
     let settings = &delegation.settings;
@@ -39,8 +39,10 @@ pub(super) fn delegate_profile(
     for ((variable, usual), files) in [CONFIG_FILE, CREDENTIALS_FILE].into_iter().zip(paths) {
         for (index, file) in files.iter().enumerate() {
             let text = read_settings(file);
-            if !text.lines().any(|line| runs(line, &command))
-                || !delegation.is_operators(file, usual, &[variable])
+            if !text
+                .lines()
+                .any(|line| sets_credential_process(line, &command))
+                || !delegation.is_operators_file(file, usual, &[variable])
             {
                 continue;
             }
@@ -51,9 +53,13 @@ pub(super) fn delegate_profile(
             }
             let quoted = pipe.display().to_string().replace('\'', r"'\''");
             let reading = format!("credential_process = {} '{quoted}'", delegation.reader());
-            let lines = text
-                .lines()
-                .map(|line| if runs(line, &command) { &reading } else { line });
+            let lines = text.lines().map(|line| {
+                if sets_credential_process(line, &command) {
+                    &reading
+                } else {
+                    line
+                }
+            });
             let text = lines.collect::<Vec<_>>().join("\n") + "\n";
             let copy =
                 delegation.replace(file, &format!("{variable}-{index}"), &text, &[variable])?;
@@ -69,7 +75,7 @@ pub(super) fn delegate_profile(
 
 /// The profile at the start of the chain of roles, and its command.
 fn selected_process(
-    delegation: &Delegation<'_>,
+    delegation: &LoginDelegation<'_>,
     [configs, credentials]: &[Vec<PathBuf>; 2],
     name: Option<String>,
 ) -> Option<(String, String)> {
@@ -90,7 +96,7 @@ fn selected_process(
 }
 
 /// Whether a line of a shared file has this `credential_process`.
-fn runs(line: &str, command: &str) -> bool {
+fn sets_credential_process(line: &str, command: &str) -> bool {
     line.split_once('=').is_some_and(|(key, value)| {
         key.trim().eq_ignore_ascii_case("credential_process")
             && value.trim().trim_matches('"') == command.trim_matches('"')
@@ -98,7 +104,7 @@ fn runs(line: &str, command: &str) -> bool {
 }
 
 fn serve(
-    delegation: &mut Delegation<'_>,
+    delegation: &mut LoginDelegation<'_>,
     pipe: &std::path::Path,
     profile: &str,
     command: String,

@@ -4,7 +4,7 @@ use pravo_model::provider::Reply;
 
 use super::Logins;
 use crate::confine::identities::withheld_logins;
-use crate::confine::{Policy, variable_prefix};
+use crate::confine::{ProcessPolicy, variable_prefix};
 
 /// How the SDKs say that a login program has failed.
 const PROGRAM_FAILED: [&str; 3] = [
@@ -30,7 +30,7 @@ const WHERE: &str =
 /// lines in which the provider's own programs have reported a denied file.
 pub(crate) fn explain<T>(
     reply: &mut Reply<T>,
-    policy: &Policy,
+    policy: &ProcessPolicy,
     logins: Option<&Logins>,
     denials: &[String],
 ) {
@@ -74,7 +74,7 @@ pub(crate) fn explain<T>(
 /// provider's own, such as `RANCHER_URL` for `rancher2`. `binding` gives the grant with a placeholder for one.
 pub(crate) fn suggest_variables<T>(
     reply: &mut Reply<T>,
-    policy: &Policy,
+    policy: &ProcessPolicy,
     package: &str,
     binding: impl Fn(&str) -> Option<String>,
 ) {

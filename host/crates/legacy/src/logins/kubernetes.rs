@@ -4,9 +4,9 @@ use std::path::Path;
 
 use pravo_net::kubeconfig::{ExecPlugin, KubeContext};
 
-use super::{Delegation, aws};
+use super::{LoginDelegation, aws};
 use crate::gateway::services::{Kubernetes, exec};
-use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
+use crate::location::kubernetes::{DEFAULT_KUBECONFIG, KubernetesClient};
 use crate::profile;
 
 const VARIABLES: [&str; 4] = [
@@ -17,7 +17,10 @@ const VARIABLES: [&str; 4] = [
 ];
 
 /// Whatever cannot be read is left to the provider, which has its own errors for that.
-pub(crate) fn delegate(delegation: &mut Delegation<'_>, client: Client) -> Result<(), String> {
+pub(crate) fn delegate(
+    delegation: &mut LoginDelegation<'_>,
+    client: KubernetesClient,
+) -> Result<(), String> {
     if let Some(plugin) = exec(&client.settings(&delegation.settings).within("exec")) {
         return delegate_aws_profile(delegation, &plugin);
     }
@@ -39,7 +42,7 @@ fn program_name(plugin: &ExecPlugin) -> &str {
 
 /// These have their files in the confinement. They stay there, because the provider may write to some of
 /// those files, and could make them run its own code.
-fn is_usual_helper(delegation: &Delegation<'_>, plugin: &ExecPlugin) -> bool {
+fn is_usual_helper(delegation: &LoginDelegation<'_>, plugin: &ExecPlugin) -> bool {
     let grants = profile::of(&delegation.program.name).grants.iter();
     let mut helpers = grants.flat_map(|grants| grants.helpers.split_whitespace());
     helpers.any(|helper| helper == program_name(plugin))
@@ -47,7 +50,7 @@ fn is_usual_helper(delegation: &Delegation<'_>, plugin: &ExecPlugin) -> bool {
 
 /// AWS's plugins stay confined, but their profile may have a program of its own.
 fn delegate_aws_profile(
-    delegation: &mut Delegation<'_>,
+    delegation: &mut LoginDelegation<'_>,
     plugin: &ExecPlugin,
 ) -> Result<(), String> {
     if !matches!(program_name(plugin), "aws" | "aws-iam-authenticator") {
@@ -66,8 +69,8 @@ fn delegate_aws_profile(
 }
 
 fn delegate_plugin(
-    delegation: &mut Delegation<'_>,
-    client: Client,
+    delegation: &mut LoginDelegation<'_>,
+    client: KubernetesClient,
     context: KubeContext,
     command: &str,
 ) -> Result<(), String> {
@@ -80,7 +83,7 @@ fn delegate_plugin(
     let Some(file) = files
         .iter()
         .find(|file| has_user(file))
-        .filter(|file| delegation.is_operators(file, DEFAULT_KUBECONFIG, &VARIABLES))
+        .filter(|file| delegation.is_operators_file(file, DEFAULT_KUBECONFIG, &VARIABLES))
     else {
         return Ok(());
     };
@@ -90,7 +93,7 @@ fn delegate_plugin(
         .ok_or_else(|| format!("{} has changed while it was read", file.display()))?;
     let copy = delegation.replace(file, "kubeconfig", &text, &VARIABLES)?;
     // This provider reads the default file without being told to.
-    if client == Client::Kubectl && written == [DEFAULT_KUBECONFIG] {
+    if client == KubernetesClient::Kubectl && written == [DEFAULT_KUBECONFIG] {
         delegation
             .policy
             .variables

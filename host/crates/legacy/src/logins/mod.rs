@@ -25,31 +25,31 @@ use pravo_model::Value;
 use pravo_model::capability::{Access, Allow};
 use tempfile::TempDir;
 
-use self::pipe::Pipe;
-use crate::confine::Policy;
-use crate::confine::places::real;
+use self::pipe::LoginPipe;
+use crate::confine::ProcessPolicy;
+use crate::confine::path_resolver::resolve_links;
 use crate::confine::variables::find_programs;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::profile;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 use crate::supervisor::private_directory;
 
 /// The login programs that pravo runs for one process.
 pub(crate) struct Logins {
     /// The configuration, with the paths of the copies.
     pub(crate) config: Value,
-    pipes: Vec<Pipe>,
-    directory: Directory,
+    pipes: Vec<LoginPipe>,
+    directory: LoginDirectory,
 }
 
 /// Holds the pipes and the copies. The process may only read it.
-struct Directory {
+struct LoginDirectory {
     directory: TempDir,
     /// Removes it if pravo is killed.
     watchdog: Option<Child>,
 }
 
-impl Drop for Directory {
+impl Drop for LoginDirectory {
     fn drop(&mut self) {
         let _ = self.watchdog.as_mut().map(Child::wait);
     }
@@ -58,20 +58,20 @@ impl Drop for Directory {
 impl Logins {
     /// Adds what the process needs to its policy. Returns `None` if it has no such program.
     pub(crate) fn delegate(
-        program: &Program,
+        program: &ProviderProgram,
         allow: &Allow,
         config: &Value,
-        policy: &mut Policy,
+        policy: &mut ProcessPolicy,
     ) -> Result<Option<Self>, String> {
-        let Program {
+        let ProviderProgram {
             environment,
             name,
             root,
             ..
         } = program;
-        let mut delegation = Delegation {
+        let mut delegation = LoginDelegation {
             program,
-            settings: Settings::of_binary(environment, name, allow, root, config),
+            settings: ProviderSettings::of_binary(environment, name, allow, root, config),
             policy,
             logins: None,
         };
@@ -81,27 +81,27 @@ impl Logins {
 
     /// Why the programs have failed at their last run.
     fn failures(&self) -> impl Iterator<Item = String> {
-        self.pipes.iter().filter_map(Pipe::failure)
+        self.pipes.iter().filter_map(LoginPipe::failure)
     }
 }
 
 /// [`Logins`] while they are being set up.
-pub(crate) struct Delegation<'a> {
-    program: &'a Program,
-    settings: Settings<'a>,
-    policy: &'a mut Policy,
+pub(crate) struct LoginDelegation<'a> {
+    program: &'a ProviderProgram,
+    settings: ProviderSettings<'a>,
+    policy: &'a mut ProcessPolicy,
     logins: Option<Logins>,
 }
 
-impl Delegation<'_> {
+impl LoginDelegation<'_> {
     /// Whether a file is the operator's own. `usual` is its default path, and `variables` may name others.
-    fn is_operators(&self, file: &Path, usual: &str, variables: &[&str]) -> bool {
+    fn is_operators_file(&self, file: &Path, usual: &str, variables: &[&str]) -> bool {
         let environment = &self.program.environment;
         let named = variables.iter().filter_map(|name| environment.text(name));
         let mut paths = named.flat_map(|list| list.split(':')).chain([usual]);
-        let file = real(file);
+        let file = resolve_links(file);
         paths.any(|path| self.is_same(path, &file))
-            && !self.policy.places.is_in_repository(&file)
+            && !self.policy.resolver.is_in_repository(&file)
             && self.policy.permits(&file, Access::Read)
             && !self.policy.permits(&file, Access::Write)
     }
@@ -111,7 +111,7 @@ impl Delegation<'_> {
             && self
                 .settings
                 .path(written)
-                .is_some_and(|path| real(&path) == real_file)
+                .is_some_and(|path| resolve_links(&path) == real_file)
     }
 
     fn logins(&mut self) -> Result<&mut Logins, String> {
@@ -125,7 +125,7 @@ impl Delegation<'_> {
                 Logins {
                     config: self.settings.config.clone(),
                     pipes: Vec::new(),
-                    directory: Directory {
+                    directory: LoginDirectory {
                         directory,
                         watchdog,
                     },
@@ -161,7 +161,7 @@ impl Delegation<'_> {
     where
         F: Future<Output = Result<Vec<u8>, String>>,
     {
-        let pipe = Pipe::serve(path, what, run).map_err(cannot_write(path))?;
+        let pipe = LoginPipe::serve(path, what, run).map_err(cannot_write(path))?;
         self.logins()?.pipes.push(pipe);
         Ok(())
     }
@@ -175,7 +175,7 @@ impl Delegation<'_> {
         text: &str,
         variables: &[&str],
     ) -> Result<PathBuf, String> {
-        let file = real(file);
+        let file = resolve_links(file);
         let copy = self.path(name)?;
         pravo_files::create_new_private(&copy, text.as_bytes()).map_err(cannot_write(&copy))?;
         let shown = copy.display().to_string();

@@ -11,15 +11,15 @@ use tokio::runtime::Handle;
 
 use crate::lock;
 
-pub(super) struct Pipe(Arc<Shared>);
+pub(super) struct LoginPipe(Arc<PipeState>);
 
-struct Shared {
+struct PipeState {
     path: PathBuf,
     is_closed: AtomicBool,
     failure: Mutex<Option<String>>,
 }
 
-impl Pipe {
+impl LoginPipe {
     /// Must be called within a Tokio runtime. `what` names the program in messages.
     pub(super) fn serve<F>(
         path: &Path,
@@ -30,17 +30,17 @@ impl Pipe {
         F: Future<Output = Result<Vec<u8>, String>>,
     {
         create(path)?;
-        let shared = Arc::new(Shared {
+        let shared = Arc::new(PipeState {
             path: path.to_owned(),
             is_closed: AtomicBool::new(false),
             failure: Mutex::default(),
         });
-        let own = Arc::clone(&shared);
+        let thread_state = Arc::clone(&shared);
         let runtime = Handle::current();
         let serve = move || {
-            while let Some(mut reader) = own.next_reader() {
+            while let Some(mut reader) = thread_state.next_reader() {
                 let printed = runtime.block_on(run());
-                *lock(&own.failure) = printed
+                *lock(&thread_state.failure) = printed
                     .as_ref()
                     .err()
                     .map(|reason| format!("{what} failed: {reason}"));
@@ -59,7 +59,7 @@ impl Pipe {
     }
 }
 
-impl Shared {
+impl PipeState {
     /// Waits for a reader, and leaves a new pipe for the next one.
     fn next_reader(&self) -> Option<File> {
         let reader = File::options().write(true).open(&self.path).ok()?;
@@ -71,7 +71,7 @@ impl Shared {
     }
 }
 
-impl Drop for Pipe {
+impl Drop for LoginPipe {
     /// Wakes the thread by opening the pipe, and removes that so that the thread cannot wait again.
     fn drop(&mut self) {
         self.0.is_closed.store(true, Ordering::Relaxed);

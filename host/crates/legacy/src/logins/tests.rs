@@ -42,11 +42,11 @@ impl Home {
         package: &str,
         variables: &[(&str, &str)],
         config: &Value,
-    ) -> (Policy, Option<Logins>) {
+    ) -> (ProcessPolicy, Option<Logins>) {
         let environment = Environment::from_iter(variables.iter().copied())
             .with_variable("PATH", "/usr/bin:/bin")
             .with_variable("HOME", self.0.path());
-        let program = Program {
+        let program = ProviderProgram {
             name: package.to_owned(),
             version: String::new(),
             executable: "/bin/sh".into(),
@@ -59,7 +59,7 @@ impl Home {
             sensitive_settings: Vec::new(),
             gateway: None,
         };
-        let mut policy = Policy::unprepared(&program, &Allow::default(), config).unwrap();
+        let mut policy = ProcessPolicy::unprepared(&program, &Allow::default(), config).unwrap();
         let logins = Logins::delegate(&program, &Allow::default(), config, &mut policy).unwrap();
         (policy, logins)
     }

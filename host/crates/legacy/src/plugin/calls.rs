@@ -17,13 +17,13 @@ use crate::rpc::{MAX_MESSAGE, Method};
 use crate::supervisor::GRACE;
 
 /// The responses of a streaming call. Dropping this cancels it.
-pub(crate) struct Events<'a, A> {
+pub(crate) struct EventStream<'a, A> {
     plugin: &'a Plugin,
     method: &'static str,
     stream: Streaming<A>,
 }
 
-impl<A> Events<'_, A> {
+impl<A> EventStream<'_, A> {
     pub(crate) async fn next(&mut self) -> Result<Option<A>> {
         let plugin = self.plugin;
         plugin.unless_refused(self.next_even_if_refused()).await
@@ -94,7 +94,7 @@ impl Plugin {
         &self,
         method: Method<Q, A>,
         request: Q,
-    ) -> Result<Events<'_, A>> {
+    ) -> Result<EventStream<'_, A>> {
         match self
             .client(method.name)
             .await?
@@ -105,7 +105,7 @@ impl Plugin {
             )
             .await
         {
-            Ok(response) => Ok(Events {
+            Ok(response) => Ok(EventStream {
                 plugin: self,
                 method: method.name,
                 stream: response.into_inner(),

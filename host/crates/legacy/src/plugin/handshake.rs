@@ -14,12 +14,12 @@ use crate::rpc::Protocol;
 const MIN_CERTIFICATE: usize = 50;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) enum Address {
+pub(super) enum PluginAddress {
     Unix(PathBuf),
     Tcp(SocketAddr),
 }
 
-impl Address {
+impl PluginAddress {
     pub(super) fn parse(network: &str, address: &str) -> Result<Self, String> {
         match (network, address.parse::<SocketAddr>()) {
             ("unix", _) => Ok(Self::Unix(address.into())),
@@ -35,7 +35,7 @@ impl Address {
 #[derive(Debug, PartialEq, Eq)]
 pub(super) struct Handshake {
     pub(super) protocol: Protocol,
-    pub(super) address: Address,
+    pub(super) address: PluginAddress,
     /// The server's certificate as DER.
     pub(super) certificate: Option<Vec<u8>>,
 }
@@ -59,7 +59,7 @@ impl Handshake {
             .map_err(|_| "the certificate in its handshake is not base64")?;
         Ok(Self {
             protocol,
-            address: Address::parse(network, address)?,
+            address: PluginAddress::parse(network, address)?,
             certificate,
         })
     }
@@ -93,7 +93,7 @@ mod tests {
                 Handshake::parse(line),
                 Ok(Handshake {
                     protocol: Protocol::V5,
-                    address: Address::Unix("/s".into()),
+                    address: PluginAddress::Unix("/s".into()),
                     certificate: None
                 })
             );

@@ -28,13 +28,13 @@ use self::goplugin::grpc_stdio_client::GrpcStdioClient;
 use self::handshake::Handshake;
 pub(crate) use self::output::read_line;
 pub(crate) use self::process::MAGIC_COOKIE;
-use self::process::Process;
+use self::process::PluginProcess;
 pub use self::reattach::is_reattached_in;
-pub(crate) use self::transport::{Identity, Stream};
-use crate::confine::{Policy, is_denial};
+pub(crate) use self::transport::{Stream, TlsIdentity};
+use crate::confine::{ProcessPolicy, is_denial};
 use crate::error::{Error, Result};
 use crate::lock;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 use crate::rpc::{self, Protocol};
 use crate::supervisor::GRACE;
 
@@ -61,7 +61,7 @@ pub(crate) struct Plugin {
     pub(crate) protocol: Protocol,
     channel: Channel,
     /// `None` if the plugin is reattached.
-    process: Option<Process>,
+    process: Option<PluginProcess>,
     /// Set if the process runs behind the gateway.
     gate: Option<Arc<Gate>>,
     /// The first lines in which its own programs have reported a denied file.
@@ -69,7 +69,10 @@ pub(crate) struct Plugin {
 }
 
 impl Plugin {
-    pub(crate) async fn start(program: &Program, policy: &Policy) -> Result<Arc<Self>> {
+    pub(crate) async fn start(
+        program: &ProviderProgram,
+        policy: &ProcessPolicy,
+    ) -> Result<Arc<Self>> {
         let not_reattached = |reason| {
             Error::unavailable(format!(
                 "cannot be reached through {}: {reason}",
@@ -111,17 +114,17 @@ impl Plugin {
         Ok(plugin)
     }
 
-    async fn launch(program: &Program, policy: &Policy) -> Result<Self> {
+    async fn launch(program: &ProviderProgram, policy: &ProcessPolicy) -> Result<Self> {
         let wants_tls = program
             .environment
             .get("TF_DISABLE_PLUGIN_TLS")
             .is_none_or(|value| value.is_empty());
         let identity = wants_tls
-            .then(Identity::generate)
+            .then(TlsIdentity::generate)
             .transpose()
             .map_err(|reason| program.cannot_start(&reason))?;
         let (process, first_line) =
-            Process::spawn(program, policy, identity.as_ref().map(Identity::pem))
+            PluginProcess::spawn(program, policy, identity.as_ref().map(TlsIdentity::pem))
                 .map_err(|reason| program.cannot_start(&reason))?;
         let gate = policy
             .gateway
@@ -156,7 +159,7 @@ impl Plugin {
     }
 
     pub(crate) fn has_ended(&self) -> bool {
-        self.process.as_ref().is_some_and(Process::has_ended)
+        self.process.as_ref().is_some_and(PluginProcess::has_ended)
     }
 
     /// Asks the plugin to cancel the calls that are running.
@@ -185,7 +188,7 @@ impl Plugin {
 /// Limits the time that a step of the startup may take. Later calls have no limit, because the
 /// provider has its own timeouts.
 pub(crate) async fn while_starting<T>(
-    program: &Program,
+    program: &ProviderProgram,
     step: impl Future<Output = T>,
 ) -> Result<T, String> {
     let limit = match program.environment.text(START_TIMEOUT_VARIABLE) {
@@ -204,9 +207,9 @@ pub(crate) async fn while_starting<T>(
 }
 
 async fn connect(
-    process: &Process,
+    process: &PluginProcess,
     first_line: oneshot::Receiver<String>,
-    identity: Option<Identity>,
+    identity: Option<TlsIdentity>,
 ) -> Result<(Protocol, Channel), String> {
     let Ok(line) = first_line.await else {
         return Err(format!(

@@ -16,22 +16,22 @@ const MAX_LINE: usize = 64 << 10;
 const KEPT_LINES: usize = 40;
 const KEPT_WIDTH: usize = 500;
 
-pub(super) struct Output {
+pub(super) struct PluginOutput {
     provider: String,
-    kept: Mutex<Kept>,
+    kept: Mutex<CrashReport>,
 }
 
 /// The first lines of a panic, else the last lines that are not part of the log. The log may hold
 /// secrets.
 #[derive(Default)]
-struct Kept {
+struct CrashReport {
     lines: VecDeque<String>,
     has_panicked: bool,
     /// Whether a plain log entry came last, which the next lines may continue.
     in_entry: bool,
 }
 
-impl Output {
+impl PluginOutput {
     pub(super) fn new(provider: &str) -> Self {
         Self {
             provider: provider.to_owned(),
@@ -43,7 +43,7 @@ impl Output {
         let mut at_start = true;
         while let Some(line) = read_line(&mut pipe).await {
             if at_start {
-                self.line(line.trim_end());
+                self.handle_line(line.trim_end());
             }
             at_start = line.ends_with('\n');
         }
@@ -53,12 +53,12 @@ impl Output {
         lock(&self.kept).lines.make_contiguous().join("\n")
     }
 
-    fn line(&self, line: &str) {
+    fn handle_line(&self, line: &str) {
         if line.starts_with("{\"@") {
             lock(&self.kept).in_entry = false;
             if tracing::enabled!(target: TARGET, Level::ERROR) {
                 let (level, text) =
-                    structured(line).unwrap_or_else(|| (Level::DEBUG, line.to_owned()));
+                    parse_json_log(line).unwrap_or_else(|| (Level::DEBUG, line.to_owned()));
                 log(&self.provider, level, &text);
             }
             return;
@@ -72,7 +72,7 @@ impl Output {
     }
 }
 
-impl Kept {
+impl CrashReport {
     fn add(&mut self, line: &str, is_entry: bool) {
         if !self.has_panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: "))
         {
@@ -117,7 +117,7 @@ fn level_of(word: &str) -> Option<Level> {
 }
 
 /// The level and the text of a line in hclog's JSON.
-fn structured(line: &str) -> Option<(Level, String)> {
+fn parse_json_log(line: &str) -> Option<(Level, String)> {
     let entry: Map<String, Json> = serde_json::from_str(line).ok()?;
     let mut text = entry.get("@message")?.as_str()?.to_owned();
     text.extend(
@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     async fn kept(text: &str) -> String {
-        let output = Output::new("test/it");
+        let output = PluginOutput::new("test/it");
         output.drain(text.as_bytes()).await;
         output.kept()
     }

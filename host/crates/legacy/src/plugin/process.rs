@@ -9,33 +9,33 @@ use tokio::process::{Child, Command};
 use tokio::sync::{Notify, oneshot, watch};
 use tokio::task::JoinHandle;
 
-use super::handshake::Address;
-use super::output::{Output, read_line, wanted_level};
+use super::handshake::PluginAddress;
+use super::output::{PluginOutput, read_line, wanted_level};
 use super::platform;
-use crate::confine::places::real;
-use crate::confine::{Link, Policy, variable_prefix};
-use crate::program::Program;
-use crate::supervisor::{Supervisor, private_directory};
+use crate::confine::path_resolver::resolve_links;
+use crate::confine::{GatewayLink, ProcessPolicy, variable_prefix};
+use crate::program::ProviderProgram;
+use crate::supervisor::{ProcessSupervisor, private_directory};
 
 pub(crate) const MAGIC_COOKIE: &str =
     "d602bf8f470bc67ca7faa0386276bbdd4330efaf76d1a219cb4d6991ca9872b2";
 
 /// A running process. It is killed, along with its process group, when this is dropped.
-pub(super) struct Process {
-    pub(super) output: Arc<Output>,
+pub(super) struct PluginProcess {
+    pub(super) output: Arc<PluginOutput>,
     kill: Arc<Notify>,
     /// The exit status. It is set once the output has been read and the directory has been removed.
     status: watch::Receiver<Option<String>>,
     /// Set if the process runs behind the gateway.
-    link: Option<Arc<Link>>,
+    link: Option<Arc<GatewayLink>>,
     directory: PathBuf,
 }
 
-impl Process {
+impl PluginProcess {
     /// Starts a process. The receiver gets the first line of its standard output.
     pub(super) fn spawn(
-        program: &Program,
-        policy: &Policy,
+        program: &ProviderProgram,
+        policy: &ProcessPolicy,
         certificate: Option<String>,
     ) -> Result<(Self, oneshot::Receiver<String>), String> {
         let directory = private_directory(&program.environment)?;
@@ -51,7 +51,7 @@ impl Process {
             "started a provider's process"
         );
 
-        let output = Arc::new(Output::new(&program.name));
+        let output = Arc::new(PluginOutput::new(&program.name));
         let (first_line, handshake) = oneshot::channel();
         let reading =
             read_pipes(&mut child, Arc::clone(&output), first_line).ok_or("it has no pipes")?;
@@ -63,7 +63,7 @@ impl Process {
             link: link.clone(),
             directory: directory.path().to_owned(),
         };
-        let supervisor = Supervisor::new(child, reading, directory, link)?;
+        let supervisor = ProcessSupervisor::new(child, reading, directory, link)?;
         let kill = Arc::clone(&process.kill);
         tokio::spawn(async move {
             let status = supervisor.run(kill.notified()).await;
@@ -76,9 +76,8 @@ impl Process {
 
     /// Checks the address from the handshake. A process behind the gateway must not make pravo
     /// connect to anything but itself.
-    pub(super) fn check_address(&self, address: &Address) -> Result<(), String> {
-        let is_own =
-            matches!(address, Address::Unix(path) if real(path).starts_with(real(&self.directory)));
+    pub(super) fn check_address(&self, address: &PluginAddress) -> Result<(), String> {
+        let is_own = matches!(address, PluginAddress::Unix(path) if resolve_links(path).starts_with(resolve_links(&self.directory)));
         if is_own || self.link.is_none() {
             Ok(())
         } else {
@@ -114,13 +113,13 @@ impl Process {
     }
 }
 
-impl Drop for Process {
+impl Drop for PluginProcess {
     fn drop(&mut self) {
         self.kill.notify_one();
     }
 }
 
-fn command(program: &Program, policy: &Policy, directory: &Path) -> Command {
+fn command(program: &ProviderProgram, policy: &ProcessPolicy, directory: &Path) -> Command {
     let own_log = format!("TF_LOG_PROVIDER_{}", variable_prefix(&program.name));
     let mut command = Command::new(&program.executable);
     command
@@ -144,7 +143,7 @@ fn command(program: &Program, policy: &Policy, directory: &Path) -> Command {
 
 fn read_pipes(
     child: &mut Child,
-    output: Arc<Output>,
+    output: Arc<PluginOutput>,
     first_line: oneshot::Sender<String>,
 ) -> Option<JoinHandle<()>> {
     let mut stdout = BufReader::new(child.stdout.take()?);

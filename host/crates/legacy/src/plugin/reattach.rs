@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use pravo_files::Environment;
 use serde::Deserialize;
 
-use super::handshake::{Address, Handshake, protocol};
+use super::handshake::{Handshake, PluginAddress, protocol};
 
 pub(super) const VARIABLE: &str = "TF_REATTACH_PROVIDERS";
 
@@ -53,7 +53,7 @@ fn find_entry(json: &str, name: &str) -> Result<Option<Handshake>, String> {
     } else {
         entry.protocol_version
     };
-    let address = Address::parse(&entry.addr.network, &entry.addr.string)?;
+    let address = PluginAddress::parse(&entry.addr.network, &entry.addr.string)?;
     Ok(Some(Handshake {
         protocol: protocol(&version.to_string(), &entry.protocol)?,
         address,

@@ -20,14 +20,14 @@ use tokio::net::{TcpStream, UnixStream};
 use tokio_rustls::{TlsAcceptor, TlsConnector};
 use tonic::transport::{Channel, Endpoint};
 
-use super::handshake::Address;
+use super::handshake::PluginAddress;
 
 const HOST: &str = "localhost";
 
 /// The key and certificate of one side.
-pub(crate) struct Identity(rcgen::CertifiedKey<rcgen::KeyPair>);
+pub(crate) struct TlsIdentity(rcgen::CertifiedKey<rcgen::KeyPair>);
 
-impl Identity {
+impl TlsIdentity {
     pub(crate) fn generate() -> Result<Self, String> {
         rcgen::generate_simple_self_signed([HOST.to_owned()])
             .map(Self)
@@ -50,7 +50,7 @@ impl Identity {
         let mut config = ClientConfig::builder_with_provider(Arc::new(crypto()))
             .with_safe_default_protocol_versions()?
             .dangerous()
-            .with_custom_certificate_verifier(Pinned::new(server))
+            .with_custom_certificate_verifier(PinnedCertificate::new(server))
             .with_client_auth_cert(vec![self.der().clone()], self.key())?;
         config.alpn_protocols = vec![b"h2".to_vec()];
         Ok(Arc::new(config).into())
@@ -59,7 +59,7 @@ impl Identity {
     pub(crate) fn acceptor(&self, client: Vec<u8>) -> Result<TlsAcceptor, rustls::Error> {
         let mut config = ServerConfig::builder_with_provider(Arc::new(crypto()))
             .with_safe_default_protocol_versions()?
-            .with_client_cert_verifier(Pinned::new(client))
+            .with_client_cert_verifier(PinnedCertificate::new(client))
             .with_single_cert(vec![self.der().clone()], self.key())?;
         config.alpn_protocols = vec![b"h2".to_vec()];
         Ok(Arc::new(config).into())
@@ -74,14 +74,14 @@ fn crypto() -> CryptoProvider {
 /// Accepts one certificate, byte for byte. Path validation would refuse it, because it is marked as
 /// an authority.
 #[derive(Debug)]
-struct Pinned {
+struct PinnedCertificate {
     certificate: Vec<u8>,
     algorithms: WebPkiSupportedAlgorithms,
 }
 
 type Verified<T> = Result<T, rustls::Error>;
 
-impl Pinned {
+impl PinnedCertificate {
     fn new(certificate: Vec<u8>) -> Arc<Self> {
         Arc::new(Self {
             certificate,
@@ -99,7 +99,7 @@ impl Pinned {
     }
 }
 
-impl ClientCertVerifier for Pinned {
+impl ClientCertVerifier for PinnedCertificate {
     fn root_hint_subjects(&self) -> &[DistinguishedName] {
         &[]
     }
@@ -136,7 +136,7 @@ impl ClientCertVerifier for Pinned {
     }
 }
 
-impl ServerCertVerifier for Pinned {
+impl ServerCertVerifier for PinnedCertificate {
     fn verify_server_cert(
         &self,
         leaf: &CertificateDer<'_>,
@@ -176,7 +176,7 @@ pub(crate) trait Stream: AsyncRead + AsyncWrite + Send + Unpin {}
 impl<T: AsyncRead + AsyncWrite + Send + Unpin> Stream for T {}
 
 pub(super) async fn connect(
-    address: Address,
+    address: PluginAddress,
     tls: Option<TlsConnector>,
 ) -> Result<Channel, String> {
     let connector = tower::service_fn(move |_: http::Uri| open(address.clone(), tls.clone()));
@@ -186,10 +186,13 @@ pub(super) async fn connect(
     connected.map_err(|error| format!("connecting to it failed: {}", root_cause(&error)))
 }
 
-async fn open(address: Address, tls: Option<TlsConnector>) -> io::Result<TokioIo<Box<dyn Stream>>> {
+async fn open(
+    address: PluginAddress,
+    tls: Option<TlsConnector>,
+) -> io::Result<TokioIo<Box<dyn Stream>>> {
     let mut stream: Box<dyn Stream> = match address {
-        Address::Unix(path) => Box::new(UnixStream::connect(path).await?),
-        Address::Tcp(address) => {
+        PluginAddress::Unix(path) => Box::new(UnixStream::connect(path).await?),
+        PluginAddress::Tcp(address) => {
             let stream = TcpStream::connect(address).await?;
             stream.set_nodelay(true)?;
             Box::new(stream)
@@ -214,7 +217,7 @@ mod tests {
 
     #[tokio::test]
     async fn a_server_accepts_only_the_client_that_started_it() {
-        let [server, client, stranger] = [(); 3].map(|()| Identity::generate().unwrap());
+        let [server, client, stranger] = [(); 3].map(|()| TlsIdentity::generate().unwrap());
         let acceptor = server.acceptor(client.der().to_vec()).unwrap();
         for (caller, is_accepted) in [(&client, true), (&stranger, false)] {
             let (near, far) = tokio::io::duplex(1 << 16);

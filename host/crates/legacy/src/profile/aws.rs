@@ -7,11 +7,11 @@ use pravo_model::Value;
 use pravo_model::settings::{DefaultTags, SettingClasses};
 use pravo_net::aws::{CONFIG_FILE, PROFILE_VARIABLES, go_sdk};
 
-use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
 use crate::gateway::services::Aws;
-use crate::inputs::Evidence::Always;
-use crate::inputs::Role::{Credential, Input};
-use crate::location::{self, Probe, Settings};
+use crate::inputs::PathEvidence::Always;
+use crate::inputs::PathRole::{Credential, Input};
+use crate::location::{self, AccountProbe, ProviderSettings};
 use crate::pure::DependsOn::{Arguments, ArgumentsAndRegion};
 use crate::selectors::{is_selector, settings_file};
 
@@ -57,7 +57,7 @@ pub(super) const AWS: Profile = Profile {
     overrides: super::overrides::AWS,
     account: |settings| {
         location::aws::reaches_sts(settings)
-            .then(|| Probe::new(&["aws_caller_identity"], &["account_id"]))
+            .then(|| AccountProbe::new(&["aws_caller_identity"], &["account_id"]))
     },
     within_account: &["region", "default_tags", "ignore_tags"],
     rejections: &["account id not allowed"],
@@ -79,7 +79,7 @@ pub(super) const AWS: Profile = Profile {
         Credential,
         Always,
     )],
-    types: Types {
+    types: TypePaths {
         paths: &[
             (
                 "aws_s3_object aws_s3_bucket_object",
@@ -116,7 +116,7 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
     selectors,
     bookkeeping: AWS.bookkeeping,
     setting_paths: AWS.setting_paths,
-    types: Types {
+    types: TypePaths {
         complete_for: Some("awscc_"),
         ..GUESSED
     },
@@ -124,7 +124,7 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
 };
 
 /// The provider takes default tags from environment variables too, and prefers the configured ones.
-fn default_tags(settings: &Settings<'_>) -> DefaultTags {
+fn default_tags(settings: &ProviderSettings<'_>) -> DefaultTags {
     let mut tags = BTreeMap::new();
     for name in settings.variable_names() {
         if let Some(key) = name.strip_prefix("TF_AWS_DEFAULT_TAGS_") {

@@ -2,11 +2,11 @@
 
 use pravo_model::settings::SettingClasses;
 
-use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
-use crate::gateway::services::Generic;
-use crate::inputs::Evidence::Always;
-use crate::inputs::Role::Input;
-use crate::location::{Probe, clouds};
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
+use crate::gateway::services::GenericService;
+use crate::inputs::PathEvidence::Always;
+use crate::inputs::PathRole::Input;
+use crate::location::{AccountProbe, clouds};
 use crate::pure::DependsOn::Arguments;
 
 pub(super) const GRANTS: DefaultGrants = DefaultGrants {
@@ -31,12 +31,17 @@ const CLASSES: SettingClasses = SettingClasses {
 pub(super) const RESOURCE_MANAGER: Profile = Profile {
     names: &["hashicorp/azurerm"],
     grants: &[GRANTS],
-    gateway: &Generic::Azure,
+    gateway: &GenericService::Azure,
     shared: "azurerm_client_config",
     location: Some(clouds::azure),
-    account: |_| Some(Probe::new(&["azurerm_client_config"], &["subscription_id"])),
+    account: |_| {
+        Some(AccountProbe::new(
+            &["azurerm_client_config"],
+            &["subscription_id"],
+        ))
+    },
     classes: CLASSES,
-    types: Types {
+    types: TypePaths {
         paths: &[(
             "azurerm_storage_blob azurerm_storage_share_file",
             &[("source", Input, Always)],
@@ -50,9 +55,14 @@ pub(super) const RESOURCE_MANAGER: Profile = Profile {
 pub(super) const API: Profile = Profile {
     names: &["azure/azapi"],
     grants: &[GRANTS],
-    gateway: &Generic::Azure,
+    gateway: &GenericService::Azure,
     location: Some(clouds::azure),
-    account: |_| Some(Probe::new(&["azapi_client_config"], &["subscription_id"])),
+    account: |_| {
+        Some(AccountProbe::new(
+            &["azapi_client_config"],
+            &["subscription_id"],
+        ))
+    },
     classes: CLASSES,
     ..UNKNOWN
 };
@@ -60,12 +70,17 @@ pub(super) const API: Profile = Profile {
 pub(super) const ENTRA: Profile = Profile {
     names: &["hashicorp/azuread"],
     grants: &[GRANTS],
-    gateway: &Generic::Azure,
+    gateway: &GenericService::Azure,
     // This returns a table that is compiled into the provider.
     pure: &[("azuread_application_published_app_ids", Arguments)],
     shared: "azuread_client_config",
     location: Some(clouds::entra),
-    account: |_| Some(Probe::new(&["azuread_client_config"], &["tenant_id"])),
+    account: |_| {
+        Some(AccountProbe::new(
+            &["azuread_client_config"],
+            &["tenant_id"],
+        ))
+    },
     classes: CLASSES,
     ..UNKNOWN
 };
@@ -73,7 +88,7 @@ pub(super) const ENTRA: Profile = Profile {
 pub(super) const DEVOPS: Profile = Profile {
     names: &["microsoft/azuredevops"],
     grants: &[GRANTS],
-    types: Types {
+    types: TypePaths {
         paths: &[("azuredevops_git_repository_file", &[])],
         ..GUESSED
     },

@@ -1,9 +1,9 @@
 //! Google Cloud.
 
-use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
-use crate::gateway::services::Generic;
-use crate::inputs::Evidence::Always;
-use crate::inputs::Role::Input;
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
+use crate::gateway::services::GenericService;
+use crate::inputs::PathEvidence::Always;
+use crate::inputs::PathRole::Input;
 use crate::location::clouds;
 use crate::pure::DependsOn::Arguments;
 
@@ -17,13 +17,13 @@ pub(super) const GRANTS: DefaultGrants = DefaultGrants {
 pub(super) const GOOGLE: Profile = Profile {
     names: &["hashicorp/google", "hashicorp/google-beta"],
     grants: &[GRANTS],
-    gateway: &Generic::Google,
+    gateway: &GenericService::Google,
     // This renders its arguments as a document.
     pure: &[("google_iam_policy", Arguments)],
     shared: "google_client_openid_userinfo",
     location: Some(clouds::google),
     overrides: super::overrides::GOOGLE,
-    types: Types {
+    types: TypePaths {
         paths: &[("google_storage_bucket_object", &[("source", Input, Always)])],
         ..GUESSED
     },

@@ -5,12 +5,12 @@ use pravo_model::settings::SettingClasses;
 use pravo_model::{Location, Value};
 use pravo_net::kubeconfig::lenient::verbatim_current_context;
 
-use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN, aws, azure, google};
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN, aws, azure, google};
 use crate::gateway::services::Kubernetes;
-use crate::inputs::Evidence::{Always, Exists, ExistsOrDotted, Glob, IsFile};
-use crate::inputs::Role::{Cache, Credential, Input};
-use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
-use crate::location::{Probe, Settings};
+use crate::inputs::PathEvidence::{Always, Exists, ExistsOrDotted, Glob, IsFile};
+use crate::inputs::PathRole::{Cache, Credential, Input};
+use crate::location::kubernetes::{DEFAULT_KUBECONFIG, KubernetesClient};
+use crate::location::{AccountProbe, ProviderSettings};
 use crate::logins::kubernetes;
 use crate::selectors::settings_file;
 
@@ -28,9 +28,9 @@ pub(super) const KUBERNETES: Profile = Profile {
     names: &["hashicorp/kubernetes"],
     // A managed cluster's credentials come from its cloud.
     grants: &[GRANTS, aws::GRANTS, google::GRANTS, azure::GRANTS],
-    gateway: &Kubernetes(Client::Kubernetes),
-    logins: |delegation| kubernetes::delegate(delegation, Client::Kubernetes),
-    location: Some(|settings| Client::Kubernetes.location(settings)),
+    gateway: &Kubernetes(KubernetesClient::Kubernetes),
+    logins: |delegation| kubernetes::delegate(delegation, KubernetesClient::Kubernetes),
+    location: Some(|settings| KubernetesClient::Kubernetes.location(settings)),
     account,
     within_account: &["ignore_annotations", "ignore_labels"],
     // Unlike `kubectl`, this provider ignores the namespace of a context.
@@ -50,7 +50,7 @@ pub(super) const KUBERNETES: Profile = Profile {
         ("config_path config_paths", Credential, Always),
         ("exec.command", Credential, IsFile),
     ],
-    types: Types {
+    types: TypePaths {
         complete_for: Some("kubernetes_"),
         ..GUESSED
     },
@@ -60,12 +60,12 @@ pub(super) const KUBERNETES: Profile = Profile {
 pub(super) const KUBECTL: Profile = Profile {
     names: &["alekc/kubectl", "gavinbunney/kubectl", "hashicorp/kubectl"],
     grants: KUBERNETES.grants,
-    gateway: &Kubernetes(Client::Kubectl),
-    logins: |delegation| kubernetes::delegate(delegation, Client::Kubectl),
-    location: Some(|settings| Client::Kubectl.location(settings)),
+    gateway: &Kubernetes(KubernetesClient::Kubectl),
+    logins: |delegation| kubernetes::delegate(delegation, KubernetesClient::Kubectl),
+    location: Some(|settings| KubernetesClient::Kubectl.location(settings)),
     selectors,
     setting_paths: KUBERNETES.setting_paths,
-    types: Types {
+    types: TypePaths {
         paths: &[
             (
                 "kubectl_path_documents kubectl_filename_list",
@@ -96,9 +96,9 @@ pub(super) const HELM: Profile = Profile {
         google::GRANTS,
         azure::GRANTS,
     ],
-    gateway: &Kubernetes(Client::Helm),
-    logins: |delegation| kubernetes::delegate(delegation, Client::Helm),
-    location: Some(|settings| Client::Helm.location(settings)),
+    gateway: &Kubernetes(KubernetesClient::Helm),
+    logins: |delegation| kubernetes::delegate(delegation, KubernetesClient::Helm),
+    location: Some(|settings| KubernetesClient::Helm.location(settings)),
     relations: super::relations::kubernetes::HELM,
     selectors,
     setting_paths: &[
@@ -111,7 +111,7 @@ pub(super) const HELM: Profile = Profile {
         ("plugins_path", Credential, Exists),
         ("repository_cache", Cache, Always),
     ],
-    types: Types {
+    types: TypePaths {
         paths: &[(
             "helm_release helm_template",
             &[
@@ -129,10 +129,10 @@ pub(super) const HELM: Profile = Profile {
     ..UNKNOWN
 };
 
-fn account(settings: &Settings<'_>) -> Option<Probe> {
+fn account(settings: &ProviderSettings<'_>) -> Option<AccountProbe> {
     let metadata = Value::object([("name", Value::string("kube-system"))]);
     // Without a server the provider would try localhost.
-    (Client::Kubernetes.location(settings) != Location::default()).then(|| Probe {
+    (KubernetesClient::Kubernetes.location(settings) != Location::default()).then(|| AccountProbe {
         data_sources: &["kubernetes_namespace_v1", "kubernetes_namespace"],
         config: Value::object([("metadata", Value::List(vec![metadata]))]),
         answer: &["metadata", "uid"],

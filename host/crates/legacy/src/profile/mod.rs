@@ -41,10 +41,10 @@ use pravo_model::Location;
 use pravo_model::provider::Storage;
 use pravo_model::settings::{DefaultTags, SettingClasses};
 
-use crate::gateway::services::{Generic, Service};
-use crate::inputs::{Evidence, Role};
-use crate::location::{Probe, Settings};
-use crate::logins::Delegation;
+use crate::gateway::services::{GatewayService, GenericService};
+use crate::inputs::{PathEvidence, PathRole};
+use crate::location::{AccountProbe, ProviderSettings};
+use crate::logins::LoginDelegation;
 use crate::pure::DependsOn;
 
 pub(crate) static ALL: &[Profile] = &[
@@ -92,9 +92,9 @@ pub(crate) struct Profile {
     /// for services that it may log in through.
     pub(crate) grants: &'static [DefaultGrants],
     /// How the gateway finds its hosts and takes over its login.
-    pub(crate) gateway: &'static dyn Service,
+    pub(crate) gateway: &'static dyn GatewayService,
     /// Finds the login programs that pravo runs for it without the gateway.
-    pub(crate) logins: fn(&mut Delegation<'_>) -> Result<(), String>,
+    pub(crate) logins: fn(&mut LoginDelegation<'_>) -> Result<(), String>,
     /// The data sources that a plan may answer from the state. [`crate::pure`] has the conditions.
     pub(crate) pure: &'static [(&'static str, DependsOn)],
     /// Other data sources whose equal reads are made only once. They issue nothing, and no resource
@@ -103,13 +103,13 @@ pub(crate) struct Profile {
     /// Where the objects of all its resource types exist.
     pub(crate) storage: Storage,
     /// Where the objects of an instance live. Without this, the names of its settings decide.
-    pub(crate) location: Option<fn(&Settings<'_>) -> Location>,
+    pub(crate) location: Option<fn(&ProviderSettings<'_>) -> Location>,
     /// See [`Location::details`].
-    pub(crate) location_details: fn(&Settings<'_>) -> BTreeMap<String, String>,
+    pub(crate) location_details: fn(&ProviderSettings<'_>) -> BTreeMap<String, String>,
     /// The parts of that location which its resources choose for themselves, or do not have.
     pub(crate) overrides: overrides::Rows,
     /// How to ask a running instance for its account or cluster.
-    pub(crate) account: fn(&Settings<'_>) -> Option<Probe>,
+    pub(crate) account: fn(&ProviderSettings<'_>) -> Option<AccountProbe>,
     /// Instances that differ only in these attributes are in the same account.
     pub(crate) within_account: &'static [&'static str],
     /// Phrases, in lower case, with which it refuses to work in the account of its login.
@@ -118,17 +118,17 @@ pub(crate) struct Profile {
     /// those of the destination select. A proxy may lead to another server, so it belongs to the login.
     pub(crate) classes: SettingClasses,
     /// The overridden endpoints by service.
-    pub(crate) endpoints: fn(&Settings<'_>) -> BTreeMap<String, String>,
+    pub(crate) endpoints: fn(&ProviderSettings<'_>) -> BTreeMap<String, String>,
     /// The settings in the user's files that select an account or a region.
     pub(crate) selectors: fn(&Environment) -> Vec<(String, String)>,
     /// The local paths in its own configuration that a guess would miss or underrate.
-    pub(crate) setting_paths: Paths,
+    pub(crate) setting_paths: PathAttributes,
     /// The local paths in its resources and other types.
-    pub(crate) types: Types,
+    pub(crate) types: TypePaths,
     /// Which of its objects are the same, inside each other, or change together.
     pub(crate) relations: relations::Rows,
     /// The tags that an instance adds to all its objects, if only a read shows that one was removed.
-    pub(crate) default_tags: fn(&Settings<'_>) -> Option<DefaultTags>,
+    pub(crate) default_tags: fn(&ProviderSettings<'_>) -> Option<DefaultTags>,
     /// Read-only attributes that the service keeps changing by itself, which is not drift.
     pub(crate) bookkeeping: &'static [&'static str],
     /// Tools and libraries that read its variables, even if the script that uses them names none.
@@ -139,7 +139,7 @@ pub(crate) struct Profile {
 const UNKNOWN: Profile = Profile {
     names: &[],
     grants: &[],
-    gateway: &Generic::Unknown,
+    gateway: &GenericService::Unknown,
     logins: |_| Ok(()),
     pure: &[],
     shared: "",
@@ -189,21 +189,21 @@ const NOTHING: DefaultGrants = DefaultGrants {
 };
 
 /// Attributes that hold local paths. A nested attribute has dots between its steps.
-pub(crate) type Paths = &'static [(&'static str, Role, Evidence)];
+pub(crate) type PathAttributes = &'static [(&'static str, PathRole, PathEvidence)];
 
 /// The local paths in a provider's types.
 #[derive(Clone, Copy)]
-pub(crate) struct Types {
+pub(crate) struct TypePaths {
     /// Types of any kind, with all of their paths.
-    pub(crate) paths: &'static [(&'static str, Paths)],
+    pub(crate) paths: &'static [(&'static str, PathAttributes)],
     /// The data sources that differ from the resource of the same name.
-    pub(crate) data_source_paths: &'static [(&'static str, Paths)],
+    pub(crate) data_source_paths: &'static [(&'static str, PathAttributes)],
     /// The prefix of its types, if those that are not listed have no local paths. Without it, their
     /// paths are guessed.
     pub(crate) complete_for: Option<&'static str>,
 }
 
-const GUESSED: Types = Types {
+const GUESSED: TypePaths = TypePaths {
     paths: &[],
     data_source_paths: &[],
     complete_for: None,

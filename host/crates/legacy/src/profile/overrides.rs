@@ -106,9 +106,13 @@ pub fn location_overrides(
     super::of(provider)
         .overrides
         .iter()
-        .find(|(types, _)| types.split_whitespace().any(|one| matches(one, type_name)))
+        .find(|(types, _)| {
+            types
+                .split_whitespace()
+                .any(|pattern| matches(pattern, type_name))
+        })
         .into_iter()
         .flat_map(|(_, overrides)| overrides.iter().copied())
-        .filter(|one| one.attribute().is_none_or(is_configurable))
+        .filter(|location_override| location_override.attribute().is_none_or(is_configurable))
         .collect()
 }

@@ -3,11 +3,11 @@
 use pravo_model::Value;
 use pravo_model::settings::SettingClasses;
 
-use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
 use crate::gateway::services::{Cloudflare, Datadog, Github, Postgresql, Vault};
-use crate::inputs::Evidence::{Always, Exists};
-use crate::inputs::Role::Input;
-use crate::location::{self, Probe};
+use crate::inputs::PathEvidence::{Always, Exists};
+use crate::inputs::PathRole::Input;
+use crate::location::{self, AccountProbe};
 use crate::pure::DependsOn::Arguments;
 
 pub(super) const CLOUDFLARE: Profile = Profile {
@@ -67,7 +67,7 @@ pub(super) const DOCKER: Profile = Profile {
         ..NOTHING
     }],
     location: Some(location::services::docker),
-    types: Types {
+    types: TypePaths {
         paths: &[
             (
                 "docker_image docker_registry_image",
@@ -90,7 +90,7 @@ pub(super) const GITHUB: Profile = Profile {
     }],
     gateway: &Github,
     location: Some(location::services::github),
-    types: Types {
+    types: TypePaths {
         paths: &[("github_repository_file", &[])],
         ..GUESSED
     },
@@ -108,7 +108,7 @@ pub(super) const GITHUB_BY_HASHICORP: Profile = Profile {
 
 pub(super) const GITLAB: Profile = Profile {
     names: &["gitlabhq/gitlab"],
-    types: Types {
+    types: TypePaths {
         paths: &[("gitlab_repository_file", &[])],
         ..GUESSED
     },
@@ -159,7 +159,7 @@ pub(super) const POSTGRESQL: Profile = Profile {
     location: Some(location::services::postgresql),
     overrides: super::overrides::POSTGRESQL,
     relations: super::relations::postgresql::ROWS,
-    types: Types {
+    types: TypePaths {
         complete_for: Some("postgresql_"),
         ..GUESSED
     },
@@ -188,7 +188,7 @@ pub(super) const VAULT: Profile = Profile {
     },
     relations: super::relations::vault::ROWS,
     account: |_| {
-        Some(Probe {
+        Some(AccountProbe {
             data_sources: &["vault_generic_secret"],
             config: Value::object([("path", Value::string("sys/seal-status"))]),
             answer: &["data", "cluster_id"],
@@ -202,7 +202,7 @@ pub(super) const VAULT: Profile = Profile {
             login_failures: &["/v1/auth/"],
         })
     },
-    types: Types {
+    types: TypePaths {
         complete_for: Some("vault_"),
         ..GUESSED
     },

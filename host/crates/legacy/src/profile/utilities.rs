@@ -4,10 +4,10 @@ use pravo_model::front_end::provisioner::LOCAL_EXEC;
 use pravo_model::provider::Storage;
 use pravo_model::schema::Relation::Overlaps;
 
-use super::{DefaultGrants, GUESSED, NOTHING, Profile, Types, UNKNOWN};
-use crate::gateway::services::Generic;
-use crate::inputs::Evidence::{Always, IsFile};
-use crate::inputs::Role::{Command, Input, Output};
+use super::{DefaultGrants, GUESSED, NOTHING, Profile, TypePaths, UNKNOWN};
+use crate::gateway::services::GenericService;
+use crate::inputs::PathEvidence::{Always, IsFile};
+use crate::inputs::PathRole::{Command, Input, Output};
 use crate::pure::DependsOn::Arguments;
 
 pub(super) const ARCHIVE: Profile = Profile {
@@ -18,8 +18,8 @@ pub(super) const ARCHIVE: Profile = Profile {
         write: ".",
         ..NOTHING
     }],
-    gateway: &Generic::Offline,
-    types: Types {
+    gateway: &GenericService::Offline,
+    types: TypePaths {
         paths: &[(
             "archive_file",
             &[
@@ -34,7 +34,7 @@ pub(super) const ARCHIVE: Profile = Profile {
 
 pub(super) const CLOUDINIT: Profile = Profile {
     names: &["hashicorp/cloudinit"],
-    gateway: &Generic::Offline,
+    gateway: &GenericService::Offline,
     // This renders a MIME message with a fixed boundary. The `filename` of a part only goes into a
     // header.
     pure: &[("cloudinit_config", Arguments)],
@@ -43,7 +43,7 @@ pub(super) const CLOUDINIT: Profile = Profile {
 
 pub(super) const DNS: Profile = Profile {
     names: &["hashicorp/dns"],
-    gateway: &Generic::Dns,
+    gateway: &GenericService::Dns,
     ..UNKNOWN
 };
 
@@ -54,7 +54,7 @@ pub(super) const EXTERNAL: Profile = Profile {
         runs_scripts: true,
         ..NOTHING
     }],
-    types: Types {
+    types: TypePaths {
         paths: &[("external", &[("program", Command, IsFile)])],
         ..GUESSED
     },
@@ -92,8 +92,8 @@ pub(super) const LOCAL: Profile = Profile {
         write: ".",
         ..NOTHING
     }],
-    gateway: &Generic::Offline,
-    types: Types {
+    gateway: &GenericService::Offline,
+    types: TypePaths {
         paths: &[(
             "local_file local_sensitive_file",
             &[("source", Input, Always), ("filename", Output, Always)],
@@ -110,21 +110,21 @@ pub(super) const LOCAL: Profile = Profile {
 pub(super) const NULL: Profile = Profile {
     names: &["hashicorp/null"],
     storage: Storage::State,
-    gateway: &Generic::Offline,
+    gateway: &GenericService::Offline,
     ..UNKNOWN
 };
 
 pub(super) const RANDOM: Profile = Profile {
     names: &["hashicorp/random"],
     storage: Storage::State,
-    gateway: &Generic::Offline,
+    gateway: &GenericService::Offline,
     ..UNKNOWN
 };
 
 pub(super) const TIME: Profile = Profile {
     names: &["hashicorp/time"],
     storage: Storage::State,
-    gateway: &Generic::Offline,
+    gateway: &GenericService::Offline,
     ..UNKNOWN
 };
 
@@ -135,10 +135,10 @@ pub(super) const TLS: Profile = Profile {
         ports: None,
         ..NOTHING
     }],
-    gateway: &Generic::Offline,
+    gateway: &GenericService::Offline,
     // This parses its argument.
     pure: &[("tls_public_key", Arguments)],
-    types: Types {
+    types: TypePaths {
         complete_for: Some("tls_"),
         ..GUESSED
     },

@@ -6,10 +6,10 @@ use pravo_model::Value;
 use pravo_model::provider::{Progress, Reply};
 use pravo_model::text::one_line;
 
-use super::{body_request, offered};
+use super::{body_request, require_schema};
 use crate::error::{Error, MAX_SUMMARY, Result};
 use crate::gateway::placeholder::refuse_masks;
-use crate::inputs::Owner;
+use crate::inputs::ConfigOwner;
 use crate::session::{ProcessHandle, Session};
 use crate::{proto, reply, rpc};
 
@@ -20,7 +20,7 @@ pub(super) async fn validate(
 ) -> Result<Reply<()>> {
     let request = request(session, type_name, config)?;
     let lease = session
-        .lease_for(Owner::Action(type_name), &[config])
+        .lease_for(ConfigOwner::Action(type_name), &[config])
         .await?;
     let validate = async {
         Ok(reply::done(
@@ -32,7 +32,7 @@ pub(super) async fn validate(
         ))
     };
     reply::unless_refused(
-        session.check(&lease, Owner::Action(type_name), config),
+        session.check(&lease, ConfigOwner::Action(type_name), config),
         validate,
     )
     .await
@@ -46,10 +46,10 @@ pub(super) async fn plan(
     refuse_masks(config)?;
     let request = request(session, type_name, config)?;
     let lease = session
-        .lease_for(Owner::Action(type_name), &[config])
+        .lease_for(ConfigOwner::Action(type_name), &[config])
         .await?;
     reply::unless_refused(
-        session.check(&lease, Owner::Action(type_name), config),
+        session.check(&lease, ConfigOwner::Action(type_name), config),
         validate_and_plan(&lease, request),
     )
     .await
@@ -81,9 +81,9 @@ pub(super) async fn invoke(
     refuse_masks(config)?;
     let request = request(session, type_name, config)?;
     let lease = session
-        .lease_for(Owner::Action(type_name), &[config])
+        .lease_for(ConfigOwner::Action(type_name), &[config])
         .await?;
-    session.give(&lease, config);
+    session.note_sent(&lease, config);
     let _running = lease.plugin.begin_call();
     let _permit = lease.plugin.allow_writes()?;
     let mut events = lease.plugin.stream(rpc::INVOKE_ACTION, request).await?;
@@ -106,7 +106,7 @@ pub(super) async fn invoke(
 fn request(session: &Session, type_name: &str, config: &Value) -> Result<proto::BodyRequest> {
     body_request(
         type_name,
-        offered(session.schema.actions.get(type_name), "action", type_name)?,
+        require_schema(session.schema.actions.get(type_name), "action", type_name)?,
         config,
     )
 }

@@ -4,13 +4,13 @@ use pravo_model::provider::*;
 use pravo_model::text::one_line;
 use pravo_model::{Type, Value};
 
-use super::offered;
-use super::resource::Resource;
+use super::require_schema;
+use super::resource::ResourceCalls;
 use crate::error::{MAX_SUMMARY, Result};
 use crate::proto::{self, IdentityData, RawState};
 use crate::{reply, rpc, wire};
 
-impl Resource<'_> {
+impl ResourceCalls<'_> {
     pub(super) async fn import(
         &self,
         id: &str,
@@ -22,7 +22,7 @@ impl Resource<'_> {
             client_capabilities: rpc::CAPABILITIES,
             identity,
         };
-        self.give(&id.into());
+        self.note_sent(&id.into());
         let mut response = self.lease.plugin.call(rpc::IMPORT, request).await?;
         // Some importers add related objects of other types. Those need an `$import` of their own.
         response
@@ -70,7 +70,7 @@ impl Resource<'_> {
                 self.name
             )));
         }
-        self.give(identity);
+        self.note_sent(identity);
         self.import(
             "",
             Some(IdentityData {
@@ -125,12 +125,12 @@ impl Resource<'_> {
     }
 
     pub(super) async fn list(&self, asked: &ListRequest) -> Result<Reply<Vec<ListedObject>>> {
-        let filter = offered(
+        let filter = require_schema(
             self.session.schema.lists.get(self.name),
             "list of",
             self.name,
         )?;
-        let identity_type = offered(
+        let identity_type = require_schema(
             self.schema.identity_schema.as_ref(),
             "identity for",
             self.name,

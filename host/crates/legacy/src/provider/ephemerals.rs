@@ -7,9 +7,9 @@ use pravo_model::provider::{OpenedEphemeral, Reply};
 use pravo_model::specification::Kind;
 use pravo_model::state::Timestamp;
 
-use super::{body_request, offered};
+use super::{body_request, require_schema};
 use crate::error::Result;
-use crate::inputs::Owner;
+use crate::inputs::ConfigOwner;
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, proto, reply, rpc, wire};
 
@@ -18,15 +18,15 @@ pub(super) async fn open(
     type_name: &str,
     config: &Value,
 ) -> Result<Reply<OpenedEphemeral>> {
-    let schema = offered(
+    let schema = require_schema(
         session.schema.get(Kind::Ephemeral, type_name),
         "ephemeral resource",
         type_name,
     )?;
     let lease = session
-        .lease_for(Owner::Body(Kind::Ephemeral, type_name), &[config])
+        .lease_for(ConfigOwner::Body(Kind::Ephemeral, type_name), &[config])
         .await?;
-    session.give(&lease, config);
+    session.note_sent(&lease, config);
     let response = lease
         .plugin
         .call(rpc::OPEN, body_request(type_name, schema, config)?)
@@ -37,7 +37,7 @@ pub(super) async fn open(
             &schema.block.value_type(),
             &[config],
         )?;
-        session.receive(&value);
+        session.note_received(&value);
         session.check_result(&value)?;
         lock(&session.ephemerals).push((request(type_name, &response.private), lease));
         Ok(OpenedEphemeral {

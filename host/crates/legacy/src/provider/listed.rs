@@ -6,10 +6,13 @@ use pravo_net::activity::ChangeGuard;
 use pravo_net::gateway::Senders;
 
 use crate::error::Error;
-use crate::program::Program;
+use crate::program::ProviderProgram;
 
 /// Adding a list needs no approval, so `init` may never have seen it.
-pub(super) fn check_enforceable(program: &Program, allow: &Allow) -> Result<(), ProviderFailure> {
+pub(super) fn check_enforceable(
+    program: &ProviderProgram,
+    allow: &Allow,
+) -> Result<(), ProviderFailure> {
     match allow
         .net
         .iter()

@@ -18,9 +18,9 @@ use pravo_model::provider::*;
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema};
 use pravo_model::{Address, Path, Value};
 
-use self::resource::Resource;
+use self::resource::ResourceCalls;
 use crate::error::{Error, Result};
-use crate::inputs::Owner;
+use crate::inputs::ConfigOwner;
 use crate::session::{Session, Sessions};
 use crate::{lock, proto, rpc, wire};
 
@@ -53,7 +53,10 @@ impl BinaryProvider {
     }
 
     /// Runs a call, and names the provider in a failure.
-    async fn named<T>(&self, call: impl Future<Output = Result<T>>) -> Result<T, ProviderFailure> {
+    async fn run_call<T>(
+        &self,
+        call: impl Future<Output = Result<T>>,
+    ) -> Result<T, ProviderFailure> {
         let session = self.session();
         let _running = session
             .recorder
@@ -63,7 +66,10 @@ impl BinaryProvider {
             .map_err(|error| error.of(&self.sessions.program.name))
     }
 
-    async fn resource<'a>(&'a self, type_name: &'a str) -> Result<Resource<'a>, ProviderFailure> {
+    async fn resource<'a>(
+        &'a self,
+        type_name: &'a str,
+    ) -> Result<ResourceCalls<'a>, ProviderFailure> {
         self.resource_for(type_name, Vec::new()).await
     }
 
@@ -72,8 +78,8 @@ impl BinaryProvider {
         &'a self,
         type_name: &'a str,
         values: Vec<&Value>,
-    ) -> Result<Resource<'a>, ProviderFailure> {
-        self.named(Resource::new(
+    ) -> Result<ResourceCalls<'a>, ProviderFailure> {
+        self.run_call(ResourceCalls::new(
             self.session(),
             &self.schema,
             type_name,
@@ -83,7 +89,7 @@ impl BinaryProvider {
     }
 }
 
-fn offered<'a, T>(schema: Option<&'a T>, what: &str, name: &str) -> Result<&'a T> {
+fn require_schema<'a, T>(schema: Option<&'a T>, what: &str, name: &str) -> Result<&'a T> {
     schema.ok_or_else(|| Error::unavailable(format!("has no {what} {name}")))
 }
 
@@ -108,7 +114,7 @@ impl Provider for BinaryProvider {
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
         match subject {
             Subject::Provider => {
-                self.named(
+                self.run_call(
                     self.sessions
                         .get(&self.schema, &self.allow, config)
                         .validate_config(),
@@ -116,7 +122,7 @@ impl Provider for BinaryProvider {
                 .await
             }
             Subject::Body(kind, type_name) => {
-                self.named(queries::validate(&self.session(), kind, type_name, config))
+                self.run_call(queries::validate(&self.session(), kind, type_name, config))
                     .await
             }
         }
@@ -128,7 +134,7 @@ impl Provider for BinaryProvider {
         if let (Some(recorder), Some(instances)) = (&session.recorder, self.instances.get()) {
             recorder.add_instances(Arc::clone(instances));
         }
-        let reply = self.named(session.configure()).await?;
+        let reply = self.run_call(session.configure()).await?;
         if reply.has_errors() {
             session.shutdown().await;
         } else {
@@ -138,7 +144,7 @@ impl Provider for BinaryProvider {
     }
 
     async fn upgrade(&self, stored: &StoredObject) -> Called<Value> {
-        self.named(self.resource(&stored.type_name).await?.upgrade(stored))
+        self.run_call(self.resource(&stored.type_name).await?.upgrade(stored))
             .await
     }
 
@@ -152,7 +158,7 @@ impl Provider for BinaryProvider {
         if let Some(recorder) = &self.session().recorder {
             recorder.note_read(type_name, objects);
         }
-        self.named(try_join_all(
+        self.run_call(try_join_all(
             objects.iter().map(|object| resource.read(object)),
         ))
         .await
@@ -165,7 +171,7 @@ impl Provider for BinaryProvider {
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         let values = requests.iter().map(|request| &request.config).collect();
         let resource = self.resource_for(type_name, values).await?;
-        self.named(try_join_all(
+        self.run_call(try_join_all(
             requests.iter().map(|request| resource.plan(request)),
         ))
         .await
@@ -187,15 +193,15 @@ impl Provider for BinaryProvider {
         request: &ApplyRequest,
         _: Progress,
     ) -> Result<ObservedApply, ProviderFailure> {
-        let owner = Owner::Body(Kind::Resource, type_name);
+        let owner = ConfigOwner::Body(Kind::Resource, type_name);
         let reserve = async { self.session().reserve_outputs(owner, &request.config) };
-        let _outputs = self.named(reserve).await?;
+        let _outputs = self.run_call(reserve).await?;
         let values = vec![&request.config, &request.prior];
         let resource = self.resource_for(type_name, values).await?;
         let _running = resource.lease.plugin.begin_call();
         let recorder = self.session().recorder.clone();
         let change = recorder.and_then(|recorder| recorder.begin_change(type_name, request));
-        let observed = self.named(resource.apply(request)).await?;
+        let observed = self.run_call(resource.apply(request)).await?;
         let Some(change) = change else {
             return Ok(observed);
         };
@@ -208,27 +214,27 @@ impl Provider for BinaryProvider {
     }
 
     async fn import(&self, type_name: &str, id: &str) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.import(id, None))
+        self.run_call(self.resource(type_name).await?.import(id, None))
             .await
     }
 
     async fn import_identity(&self, type_name: &str, identity: &Value) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.import_identity(identity))
+        self.run_call(self.resource(type_name).await?.import_identity(identity))
             .await
     }
 
     async fn move_state(&self, type_name: &str, source: &MoveRequest) -> Called<CurrentObject> {
-        self.named(self.resource(type_name).await?.move_state(source))
+        self.run_call(self.resource(type_name).await?.move_state(source))
             .await
     }
 
     async fn list(&self, type_name: &str, request: &ListRequest) -> Called<Vec<ListedObject>> {
-        self.named(self.resource(type_name).await?.list(request))
+        self.run_call(self.resource(type_name).await?.list(request))
             .await
     }
 
     async fn generate_config(&self, type_name: &str, object: &Value) -> Called<Option<Value>> {
-        self.named(self.resource(type_name).await?.generate_config(object))
+        self.run_call(self.resource(type_name).await?.generate_config(object))
             .await
     }
 
@@ -239,37 +245,37 @@ impl Provider for BinaryProvider {
         {
             recorder.note_names(config);
         }
-        self.named(queries::read_data(&self.session(), type_name, config))
+        self.run_call(queries::read_data(&self.session(), type_name, config))
             .await
     }
 
     async fn call_function(&self, name: &str, arguments: &[Value]) -> Called<Value> {
-        self.named(queries::call_function(&self.session(), name, arguments))
+        self.run_call(queries::call_function(&self.session(), name, arguments))
             .await
     }
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
-        self.named(ephemerals::open(&self.session(), type_name, config))
+        self.run_call(ephemerals::open(&self.session(), type_name, config))
             .await
     }
 
     async fn renew(&self, type_name: &str, private: &[u8]) -> Called<OpenedEphemeral> {
-        self.named(ephemerals::renew(&self.session(), type_name, private))
+        self.run_call(ephemerals::renew(&self.session(), type_name, private))
             .await
     }
 
     async fn close(&self, type_name: &str, private: &[u8]) -> Called<()> {
-        self.named(ephemerals::close(&self.session(), type_name, private))
+        self.run_call(ephemerals::close(&self.session(), type_name, private))
             .await
     }
 
     async fn validate_action(&self, type_name: &str, config: &Value) -> Called<()> {
-        self.named(actions::validate(&self.session(), type_name, config))
+        self.run_call(actions::validate(&self.session(), type_name, config))
             .await
     }
 
     async fn plan_action(&self, type_name: &str, config: &Value) -> Called<()> {
-        self.named(actions::plan(&self.session(), type_name, config))
+        self.run_call(actions::plan(&self.session(), type_name, config))
             .await
     }
 
@@ -279,7 +285,7 @@ impl Provider for BinaryProvider {
         config: &Value,
         progress: Progress,
     ) -> Called<()> {
-        self.named(actions::invoke(
+        self.run_call(actions::invoke(
             &self.session(),
             type_name,
             config,

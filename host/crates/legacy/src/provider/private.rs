@@ -5,8 +5,8 @@ use std::cmp::Ordering;
 use pravo_model::json;
 use pravo_model::provider::{Private, StoredIdentity};
 
-use super::resource::Resource;
-use crate::dynamic::{self, Types};
+use super::resource::ResourceCalls;
+use crate::dynamic::{self, DynamicTypes};
 use crate::error::{Error, Result};
 use crate::proto::{DynamicValue, IdentityData};
 use crate::{reply, rpc, wire};
@@ -17,16 +17,16 @@ pub(super) struct UnpackedPrivate {
     pub(super) private: Vec<u8>,
     pub(super) identity: Option<IdentityData>,
     /// The types of the values in the object's dynamic attributes.
-    pub(super) types: Types,
+    pub(super) types: DynamicTypes,
 }
 
-impl Resource<'_> {
+impl ResourceCalls<'_> {
     /// The private bytes that pravo stores: the provider's, the identity and the dynamic types.
     pub(super) fn pack(
         &self,
         bytes: Vec<u8>,
         identity: Option<IdentityData>,
-        dynamic_types: Types,
+        dynamic_types: DynamicTypes,
     ) -> Result<Vec<u8>> {
         Ok(Private {
             bytes,
@@ -119,7 +119,7 @@ impl Resource<'_> {
         })
     }
 
-    pub(super) fn types_in(&self, answer: Option<DynamicValue>) -> Types {
+    pub(super) fn types_in(&self, answer: Option<DynamicValue>) -> DynamicTypes {
         answer
             .and_then(|answer| dynamic::types_in(&answer, &self.schema.block))
             .unwrap_or_default()

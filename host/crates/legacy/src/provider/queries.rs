@@ -7,9 +7,9 @@ use pravo_model::schema::fill_blocks;
 use pravo_model::specification::Kind;
 use pravo_model::{Path, Type, Value};
 
-use super::{body_request, offered};
+use super::{body_request, require_schema};
 use crate::error::{Error, Result};
-use crate::inputs::{Owner, restore_excludes};
+use crate::inputs::{ConfigOwner, restore_excludes};
 use crate::session::Session;
 use crate::{proto, reply, rpc, wire};
 
@@ -26,11 +26,11 @@ pub(super) async fn validate(
     };
     let request = body_request(
         type_name,
-        offered(session.schema.get(kind, type_name), "type", type_name)?,
+        require_schema(session.schema.get(kind, type_name), "type", type_name)?,
         config,
     )?;
     let lease = session
-        .lease_for(Owner::Body(kind, type_name), &[config])
+        .lease_for(ConfigOwner::Body(kind, type_name), &[config])
         .await?;
     let validate = async {
         Ok(reply::done(
@@ -38,7 +38,7 @@ pub(super) async fn validate(
         ))
     };
     reply::unless_refused(
-        session.check(&lease, Owner::Body(kind, type_name), config),
+        session.check(&lease, ConfigOwner::Body(kind, type_name), config),
         validate,
     )
     .await
@@ -49,14 +49,14 @@ pub(super) async fn read_data(
     type_name: &str,
     config: &Value,
 ) -> Result<Reply<Value>> {
-    let block = &offered(
+    let block = &require_schema(
         session.schema.get(Kind::Data, type_name),
         "data source",
         type_name,
     )?
     .block;
     let adjusted = session.inputs.excluding_own_files(type_name, config);
-    let owner = Owner::Body(Kind::Data, type_name);
+    let owner = ConfigOwner::Body(Kind::Data, type_name);
     let _outputs = session.reserve_outputs(owner, config)?;
     let lease = session.lease_for(owner, &[config]).await?;
     let mut sent = adjusted.as_ref().unwrap_or(config).clone();
@@ -67,7 +67,7 @@ pub(super) async fn read_data(
         provider_meta: session.meta()?,
         client_capabilities: rpc::CAPABILITIES,
     };
-    session.give(&lease, config);
+    session.note_sent(&lease, config);
     let response = lease
         .reads
         .read(session.provider_name(), &lease.plugin, request)
@@ -75,7 +75,7 @@ pub(super) async fn read_data(
     let reply = reply::decoded(response.diagnostics, response.deferred, || {
         let mut value = wire::decode(response.value.as_ref(), &block.value_type(), &[config])?;
         session.inputs.point_at_checkout(&mut value);
-        session.receive(&value);
+        session.note_received(&value);
         session.check_result(&value)?;
         fill_blocks(&mut value, block);
         if adjusted.is_some() {
@@ -83,7 +83,7 @@ pub(super) async fn read_data(
         }
         Ok(value)
     })?;
-    Ok(session.warned(&lease, reply))
+    Ok(session.with_advice(&lease, reply))
 }
 
 pub(super) async fn call_function(
@@ -91,7 +91,7 @@ pub(super) async fn call_function(
     name: &str,
     arguments: &[Value],
 ) -> Result<Reply<Value>> {
-    let function = offered(session.schema.functions.get(name), "function", name)?;
+    let function = require_schema(session.schema.functions.get(name), "function", name)?;
     let parameters = &function.parameters;
     if arguments.len() != parameters.len() {
         return Err(Error::unavailable(format!(
@@ -135,7 +135,7 @@ pub(super) async fn call_function(
         .await?;
     let Some(error) = response.error else {
         return wire::decode(response.result.as_ref(), &function.result, &[])
-            .inspect(|result| session.receive(result))
+            .inspect(|result| session.note_received(result))
             .map(Reply::of);
     };
     let blamed = error.function_argument.and_then(|index| {

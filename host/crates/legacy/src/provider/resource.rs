@@ -9,12 +9,12 @@ use pravo_model::schema::{ProviderSchema, ResourceSchema, fill_blocks};
 use pravo_model::specification::Kind;
 use pravo_model::{Path, Type, Value, json};
 
-use super::offered;
 use super::private::UnpackedPrivate;
+use super::require_schema;
 use crate::dynamic;
 use crate::error::{Error, Result};
 use crate::gateway::placeholder;
-use crate::inputs::Owner;
+use crate::inputs::ConfigOwner;
 use crate::proto::{self, DynamicValue};
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, reply, rpc, wire};
@@ -26,7 +26,7 @@ struct Attachments {
 }
 
 /// A resource type, with a process that serves it.
-pub(super) struct Resource<'a> {
+pub(super) struct ResourceCalls<'a> {
     pub(super) session: Arc<Session>,
     pub(super) lease: ProcessHandle,
     pub(super) name: &'a str,
@@ -34,7 +34,7 @@ pub(super) struct Resource<'a> {
     kind: Arc<Type>,
 }
 
-impl<'a> Resource<'a> {
+impl<'a> ResourceCalls<'a> {
     /// `values` are the configurations and objects that the process will be given.
     pub(super) async fn new(
         session: Arc<Session>,
@@ -42,7 +42,7 @@ impl<'a> Resource<'a> {
         name: &'a str,
         values: Vec<&Value>,
     ) -> Result<Self> {
-        let schema = offered(schema.get(Kind::Resource, name), "resource type", name)?;
+        let schema = require_schema(schema.get(Kind::Resource, name), "resource type", name)?;
         let kind = Arc::clone(
             lock(&session.types)
                 .entry(name.to_owned())
@@ -50,7 +50,7 @@ impl<'a> Resource<'a> {
         );
         Ok(Self {
             lease: session
-                .lease_for(Owner::Body(Kind::Resource, name), &values)
+                .lease_for(ConfigOwner::Body(Kind::Resource, name), &values)
                 .await?,
             session,
             name,
@@ -67,7 +67,7 @@ impl<'a> Resource<'a> {
             wire::prune(&mut raw, &self.kind);
         }
         let spelled = json::decode(&raw, &self.kind).unwrap_or_default();
-        self.give(&spelled);
+        self.note_sent(&spelled);
         let request = self.upgrade_request(
             stored.version,
             wire::normalize_json(raw).to_string().into_bytes(),
@@ -92,7 +92,7 @@ impl<'a> Resource<'a> {
             client_capabilities: rpc::CAPABILITIES,
             current_identity: identity.clone(),
         };
-        self.give(&object.value);
+        self.note_sent(&object.value);
         let response = self.lease.plugin.call(rpc::READ, request).await?;
         let mut marked = None;
         let mut reply = reply::decoded(response.diagnostics, response.deferred, || {
@@ -106,7 +106,7 @@ impl<'a> Resource<'a> {
                 private: response.private,
                 identity: response.new_identity,
             };
-            let kept = self.unmarked(returned, Attachments { private, identity });
+            let kept = self.unmarked_attachments(returned, Attachments { private, identity });
             Ok(CurrentObject {
                 value,
                 private: self.pack(
@@ -131,48 +131,48 @@ impl<'a> Resource<'a> {
                     path: Path::root(),
                 }),
         );
-        Ok(self.session.warned(&self.lease, reply))
+        Ok(self.session.with_advice(&self.lease, reply))
     }
 
-    pub(super) async fn plan(&self, asked: &PlanRequest) -> Result<Reply<PlannedObject>> {
-        placeholder::refuse_masks(&asked.config)?;
+    pub(super) async fn plan(&self, input: &PlanRequest) -> Result<Reply<PlannedObject>> {
+        placeholder::refuse_masks(&input.config)?;
         let UnpackedPrivate {
             private: prior_private,
             identity,
             types,
-        } = self.unpack(&asked.private).await?;
+        } = self.unpack(&input.private).await?;
         // The second plan of a replacement carries the private bytes of the first, but it is for a
         // different object.
-        let identity = if asked.prior.is_null() {
+        let identity = if input.prior.is_null() {
             None
         } else {
             identity
         };
         let mut unconfigured = types.clone();
-        unconfigured.retain(|name, _| asked.config.attribute(name).is_null());
+        unconfigured.retain(|name, _| input.config.attribute(name).is_null());
         let request = proto::PlanRequest {
             type_name: self.name.to_owned(),
-            prior_state: dynamic::encode(&asked.prior, &self.kind, &types)?,
-            proposed_new_state: dynamic::encode(&asked.proposed, &self.kind, &unconfigured)?,
-            config: self.encode(&asked.config)?,
+            prior_state: dynamic::encode(&input.prior, &self.kind, &types)?,
+            proposed_new_state: dynamic::encode(&input.proposed, &self.kind, &unconfigured)?,
+            config: self.encode(&input.config)?,
             prior_private,
             provider_meta: self.session.meta()?,
             client_capabilities: rpc::CAPABILITIES,
             prior_identity: identity.clone(),
         };
-        self.give(&asked.config);
-        self.give(&asked.prior);
+        self.note_sent(&input.config);
+        self.note_sent(&input.prior);
         let response = self.lease.plugin.call(rpc::PLAN, request).await?;
         self.note_sdk(response.legacy_type_system);
         let reply = reply::decoded(response.diagnostics, response.deferred, || {
             let planned = self.decode_checked(
                 response.planned_state.as_ref(),
-                &[&asked.prior, &asked.config],
+                &[&input.prior, &input.config],
             )?;
             let paths = response
                 .requires_replace
                 .into_iter()
-                .map(|path| respell_path(reply::path(path), &[&planned, &asked.prior]));
+                .map(|path| respell_path(reply::path(path), &[&planned, &input.prior]));
             let mut requires_replace: Vec<Path> = paths.collect();
             requires_replace.sort();
             // The apply also receives the prior value, which may have a type for an attribute whose
@@ -191,26 +191,26 @@ impl<'a> Resource<'a> {
                 )?,
             })
         })?;
-        Ok(self.session.warned(&self.lease, reply))
+        Ok(self.session.with_advice(&self.lease, reply))
     }
 
-    pub(super) async fn apply(&self, asked: &ApplyRequest) -> Result<ObservedApply> {
+    pub(super) async fn apply(&self, input: &ApplyRequest) -> Result<ObservedApply> {
         let UnpackedPrivate {
             private: planned_private,
             identity,
             types,
-        } = self.unpack(&asked.private).await?;
+        } = self.unpack(&input.private).await?;
         let request = proto::ApplyRequest {
             type_name: self.name.to_owned(),
-            prior_state: dynamic::encode(&asked.prior, &self.kind, &types)?,
-            planned_state: dynamic::encode(&asked.planned, &self.kind, &types)?,
-            config: self.encode(&asked.config)?,
+            prior_state: dynamic::encode(&input.prior, &self.kind, &types)?,
+            planned_state: dynamic::encode(&input.planned, &self.kind, &types)?,
+            config: self.encode(&input.config)?,
             planned_private: planned_private.clone(),
             provider_meta: self.session.meta()?,
             planned_identity: identity.clone(),
         };
-        self.give(&asked.config);
-        self.give(&asked.prior);
+        self.note_sent(&input.config);
+        self.note_sent(&input.prior);
         let permit = self.lease.plugin.allow_writes()?;
         let mut response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
         drop(permit);
@@ -222,14 +222,14 @@ impl<'a> Resource<'a> {
             private: planned_private,
             identity,
         };
-        let kept = self.unmarked(returned, sent);
+        let kept = self.unmarked_attachments(returned, sent);
         response.private = kept.private;
         response.new_identity = kept.identity;
         let mut reply = self
             .session
-            .warned(&self.lease, self.applied(asked, response)?);
+            .with_advice(&self.lease, self.decode_apply_response(input, response)?);
         let marked = reply.value.as_mut().and_then(|object| {
-            self.remove_marks(&mut object.value, &[&asked.planned, &asked.prior])
+            self.remove_marks(&mut object.value, &[&input.planned, &input.prior])
         });
         let doubt = self.lease.plugin.refusal().or(marked);
         Ok(ObservedApply {
@@ -241,9 +241,9 @@ impl<'a> Resource<'a> {
         })
     }
 
-    fn applied(
+    fn decode_apply_response(
         &self,
-        asked: &ApplyRequest,
+        input: &ApplyRequest,
         response: proto::ApplyResponse,
     ) -> Result<Reply<CurrentObject>> {
         self.note_sdk(response.legacy_type_system);
@@ -256,7 +256,7 @@ impl<'a> Resource<'a> {
         {
             return Ok(reply);
         }
-        let said = || {
+        let summaries = || {
             reply
                 .diagnostics
                 .iter()
@@ -266,10 +266,10 @@ impl<'a> Resource<'a> {
         };
         let value = match &response.new_state {
             // As in a read, the object was gone already.
-            None if asked.planned.is_null() => Value::Null,
+            None if input.planned.is_null() => Value::Null,
             state => self
-                .decode(state.as_ref(), &[&asked.planned, &asked.prior])
-                .map_err(|error| error.with_detail(said()))?,
+                .decode(state.as_ref(), &[&input.planned, &input.prior])
+                .map_err(|error| error.with_detail(summaries()))?,
         };
         // The object exists, so it is recorded even if its identity is broken.
         let identity = self
@@ -310,7 +310,7 @@ impl<'a> Resource<'a> {
 
     /// The private bytes and the identity of a response, or those of its request in place of any
     /// that have a mark or are missing.
-    fn unmarked(&self, returned: Attachments, sent: Attachments) -> Attachments {
+    fn unmarked_attachments(&self, returned: Attachments, sent: Attachments) -> Attachments {
         let is_marked =
             |bytes: &[u8]| self.session.is_behind_gateway() && placeholder::is_in(bytes);
         let identity = returned.identity.filter(|identity| {
@@ -330,8 +330,8 @@ impl<'a> Resource<'a> {
         }
     }
 
-    pub(super) fn give(&self, value: &Value) {
-        self.session.give(&self.lease, value);
+    pub(super) fn note_sent(&self, value: &Value) {
+        self.session.note_sent(&self.lease, value);
     }
 
     /// The old SDK omits the flag from some responses, such as failed ones, so it is never cleared.
@@ -349,7 +349,7 @@ impl<'a> Resource<'a> {
         let mut object = wire::decode(encoded, &self.kind, sent)?;
         self.session.inputs.point_at_checkout(&mut object);
         fill_blocks(&mut object, &self.schema.block);
-        self.session.receive(&object);
+        self.session.note_received(&object);
         Ok(object)
     }
 

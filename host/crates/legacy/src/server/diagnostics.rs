@@ -8,14 +8,14 @@ use crate::proto::diagnostic::Severity;
 use crate::proto::step::Selector;
 use crate::proto::{AttributePath, Diagnostic, Step};
 
-/// Says that a call has failed, and that its [`Report`] has the error.
+/// Says that a call has failed, and that its [`CallReport`] has the error.
 pub(super) struct Failed;
 
 pub(super) type Outcome<T> = Result<T, Failed>;
 
 /// Collects the diagnostics of one call.
 #[derive(Default)]
-pub(super) struct Report {
+pub(super) struct CallReport {
     pub(super) diagnostics: Vec<ProviderDiagnostic>,
     /// The type of the object that their paths lead into.
     pub(super) subject: Option<Type>,
@@ -23,7 +23,7 @@ pub(super) struct Report {
     pub(super) secrets: Secrets,
 }
 
-impl Report {
+impl CallReport {
     /// Keeps parts of a value out of this call's diagnostics, and out of all refusals and the log.
     pub(super) fn hide(&mut self, value: &Value, paths: &[Path]) {
         for secret in paths.iter().filter_map(|path| value.get(path)) {

@@ -17,9 +17,9 @@ use tempfile::TempDir;
 use tokio::net::{UnixListener, UnixStream};
 use tokio_rustls::TlsAcceptor;
 
-use super::service::Service;
+use super::service::PluginService;
 use super::{Hosted, router};
-use crate::plugin::{Identity, MAGIC_COOKIE, Stream};
+use crate::plugin::{MAGIC_COOKIE, Stream, TlsIdentity};
 use crate::supervisor::private_directory;
 
 /// How often the server checks that the client is still running.
@@ -72,10 +72,14 @@ impl Listener {
 
     /// Answers calls until the client says that it is done, or has gone.
     pub async fn serve(self, hosted: Arc<dyn Hosted>) {
-        let service = Arc::new(Service::new(hosted));
+        let service = Arc::new(PluginService::new(hosted));
         let accept = async {
             while let Ok((stream, _)) = self.socket.accept().await {
-                tokio::spawn(connection(stream, self.tls.clone(), Arc::clone(&service)));
+                tokio::spawn(serve_connection(
+                    stream,
+                    self.tls.clone(),
+                    Arc::clone(&service),
+                ));
             }
         };
         tokio::select! {
@@ -91,7 +95,7 @@ impl Listener {
 fn mutual_tls(client: &str) -> Result<(TlsAcceptor, String), String> {
     let client = CertificateDer::from_pem_slice(client.as_bytes())
         .map_err(|error| format!("PLUGIN_CLIENT_CERT is not a certificate: {error}"))?;
-    let identity = Identity::generate()?;
+    let identity = TlsIdentity::generate()?;
     let acceptor = identity
         .acceptor(client.to_vec())
         .map_err(|error| format!("it cannot set up TLS: {error}"))?;
@@ -106,7 +110,11 @@ async fn client_gone() {
     }
 }
 
-async fn connection(stream: UnixStream, tls: Option<TlsAcceptor>, service: Arc<Service>) {
+async fn serve_connection(
+    stream: UnixStream,
+    tls: Option<TlsAcceptor>,
+    service: Arc<PluginService>,
+) {
     let stream: Box<dyn Stream> = match tls {
         None => Box::new(stream),
         Some(tls) => match tls.accept(stream).await {

@@ -12,11 +12,11 @@ use pravo_model::provider::{
 use pravo_model::schema::{Block, Kind, fill_blocks};
 use pravo_model::{Path, Value};
 
-use super::diagnostics::{self, Failed, Outcome, Report};
-use super::service::{DEFERRED, ServedType, Service};
+use super::diagnostics::{self, CallReport, Failed, Outcome};
+use super::service::{DEFERRED, PluginService, ServedType};
 use crate::proto::*;
 
-impl Service {
+impl PluginService {
     pub(super) async fn upgrade(&self, request: UpgradeRequest) -> ValueResponse {
         let mut report = self.begin();
         let value = async {
@@ -161,7 +161,7 @@ impl Service {
     async fn plan_change(
         &self,
         message: PlanRequest,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<PlanResponse> {
         let name = &message.type_name;
         let served = self.resource_type(name, report).await?;
@@ -245,7 +245,7 @@ impl Service {
     async fn apply_change(
         &self,
         message: &ApplyRequest,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<ApplyResponse> {
         let name = &message.type_name;
         let served = self.resource_type(name, report).await?;
@@ -259,7 +259,7 @@ impl Service {
             prior: values.decode(message.prior_state.as_ref(), report)?,
             private: message.planned_private.clone(),
         };
-        let failed_create = |report: &mut Report| {
+        let failed_create = |report: &mut CallReport| {
             if request.prior.is_null() && !served.is_self_contained {
                 served.report_uncertain_create(name, report);
             }
@@ -316,7 +316,7 @@ impl Service {
         provider.apply_observed(name, request, progress).await
     }
 
-    async fn resource_type(&self, name: &str, report: &mut Report) -> Outcome<Arc<ServedType>> {
+    async fn resource_type(&self, name: &str, report: &mut CallReport) -> Outcome<Arc<ServedType>> {
         self.served_type(Kind::Resource, name, report).await
     }
 }
@@ -333,7 +333,7 @@ impl ServedType {
         &self,
         prior: &Value,
         plan: &PlannedObject,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<Vec<Path>> {
         let shape = (&self.schema.block).into();
         requires_replace(shape, prior, &plan.planned, &plan.requires_replace).map_err(|path| {
@@ -371,7 +371,7 @@ impl ServedType {
     }
 
     /// Terraform cannot record that an object may exist, and its next apply would create another.
-    fn report_uncertain_create(&self, name: &str, report: &mut Report) {
+    fn report_uncertain_create(&self, name: &str, report: &mut CallReport) {
         let advice = if self.schema.repeatable {
             "Creating it again does no harm, so run the apply again."
         } else {
@@ -405,7 +405,7 @@ fn with_unknown_defaults(block: &Block, object: &Value) -> Value {
 /// The value of the reply to a call about one object.
 fn only_value<T>(
     replies: Result<Vec<Reply<T>>, ProviderFailure>,
-    report: &mut Report,
+    report: &mut CallReport,
 ) -> Outcome<T> {
     match report.check(replies)?.pop() {
         Some(reply) => report.value(Ok(reply)),

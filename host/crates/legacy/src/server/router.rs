@@ -1,4 +1,4 @@
-//! Decodes gRPC requests, and passes each one to its method of the [`Service`].
+//! Decodes gRPC requests, and passes each one to its method of the [`PluginService`].
 
 use std::sync::Arc;
 
@@ -9,7 +9,7 @@ use tonic::body::Body;
 use tonic::server::Grpc;
 use tonic_prost::ProstCodec;
 
-use super::service::Service;
+use super::service::PluginService;
 use crate::rpc::{self, MAX_MESSAGE, Method, Protocol};
 
 const SHUTDOWN: &str = "/plugin.GRPCController/Shutdown";
@@ -17,7 +17,7 @@ const SHUTDOWN: &str = "/plugin.GRPCController/Shutdown";
 type Request = http::Request<Incoming>;
 type Response = http::Response<Body>;
 
-pub(super) async fn route(service: Arc<Service>, request: Request) -> Response {
+pub(super) async fn route(service: Arc<PluginService>, request: Request) -> Response {
     let path = request.uri().path().to_owned();
     macro_rules! routes {
         ($($method:ident => $handler:ident,)*) => {$(

@@ -135,7 +135,10 @@ fn function(found: &FunctionSchema, is_variadic: bool) -> proto::Function {
         _ => (found.parameters.as_slice(), None),
     };
     proto::Function {
-        parameters: fixed.iter().map(|one| parameter(one, &one.kind)).collect(),
+        parameters: fixed
+            .iter()
+            .map(|declared| parameter(declared, &declared.kind))
+            .collect(),
         variadic_parameter,
         result: Some(proto::FunctionResult {
             r#type: value_type(&found.result),

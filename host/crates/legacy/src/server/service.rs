@@ -13,29 +13,29 @@ use pravo_secrets::schema_paths::sensitive_paths;
 use pravo_secrets::{FRAGMENT, Secrets};
 use tokio::sync::{Notify, OnceCell, RwLock};
 
-use super::diagnostics::{Failed, Outcome, Report};
-use super::values::Values;
+use super::diagnostics::{CallReport, Failed, Outcome};
+use super::values::ValueCodec;
 use super::{Hosted, schema, support};
 use crate::lock;
 use crate::proto::deferred::Reason;
 use crate::proto::*;
 
-pub(super) struct Service {
+pub(super) struct PluginService {
     hosted: Arc<dyn Hosted>,
     schema: OnceCell<Result<Arc<ProviderSchema>, ProviderFailure>>,
     provider: OnceCell<Result<Arc<dyn Provider>, ProviderFailure>>,
     types: Mutex<BTreeMap<(Kind, String), Arc<ServedType>>>,
-    settings: OnceLock<Settings>,
+    settings: OnceLock<SettingsState>,
     /// The sensitive values among the settings.
     secrets: OnceLock<Secrets>,
-    calls: Mutex<Calls>,
+    calls: Mutex<RunningCalls>,
     /// Held by each change, and exclusively if the provider applies one at a time.
     pub(super) changes: RwLock<()>,
     pub(super) shutdown: Notify,
 }
 
 #[derive(PartialEq, Eq)]
-enum Settings {
+enum SettingsState {
     Known,
     /// The provider is not configured, and the client has agreed to plan its objects later.
     Deferred,
@@ -45,7 +45,7 @@ enum Settings {
 
 /// A refusal is reported when no call is running, since the one that caused it may yet report it.
 #[derive(Default)]
-struct Calls {
+struct RunningCalls {
     running: usize,
     shown: Vec<ProviderDiagnostic>,
 }
@@ -60,7 +60,7 @@ pub(super) const DEFERRED: Option<Deferred> = Some(Deferred {
     reason: Reason::ProviderConfigUnknown as i32,
 });
 
-impl Service {
+impl PluginService {
     pub(super) fn new(hosted: Arc<dyn Hosted>) -> Self {
         Self {
             hosted,
@@ -81,20 +81,20 @@ impl Service {
         drop(self.changes.write().await);
     }
 
-    /// Begins a call. [`Service::conclude`] must follow.
-    pub(super) fn begin(&self) -> Report {
+    /// Begins a call. [`PluginService::conclude`] must follow.
+    pub(super) fn begin(&self) -> CallReport {
         lock(&self.calls).running += 1;
         self.new_report()
     }
 
-    fn new_report(&self) -> Report {
-        Report {
+    fn new_report(&self) -> CallReport {
+        CallReport {
             secrets: self.secrets.get().cloned().unwrap_or_default(),
-            ..Report::default()
+            ..CallReport::default()
         }
     }
 
-    pub(super) fn conclude(&self, mut report: Report) -> Vec<Diagnostic> {
+    pub(super) fn conclude(&self, mut report: CallReport) -> Vec<Diagnostic> {
         report.redact();
         let mut calls = lock(&self.calls);
         calls.running -= 1;
@@ -109,7 +109,7 @@ impl Service {
         report.into_messages()
     }
 
-    async fn schema(&self, report: &mut Report) -> Outcome<Arc<ProviderSchema>> {
+    async fn schema(&self, report: &mut CallReport) -> Outcome<Arc<ProviderSchema>> {
         report.check(
             self.schema
                 .get_or_init(|| self.hosted.schema())
@@ -118,7 +118,7 @@ impl Service {
         )
     }
 
-    pub(super) async fn provider(&self, report: &mut Report) -> Outcome<Arc<dyn Provider>> {
+    pub(super) async fn provider(&self, report: &mut CallReport) -> Outcome<Arc<dyn Provider>> {
         report.check(
             self.provider
                 .get_or_init(|| self.hosted.start())
@@ -128,18 +128,18 @@ impl Service {
     }
 
     pub(super) fn has_unknown_settings(&self) -> bool {
-        matches!(self.settings.get(), Some(Settings::Unknown(_)))
+        matches!(self.settings.get(), Some(SettingsState::Unknown(_)))
     }
 
     /// The provider, or `None` if the client will ask again once its settings are known.
     pub(super) async fn configured(
         &self,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<Option<Arc<dyn Provider>>> {
         match self.settings.get() {
-            Some(Settings::Known) => self.provider(report).await.map(Some),
-            Some(Settings::Deferred) => Ok(None),
-            Some(Settings::Unknown(name)) => Err(unknown_setting(name.as_ref(), report)),
+            Some(SettingsState::Known) => self.provider(report).await.map(Some),
+            Some(SettingsState::Deferred) => Ok(None),
+            Some(SettingsState::Unknown(name)) => Err(unknown_setting(name.as_ref(), report)),
             None => Err(report.error("the provider is not configured", "")),
         }
     }
@@ -149,7 +149,7 @@ impl Service {
         &self,
         kind: Kind,
         name: &str,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<Arc<ServedType>> {
         let schema = self.schema(report).await?;
         let key = (kind, name.to_owned());
@@ -196,10 +196,14 @@ impl Service {
         StopResponse::default()
     }
 
-    async fn settings(&self, config: Option<&DynamicValue>, report: &mut Report) -> Outcome<Value> {
+    async fn settings(
+        &self,
+        config: Option<&DynamicValue>,
+        report: &mut CallReport,
+    ) -> Outcome<Value> {
         let block = &self.schema(report).await?.provider;
         let kind = block.value_type();
-        let config = Values::new(&kind).decode(config, report)?;
+        let config = ValueCodec::new(&kind).decode(config, report)?;
         report.subject = Some(kind);
         let mut secrets = sensitive_paths(block.into(), &config);
         secrets.extend(crate::credentials_in(block, &config));
@@ -241,16 +245,18 @@ impl Service {
                     .unwrap_or_default()
                     .deferral_allowed
                 {
-                    return Outcome::Ok(Settings::Deferred);
+                    return Outcome::Ok(SettingsState::Deferred);
                 }
                 let mut settings = config.as_map().into_iter().flatten();
                 let unknown = settings.find(|(_, value)| !value.is_wholly_known());
-                return Ok(Settings::Unknown(unknown.map(|(name, _)| name.clone())));
+                return Ok(SettingsState::Unknown(
+                    unknown.map(|(name, _)| name.clone()),
+                ));
             }
             report.check(self.hosted.check_settings(&config).await)?;
             let provider = self.provider(&mut report).await?;
             report.value(provider.configure(&config).await)?;
-            Ok(Settings::Known)
+            Ok(SettingsState::Known)
         };
         if let Ok(settings) = settings.await {
             self.settings.get_or_init(|| settings);
@@ -342,7 +348,7 @@ impl Service {
             Ok(OpenResponse {
                 result: Some(values.encode(&opened.value, &mut report)?),
                 private: opened.private,
-                renew_at: opened.renew_after.and_then(after),
+                renew_at: opened.renew_after.and_then(timestamp_after),
                 ..Default::default()
             })
         }
@@ -362,14 +368,16 @@ impl Service {
         let renewed = renewed.await.ok();
         RenewResponse {
             diagnostics: self.conclude(report),
-            renew_at: renewed.as_ref().and_then(|one| after(one.renew_after?)),
-            private: renewed.map(|one| one.private),
+            renew_at: renewed
+                .as_ref()
+                .and_then(|ephemeral| timestamp_after(ephemeral.renew_after?)),
+            private: renewed.map(|ephemeral| ephemeral.private),
         }
     }
 
     pub(super) async fn close(&self, request: EphemeralRequest) -> Diagnostics {
         let mut report = self.begin();
-        if self.settings.get() == Some(&Settings::Known)
+        if self.settings.get() == Some(&SettingsState::Known)
             && let Ok(provider) = self.provider(&mut report).await
         {
             let _ = report.value(provider.close(&request.type_name, &request.private).await);
@@ -384,7 +392,10 @@ impl Service {
         let mut report = self.new_report();
         let result = self.function_result(&request, &mut report).await.ok();
         report.redact();
-        let errors = report.diagnostics.iter().filter(|one| one.error);
+        let errors = report
+            .diagnostics
+            .iter()
+            .filter(|diagnostic| diagnostic.error);
         let lines = errors.flat_map(|error| [error.summary.as_str(), &error.detail]);
         let text = lines
             .filter(|line| !line.is_empty())
@@ -402,7 +413,7 @@ impl Service {
     async fn function_result(
         &self,
         FunctionRequest { name, arguments }: &FunctionRequest,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<DynamicValue> {
         let schema = self.schema(report).await?;
         let Some(function) = schema.functions.get(name) else {
@@ -414,24 +425,29 @@ impl Service {
             let is_last = index + 1 == function.parameters.len();
             decoded.push(match &parameter.kind {
                 Type::List(element) if is_last && schema::is_variadic(&schema, name) => {
-                    let decode = |argument| Values::new(element).decode(Some(argument), report);
+                    let decode = |argument| ValueCodec::new(element).decode(Some(argument), report);
                     Value::List(encoded.by_ref().map(decode).collect::<Outcome<_>>()?)
                 }
-                kind => Values::new(kind).decode(encoded.next(), report)?,
+                kind => ValueCodec::new(kind).decode(encoded.next(), report)?,
             });
         }
         let provider = self.provider(report).await?;
         let result = report.value(provider.call_function(name, &decoded).await)?;
-        Values::new(&function.result).encode(&result, report)
+        ValueCodec::new(&function.result).encode(&result, report)
     }
 }
 
 impl ServedType {
-    fn new(schema: &ProviderSchema, kind: Kind, name: &str, report: &mut Report) -> Outcome<Self> {
+    fn new(
+        schema: &ProviderSchema,
+        kind: Kind,
+        name: &str,
+        report: &mut CallReport,
+    ) -> Outcome<Self> {
         let Some(found) = schema.get(kind, name) else {
             return Err(report.error(format!("the provider has no type {name}"), ""));
         };
-        if let Some(reason) = support::reason(schema, kind, name) {
+        if let Some(reason) = support::unsupported_reason(schema, kind, name) {
             return Err(report.error(
                 format!("{name} can only be used with pravo itself"),
                 format!("Terraform and OpenTofu cannot use it safely, because {reason}."),
@@ -446,8 +462,8 @@ impl ServedType {
         })
     }
 
-    pub(super) fn values(&self) -> Values<'_> {
-        Values::of_block(&self.kind, &self.schema.block)
+    pub(super) fn values(&self) -> ValueCodec<'_> {
+        ValueCodec::of_block(&self.kind, &self.schema.block)
     }
 
     /// What is known about an object without asking the provider.
@@ -457,7 +473,7 @@ impl ServedType {
 }
 
 /// A component is promised known settings, since they decide which hosts it may reach.
-fn unknown_setting(name: Option<&Name>, report: &mut Report) -> Failed {
+fn unknown_setting(name: Option<&Name>, report: &mut CallReport) -> Failed {
     report.error(
         match name {
             Some(name) => format!("the provider's setting {name} is not known before the apply"),
@@ -470,7 +486,7 @@ fn unknown_setting(name: Option<&Name>, report: &mut Report) -> Failed {
 }
 
 /// The time after this many milliseconds.
-fn after(milliseconds: u64) -> Option<Timestamp> {
+fn timestamp_after(milliseconds: u64) -> Option<Timestamp> {
     let time = SystemTime::UNIX_EPOCH
         .elapsed()
         .ok()?

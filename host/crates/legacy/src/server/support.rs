@@ -23,7 +23,7 @@ pub fn unsupported_types(schema: &ProviderSchema) -> Vec<Unsupported> {
         schema.type_names(kind).into_iter().filter_map(move |name| {
             Some(Unsupported {
                 type_name: name.to_owned(),
-                reason: reason(schema, kind, name)?,
+                reason: unsupported_reason(schema, kind, name)?,
             })
         })
     };
@@ -33,7 +33,11 @@ pub fn unsupported_types(schema: &ProviderSchema) -> Vec<Unsupported> {
         .collect()
 }
 
-pub(super) fn reason(schema: &ProviderSchema, kind: Kind, type_name: &str) -> Option<String> {
+pub(super) fn unsupported_reason(
+    schema: &ProviderSchema,
+    kind: Kind,
+    type_name: &str,
+) -> Option<String> {
     let found = schema.get(kind, type_name)?;
     if let Some(name) = invalid_name(&found.block) {
         return Some(format!(
@@ -83,20 +87,22 @@ fn engine_service_needed(
 pub(super) fn invalid_name(block: &Block) -> Option<&Name> {
     let mut blocks = block.blocks.iter();
     invalid_attribute(&block.attributes).or_else(|| {
-        blocks.find_map(|(name, nested)| invalid(name).or_else(|| invalid_name(&nested.block)))
+        blocks.find_map(|(name, nested)| {
+            name_if_invalid(name).or_else(|| invalid_name(&nested.block))
+        })
     })
 }
 
 fn invalid_attribute(attributes: &BTreeMap<Name, Attribute>) -> Option<&Name> {
     attributes.iter().find_map(|(name, attribute)| {
-        invalid(name).or_else(|| match &attribute.kind {
+        name_if_invalid(name).or_else(|| match &attribute.kind {
             AttributeKind::Nested(_, inner) => invalid_attribute(inner),
             AttributeKind::Type(_) => None,
         })
     })
 }
 
-fn invalid(name: &Name) -> Option<&Name> {
+fn name_if_invalid(name: &Name) -> Option<&Name> {
     let is_allowed = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '_';
     (!name.chars().all(is_allowed)).then_some(name)
 }

@@ -5,8 +5,8 @@ use pravo_model::provider::PlanRequest as Proposal;
 use pravo_model::schema::{Kind, ResourceFeatures, ResourceSchema};
 use pravo_model::{Type, msgpack};
 
-use super::diagnostics::Report;
-use super::service::{DEFERRED, Service};
+use super::diagnostics::CallReport;
+use super::service::{DEFERRED, PluginService};
 use super::*;
 use crate::proto::*;
 
@@ -55,8 +55,8 @@ fn schema(taints_failed_create: Option<bool>) -> ProviderSchema {
     schema
 }
 
-fn service(schema: ProviderSchema) -> Service {
-    Service::new(Arc::new(Declared(Arc::new(schema))))
+fn service(schema: ProviderSchema) -> PluginService {
+    PluginService::new(Arc::new(Declared(Arc::new(schema))))
 }
 
 fn object(name: &str, seen: Value) -> Value {
@@ -124,7 +124,7 @@ async fn a_type_that_needs_the_engine_is_refused_by_name() {
 
 #[tokio::test]
 async fn a_forecast_is_neither_a_change_nor_a_promise() {
-    let (service, mut report) = (service(schema(Some(true))), Report::default());
+    let (service, mut report) = (service(schema(Some(true))), CallReport::default());
     let served = service
         .served_type(Kind::Resource, "a_b", &mut report)
         .await;

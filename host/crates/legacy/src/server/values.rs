@@ -15,7 +15,7 @@ use rmp::{decode as read, encode as write};
 use serde::de::IgnoredAny;
 use serde_json::Value as Json;
 
-use super::diagnostics::{Outcome, Report};
+use super::diagnostics::{CallReport, Outcome};
 use crate::proto::DynamicValue;
 use crate::{dynamic, wire};
 
@@ -23,7 +23,7 @@ use crate::{dynamic, wire};
 type Position = Vec<Name>;
 
 /// Converts the values of one call, which all have one type.
-pub(super) struct Values<'a> {
+pub(super) struct ValueCodec<'a> {
     kind: &'a Type,
     /// Says which of their parts are sensitive.
     block: Option<&'a Block>,
@@ -31,7 +31,7 @@ pub(super) struct Values<'a> {
     arrived: BTreeMap<(Position, Value), Vec<u8>>,
 }
 
-impl<'a> Values<'a> {
+impl<'a> ValueCodec<'a> {
     pub(super) fn new(kind: &'a Type) -> Self {
         Self {
             kind,
@@ -48,14 +48,14 @@ impl<'a> Values<'a> {
         }
     }
 
-    fn hide_secrets(&self, value: &Value, report: &mut Report) {
+    fn hide_secrets(&self, value: &Value, report: &mut CallReport) {
         if let Some(block) = self.block {
             report.hide(value, &sensitive_paths(block.into(), value));
         }
     }
 
     /// Hides the secrets of an object in a state, unless it needs an upgrade to fit the schema.
-    pub(super) fn hide_stored(&self, stored: &[u8], report: &mut Report) {
+    pub(super) fn hide_stored(&self, stored: &[u8], report: &mut CallReport) {
         let encoded = DynamicValue {
             json: stored.to_vec(),
             msgpack: Vec::new(),
@@ -69,7 +69,7 @@ impl<'a> Values<'a> {
     pub(super) fn decode(
         &mut self,
         encoded: Option<&DynamicValue>,
-        report: &mut Report,
+        report: &mut CallReport,
     ) -> Outcome<Value> {
         let Some(encoded) = encoded.filter(|encoded| **encoded != DynamicValue::default()) else {
             return Ok(Value::Null);
@@ -80,12 +80,12 @@ impl<'a> Values<'a> {
                 error.message,
             )
         })?;
-        self.collect(&mut encoded.msgpack.as_slice(), self.kind, &[]);
+        self.collect_msgpack(&mut encoded.msgpack.as_slice(), self.kind, &[]);
         self.hide_secrets(&value, report);
         Ok(value)
     }
 
-    pub(super) fn encode(&self, value: &Value, report: &mut Report) -> Outcome<DynamicValue> {
+    pub(super) fn encode(&self, value: &Value, report: &mut CallReport) -> Outcome<DynamicValue> {
         self.hide_secrets(value, report);
         let mut bytes = Vec::new();
         if self.arrived.is_empty() || self.write(&mut bytes, value, self.kind, &[]).is_none() {
@@ -107,7 +107,7 @@ impl<'a> Values<'a> {
         }
     }
 
-    fn note(&mut self, position: &[Name], bytes: Vec<u8>) {
+    fn remember(&mut self, position: &[Name], bytes: Vec<u8>) {
         if let Ok(value) = msgpack::decode(&bytes, &Type::Dynamic, Limits::default()) {
             self.arrived
                 .entry((position.to_vec(), value))
@@ -116,15 +116,15 @@ impl<'a> Values<'a> {
     }
 
     /// Reads past one value. It has been decoded before, which limits its depth.
-    fn collect(&mut self, rest: &mut &[u8], kind: &Type, position: &[Name]) -> Option<()> {
+    fn collect_msgpack(&mut self, rest: &mut &[u8], kind: &Type, position: &[Name]) -> Option<()> {
         let start = *rest;
         let mut inner = *rest;
         if *kind != Type::Dynamic && mentions_dynamic(kind) {
             if let Ok(length) = read::read_map_len(&mut inner) {
                 for _ in 0..length {
                     let key: Name = rmp_serde::from_read(&mut inner).ok()?;
-                    let position = below(position, kind, &key);
-                    self.collect(&mut inner, entry_type(kind, &key), &position)?;
+                    let position = child_position(position, kind, &key);
+                    self.collect_msgpack(&mut inner, entry_type(kind, &key), &position)?;
                 }
                 *rest = inner;
                 return Some(());
@@ -132,7 +132,7 @@ impl<'a> Values<'a> {
             inner = start;
             if let Ok(length) = read::read_array_len(&mut inner) {
                 for index in 0..usize::try_from(length).ok()? {
-                    self.collect(&mut inner, element_type(kind, index), position)?;
+                    self.collect_msgpack(&mut inner, element_type(kind, index), position)?;
                 }
                 *rest = inner;
                 return Some(());
@@ -140,7 +140,7 @@ impl<'a> Values<'a> {
         }
         rmp_serde::from_read::<_, IgnoredAny>(&mut *rest).ok()?;
         if *kind == Type::Dynamic {
-            self.note(position, start.get(..start.len() - rest.len())?.to_vec());
+            self.remember(position, start.get(..start.len() - rest.len())?.to_vec());
         }
         Some(())
     }
@@ -149,7 +149,7 @@ impl<'a> Values<'a> {
         match stored {
             _ if *kind == Type::Dynamic => {
                 if let Some(bytes) = typed_value(stored) {
-                    self.note(position, bytes);
+                    self.remember(position, bytes);
                 }
             }
             _ if !mentions_dynamic(kind) => {}
@@ -160,7 +160,11 @@ impl<'a> Values<'a> {
             }
             Json::Object(entries) => {
                 for (key, entry) in entries {
-                    self.collect_json(entry, entry_type(kind, key), &below(position, kind, key));
+                    self.collect_json(
+                        entry,
+                        entry_type(kind, key),
+                        &child_position(position, kind, key),
+                    );
                 }
             }
             _ => {}
@@ -181,7 +185,7 @@ impl<'a> Values<'a> {
                 write::write_map_len(bytes, attributes.len().try_into().ok()?).ok()?;
                 for (name, inner) in attributes {
                     write::write_str(bytes, name).ok()?;
-                    let position = below(position, kind, name);
+                    let position = child_position(position, kind, name);
                     self.write(bytes, value.attribute(name), inner, &position)?;
                 }
             }
@@ -206,7 +210,7 @@ impl<'a> Values<'a> {
     }
 }
 
-fn below(position: &[Name], parent: &Type, key: &str) -> Position {
+fn child_position(position: &[Name], parent: &Type, key: &str) -> Position {
     let attribute = matches!(parent, Type::Object(_)).then(|| Name::new(key));
     position.iter().cloned().chain(attribute).collect()
 }
@@ -238,7 +242,7 @@ mod tests {
     fn an_unchanged_dynamic_value_keeps_its_type() {
         let (object, mut report) = (
             kind(r#"["object",{"items":["list","dynamic"]}]"#),
-            Report::default(),
+            CallReport::default(),
         );
         let list = Value::List(vec!["a".into()]);
         for (value, inner) in [
@@ -246,12 +250,12 @@ mod tests {
             (&Value::List(Vec::new()), r#"["list","bool"]"#),
             (&Value::Unknown, r#""string""#),
         ] {
-            let (sent, mut values) = (message(value, inner), Values::new(&object));
+            let (sent, mut values) = (message(value, inner), ValueCodec::new(&object));
             let decoded = values.decode(Some(&sent), &mut report).ok().unwrap();
             assert_eq!(values.encode(&decoded, &mut report).ok(), Some(sent));
         }
 
-        let mut values = Values::new(&object);
+        let mut values = ValueCodec::new(&object);
         values.collect_stored(br#"{"items":[{"value":["a"],"type":["set","string"]}]}"#);
         let mut encode = |item: &Value| {
             let object = Value::object([("items", Value::List(vec![item.clone()]))]);

@@ -14,11 +14,11 @@ use pravo_model::capability::{Allow, Host, Needs};
 
 #[cfg(target_os = "linux")]
 use self::linux as system;
-pub(crate) use self::system::Link;
-pub(super) use self::system::{Opener, spawn};
+pub(crate) use self::system::GatewayLink;
+pub(super) use self::system::{FileOpener, spawn};
 #[cfg(not(target_os = "linux"))]
 use self::unsupported as system;
-use super::{Support, UNCONFINED, is_unconfined, support};
+use super::{LandlockSupport, UNCONFINED, is_unconfined, support};
 
 /// Selects a mode instead of the best one.
 pub(crate) const VARIABLE: &str = "PRAVO_GATEWAY";
@@ -30,7 +30,7 @@ const NAMESPACE_ADVICE: &str = "On Ubuntu 24.04 and later, give pravo an AppArmo
 
 /// How the traffic of a process gets to the gateway.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Mode {
+pub(super) enum IsolationMode {
     /// The process has a network namespace in which every address is the gateway's.
     Namespace,
     /// pravo carries out the process's `socket` and `connect` calls.
@@ -39,7 +39,7 @@ pub(super) enum Mode {
     Landlock,
 }
 
-impl Mode {
+impl IsolationMode {
     const ALL: [Self; 3] = [Self::Namespace, Self::Seccomp, Self::Landlock];
 
     fn name(self) -> &'static str {
@@ -64,8 +64,8 @@ impl Mode {
 #[doc(hidden)]
 #[derive(Clone, Debug)]
 pub struct Isolation {
-    pub(super) mode: Mode,
-    support: Support,
+    pub(super) mode: IsolationMode,
+    support: LandlockSupport,
     /// Why no better mode is in force.
     reasons: Vec<String>,
     /// Whether the operator has selected the mode.
@@ -141,10 +141,10 @@ fn with_alternative(why: String, is_reviewed: bool) -> String {
 impl Isolation {
     fn choose(
         selected: Option<&str>,
-        support: Support,
-        probe: impl Fn(Mode) -> Result<(), String>,
+        support: LandlockSupport,
+        probe: impl Fn(IsolationMode) -> Result<(), String>,
     ) -> Result<Self, String> {
-        if support == Support::None {
+        if support == LandlockSupport::None {
             let advice = "Use Linux 5.13 or later with landlock in the boot parameter lsm, and \
                           allow its system calls in a container";
             return Err(format!(
@@ -152,8 +152,8 @@ impl Isolation {
                  {advice}"
             ));
         }
-        let try_mode = |mode: Mode| {
-            let is_too_old = mode == Mode::Landlock && support < Support::Ports;
+        let try_mode = |mode: IsolationMode| {
+            let is_too_old = mode == IsolationMode::Landlock && support < LandlockSupport::Ports;
             let result = if is_too_old {
                 Err("it needs Linux 6.7".to_owned())
             } else {
@@ -162,7 +162,7 @@ impl Isolation {
             result.map_err(|reason| format!("{} is not available ({reason})", mode.description()))
         };
         if let Some(name) = selected {
-            let named_mode = Mode::ALL
+            let named_mode = IsolationMode::ALL
                 .into_iter()
                 .find(|mode| mode.name().eq_ignore_ascii_case(name.trim()));
             let mode = named_mode.ok_or_else(|| {
@@ -179,15 +179,19 @@ impl Isolation {
                 is_selected: true,
             });
         }
-        let order = if support >= Support::Sockets {
-            Mode::ALL
+        let order = if support >= LandlockSupport::Sockets {
+            IsolationMode::ALL
         } else {
-            [Mode::Seccomp, Mode::Namespace, Mode::Landlock]
+            [
+                IsolationMode::Seccomp,
+                IsolationMode::Namespace,
+                IsolationMode::Landlock,
+            ]
         };
         let mut reasons = Vec::new();
         for mode in order {
             match try_mode(mode) {
-                Ok(()) if mode == Mode::Seccomp && reasons.is_empty() => {
+                Ok(()) if mode == IsolationMode::Seccomp && reasons.is_empty() => {
                     return Ok(Self {
                         mode,
                         support,
@@ -218,7 +222,7 @@ impl Isolation {
     /// Whether a provider can contact only the granted hosts.
     #[doc(hidden)]
     pub fn confines_hosts(&self) -> bool {
-        self.mode != Mode::Landlock
+        self.mode != IsolationMode::Landlock
     }
 
     /// Whether every guarantee holds, which the plan of a pull request requires.
@@ -227,7 +231,7 @@ impl Isolation {
     }
 
     fn closes_unix_sockets(&self) -> bool {
-        self.mode == Mode::Seccomp || self.support >= Support::Sockets
+        self.mode == IsolationMode::Seccomp || self.support >= LandlockSupport::Sockets
     }
 
     /// Checks that this machine can give what an instance asks for.
@@ -245,7 +249,7 @@ impl Isolation {
             return Ok(());
         } else if allow.net.is_some() {
             "$allow.net asks for confined hosts".to_owned()
-        } else if let Some(server) = beyond_a_proxy(needs) {
+        } else if let Some(server) = server_that_bypasses_proxy(needs) {
             format!("it needs {server}, which it would not reach through a proxy")
         } else {
             return Ok(());
@@ -303,7 +307,7 @@ impl fmt::Display for Isolation {
 
 /// A server that is needed over plain TCP or on the loopback interface. Clients use no HTTP proxy
 /// for either.
-fn beyond_a_proxy(needs: &Needs) -> Option<String> {
+fn server_that_bypasses_proxy(needs: &Needs) -> Option<String> {
     let is_loopback = |server: &&String| {
         url::Url::parse(server)
             .ok()

@@ -1,6 +1,10 @@
 use super::*;
 
-fn choose(selected: Option<&str>, support: Support, refused: &[Mode]) -> Result<Isolation, String> {
+fn choose(
+    selected: Option<&str>,
+    support: LandlockSupport,
+    refused: &[IsolationMode],
+) -> Result<Isolation, String> {
     Isolation::choose(selected, support, |mode| {
         if refused.contains(&mode) {
             Err("refused".to_owned())
@@ -12,14 +16,19 @@ fn choose(selected: Option<&str>, support: Support, refused: &[Mode]) -> Result<
 
 #[test]
 fn the_mode_with_the_most_guarantees_is_chosen() {
-    use Mode::{Landlock, Namespace, Seccomp};
+    use IsolationMode::{Landlock, Namespace, Seccomp};
     for (support, refused, mode, is_complete) in [
-        (Support::Sockets, &[][..], Namespace, true),
-        (Support::Sockets, &[Namespace], Seccomp, true),
-        (Support::Sockets, &[Namespace, Seccomp], Landlock, false),
-        (Support::Ports, &[], Seccomp, true),
-        (Support::Files, &[], Seccomp, true),
-        (Support::Ports, &[Seccomp], Namespace, false),
+        (LandlockSupport::Sockets, &[][..], Namespace, true),
+        (LandlockSupport::Sockets, &[Namespace], Seccomp, true),
+        (
+            LandlockSupport::Sockets,
+            &[Namespace, Seccomp],
+            Landlock,
+            false,
+        ),
+        (LandlockSupport::Ports, &[], Seccomp, true),
+        (LandlockSupport::Files, &[], Seccomp, true),
+        (LandlockSupport::Ports, &[Seccomp], Namespace, false),
     ] {
         let isolation = choose(None, support, refused).unwrap();
         assert_eq!(
@@ -40,18 +49,31 @@ fn the_mode_with_the_most_guarantees_is_chosen() {
 #[test]
 fn a_mode_that_is_not_available_is_never_replaced_by_less() {
     let error = |selected, support, refused| choose(selected, support, refused).unwrap_err();
-    assert!(error(None, Support::None, &[]).contains("needs Landlock"));
-    assert!(error(None, Support::Files, &[Mode::Namespace, Mode::Seccomp]).contains("AppArmor"));
+    assert!(error(None, LandlockSupport::None, &[]).contains("needs Landlock"));
     assert!(
-        error(Some("namespace"), Support::Sockets, &[Mode::Namespace])
-            .starts_with("a network namespace is not available (refused)")
+        error(
+            None,
+            LandlockSupport::Files,
+            &[IsolationMode::Namespace, IsolationMode::Seccomp]
+        )
+        .contains("AppArmor")
     );
-    assert!(error(Some("off"), Support::Sockets, &[]).starts_with("PRAVO_GATEWAY is \"off\""));
+    assert!(
+        error(
+            Some("namespace"),
+            LandlockSupport::Sockets,
+            &[IsolationMode::Namespace]
+        )
+        .starts_with("a network namespace is not available (refused)")
+    );
+    assert!(
+        error(Some("off"), LandlockSupport::Sockets, &[]).starts_with("PRAVO_GATEWAY is \"off\"")
+    );
 }
 
 #[test]
 fn a_proxy_is_refused_for_what_it_cannot_carry() {
-    let isolation = choose(Some("landlock"), Support::Sockets, &[]).unwrap();
+    let isolation = choose(Some("landlock"), LandlockSupport::Sockets, &[]).unwrap();
     let check = |allow, needs| {
         isolation.check(
             &Allow::parse(allow).unwrap(),
@@ -80,7 +102,7 @@ fn a_proxy_is_refused_for_what_it_cannot_carry() {
 #[test]
 fn the_advice_fits_the_reason_for_the_mode() {
     let advice = |selected, refused| {
-        choose(selected, Support::Sockets, refused)
+        choose(selected, LandlockSupport::Sockets, refused)
             .unwrap()
             .check(&Allow::default(), &Needs::default(), false)
             .unwrap_err()
@@ -89,12 +111,12 @@ fn the_advice_fits_the_reason_for_the_mode() {
         advice(Some("landlock"), &[])
             .ends_with("because PRAVO_GATEWAY selects it. Unset PRAVO_GATEWAY to let pravo choose")
     );
-    assert!(advice(None, &[Mode::Namespace, Mode::Seccomp]).contains("AppArmor"));
+    assert!(advice(None, &[IsolationMode::Namespace, IsolationMode::Seccomp]).contains("AppArmor"));
 }
 
 #[test]
 fn a_machine_without_the_gateway_is_told_how_to_go_on() {
-    let why = Isolation::choose(None, Support::None, |_| Ok(())).unwrap_err();
+    let why = Isolation::choose(None, LandlockSupport::None, |_| Ok(())).unwrap_err();
     let message = super::with_alternative(why.clone(), true);
     assert!(message.contains("Use Linux 5.13") && message.contains("gateway: false"));
     assert_eq!(super::with_alternative(why.clone(), false), why);

@@ -5,26 +5,26 @@ use std::path::Path;
 
 use tokio::process::{Child, Command};
 
-use super::Mode;
-use crate::confine::Policy;
-use crate::confine::replaceable::Replaceable;
-use crate::gateway::Setup;
+use super::IsolationMode;
+use crate::confine::ProcessPolicy;
+use crate::confine::replaceable::ReplaceableFiles;
+use crate::gateway::GatewaySetup;
 
 const REASON: &str = "the gateway needs Linux";
 
-pub(crate) enum Link {}
+pub(crate) enum GatewayLink {}
 
-impl Link {
+impl GatewayLink {
     pub(crate) fn flush(&self) {}
 
     pub(crate) fn close(&self) {}
 }
 
 /// Files are not confined, so a process opens all of them itself.
-pub(in crate::confine) struct Opener;
+pub(in crate::confine) struct FileOpener;
 
-impl Opener {
-    pub(in crate::confine) fn start(_: Replaceable) -> io::Result<Self> {
+impl FileOpener {
+    pub(in crate::confine) fn start(_: ReplaceableFiles) -> io::Result<Self> {
         Ok(Self)
     }
 
@@ -33,16 +33,16 @@ impl Opener {
     }
 }
 
-pub(super) fn probe(_: Mode) -> Result<(), String> {
+pub(super) fn probe(_: IsolationMode) -> Result<(), String> {
     Err(REASON.to_owned())
 }
 
 pub(in crate::confine) fn spawn(
-    _: &Policy,
-    _: &Setup,
-    _: Mode,
+    _: &ProcessPolicy,
+    _: &GatewaySetup,
+    _: IsolationMode,
     _: &Path,
     _: Command,
-) -> Result<io::Result<(Child, Link)>, String> {
+) -> Result<io::Result<(Child, GatewayLink)>, String> {
     Err(REASON.to_owned())
 }

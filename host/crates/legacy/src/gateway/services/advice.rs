@@ -5,22 +5,26 @@ use pravo_model::capability::{DEFAULT_HEADER, Host, to_cue};
 use pravo_model::{Path, Value};
 use serde_json::{Map, Value as Json, json};
 
-use super::Instance;
+use super::ProviderInstance;
 
 const IRREPLACEABLE: &str =
     "a placeholder cannot stand in for a file, a URL, a private key or a document";
 
 /// `source` is the setting or variable.
-pub(super) fn for_authority(instance: &Instance<'_>, source: &str, value: &str) -> String {
+pub(super) fn for_authority(instance: &ProviderInstance<'_>, source: &str, value: &str) -> String {
     format!(
         "{source} gives the provider a certificate authority, but behind the gateway it is pravo \
          that verifies the server; make the same file the host's authority, as in {}",
-        with_term(instance, "authority", file(instance, value, "ca.pem"))
+        allow_with_term(
+            instance,
+            "authority",
+            file_source(instance, value, "ca.pem")
+        )
     )
 }
 
 /// For a secret in a setting that no grant binds, and for which none is proposed.
-pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
+pub(super) fn for_setting(instance: &ProviderInstance<'_>, path: &Path) -> String {
     let name = path.to_string();
     let value = instance.settings.config.get(path).and_then(Value::as_str);
     let remedy = match granted_credential(instance) {
@@ -47,7 +51,7 @@ pub(super) fn for_setting(instance: &Instance<'_>, path: &Path) -> String {
 }
 
 /// Like [`for_setting`], for a variable.
-pub(super) fn for_variable(instance: &Instance<'_>, name: &str) -> String {
+pub(super) fn for_variable(instance: &ProviderInstance<'_>, name: &str) -> String {
     let value = instance.settings.variable(&[name]).unwrap_or_default();
     let remedy = match granted_credential(instance) {
         _ if !instance.is_replaceable(name, &value) => {
@@ -69,8 +73,8 @@ pub(super) fn for_variable(instance: &Instance<'_>, name: &str) -> String {
 }
 
 /// The instance's grant with a placeholder for one more secret. `kind` is `env` or `setting`.
-pub(crate) fn binding(instance: &Instance<'_>, kind: &str, name: &str) -> String {
-    let places = subject(instance).and_then(|host| host.terms().secret_places());
+pub(crate) fn binding(instance: &ProviderInstance<'_>, kind: &str, name: &str) -> String {
+    let places = example_host(instance).and_then(|host| host.terms().secret_places());
     let mut places = json!(places.cloned().unwrap_or_default());
     if let Some(Json::Object(names)) = places
         .as_object_mut()
@@ -78,11 +82,11 @@ pub(crate) fn binding(instance: &Instance<'_>, kind: &str, name: &str) -> String
     {
         names.insert(name.to_owned(), json!({"header": DEFAULT_HEADER}));
     }
-    with_term(instance, "credential", json!({"placeholder": places}))
+    allow_with_term(instance, "credential", json!({"placeholder": places}))
 }
 
 /// The host that an example is about: one with a credential, if there is any.
-fn subject<'a>(instance: &Instance<'a>) -> Option<&'a Host> {
+fn example_host<'a>(instance: &ProviderInstance<'a>) -> Option<&'a Host> {
     instance
         .asked
         .net
@@ -91,19 +95,19 @@ fn subject<'a>(instance: &Instance<'a>) -> Option<&'a Host> {
         .min_by_key(|host| !host.terms().has_credential())
 }
 
-fn granted_credential(instance: &Instance<'_>) -> Option<String> {
-    subject(instance)
+fn granted_credential(instance: &ProviderInstance<'_>) -> Option<String> {
+    example_host(instance)
         .filter(|host| host.terms().has_credential() && host.terms().secret_places().is_none())
         .map(|host| format!("pravo adds the credential that $allow has for {host}"))
 }
 
 /// A value that names no file may be the secret itself, and is not shown.
-fn file(instance: &Instance<'_>, value: &str, otherwise: &str) -> Json {
+fn file_source(instance: &ProviderInstance<'_>, value: &str, otherwise: &str) -> Json {
     json!({"file": if instance.is_file(value) { value } else { otherwise }})
 }
 
-fn grant(instance: &Instance<'_>) -> Map<String, Json> {
-    match subject(instance)
+fn example_grant(instance: &ProviderInstance<'_>) -> Map<String, Json> {
+    match example_host(instance)
         .cloned()
         .or_else(|| {
             instance
@@ -118,21 +122,21 @@ fn grant(instance: &Instance<'_>) -> Map<String, Json> {
 }
 
 /// The instance's grants, with one term of one of them set.
-fn with_term(instance: &Instance<'_>, name: &str, term: Json) -> String {
-    let mut grant = grant(instance);
+fn allow_with_term(instance: &ProviderInstance<'_>, name: &str, term: Json) -> String {
+    let mut grant = example_grant(instance);
     grant.insert(name.to_owned(), term);
     let others = instance
         .asked
         .net
         .iter()
-        .filter(|host| Some(*host) != subject(instance));
-    let mut entries = vec![format!("{{{}}}", fields(&grant))];
+        .filter(|host| Some(*host) != example_host(instance));
+    let mut entries = vec![format!("{{{}}}", cue_fields(&grant))];
     entries.extend(others.map(to_cue));
     format!("$allow: net: [{}]", entries.join(", "))
 }
 
 /// The fields of a struct in CUE.
-fn fields(entries: &Map<String, Json>) -> String {
+fn cue_fields(entries: &Map<String, Json>) -> String {
     let field = |(name, value): (&String, &Json)| {
         let is_identifier = name.starts_with(|c: char| c.is_ascii_alphabetic())
             && name.chars().all(|c| c.is_ascii_alphanumeric() || c == '_');
@@ -142,8 +146,8 @@ fn fields(entries: &Map<String, Json>) -> String {
             Json::from(name.as_str()).to_string()
         };
         match value {
-            Json::Object(inner) if inner.len() == 1 => format!("{label}: {}", fields(inner)),
-            Json::Object(inner) => format!("{label}: {{{}}}", fields(inner)),
+            Json::Object(inner) if inner.len() == 1 => format!("{label}: {}", cue_fields(inner)),
+            Json::Object(inner) => format!("{label}: {{{}}}", cue_fields(inner)),
             other => format!("{label}: {other}"),
         }
     };

@@ -4,9 +4,9 @@
 use pravo_model::capability::SecretSource;
 use pravo_model::{Path, PathStep, Value};
 
-use super::secrets::find;
-use super::{Instance, Redacted};
-use crate::confine::places::real;
+use super::secrets::value_at_mut;
+use super::{ProviderInstance, RedactedSettings};
+use crate::confine::path_resolver::resolve_links;
 use crate::words::{has_word, is_among};
 
 /// The words for an authority in a name, and the last words that say in what form it is given.
@@ -15,11 +15,11 @@ const AUTHORITY: &str =
 const FORMS: &str =
     "base64 bundle bytes cert certificate certificates certs content data dir file path pem string";
 
-impl Instance<'_> {
+impl ProviderInstance<'_> {
     /// The settings that name or hold an authority, with their values.
     pub(super) fn authority_settings(&self) -> Vec<(Path, &str)> {
         let mut found = Vec::new();
-        collect(&Path::root(), self.settings.config, &mut found);
+        collect_authorities(&Path::root(), self.settings.config, &mut found);
         found
     }
 
@@ -40,7 +40,7 @@ impl Instance<'_> {
     /// Whether a grant's authority is the file that a value names, or has that value as its contents. The
     /// setting can then stay in the code, although the provider does not get it.
     pub(super) fn is_granted_authority(&self, value: &str) -> bool {
-        let real_path = |path: &str| self.settings.path(path).map(|path| real(&path));
+        let real_path = |path: &str| self.settings.path(path).map(|path| resolve_links(&path));
         let is_same = |file: &str| {
             if value.contains("-----END CERTIFICATE-----") {
                 self.settings
@@ -59,9 +59,9 @@ impl Instance<'_> {
     }
 
     /// Removes them, so that their files do not cause errors of their own.
-    pub(super) fn remove_authorities(&self, redacted: &mut Redacted) {
+    pub(super) fn remove_authorities(&self, redacted: &mut RedactedSettings) {
         for (path, _) in self.authority_settings() {
-            if let Some(value) = find(&mut redacted.config, path.steps()) {
+            if let Some(value) = value_at_mut(&mut redacted.config, path.steps()) {
                 *value = Value::Null;
             }
         }
@@ -72,7 +72,7 @@ impl Instance<'_> {
     }
 }
 
-fn collect<'v>(at: &Path, value: &'v Value, found: &mut Vec<(Path, &'v str)>) {
+fn collect_authorities<'v>(at: &Path, value: &'v Value, found: &mut Vec<(Path, &'v str)>) {
     match value {
         Value::String(text)
             if !text.is_empty()
@@ -80,11 +80,11 @@ fn collect<'v>(at: &Path, value: &'v Value, found: &mut Vec<(Path, &'v str)>) {
         {
             found.push((at.clone(), text));
         }
-        Value::List(elements) => (0..)
-            .zip(elements)
-            .for_each(|(index, element)| collect(&at.then(PathStep::Index(index)), element, found)),
+        Value::List(elements) => (0..).zip(elements).for_each(|(index, element)| {
+            collect_authorities(&at.then(PathStep::Index(index)), element, found)
+        }),
         Value::Map(entries) => entries.iter().for_each(|(name, entry)| {
-            collect(&at.then(PathStep::Attribute(name.clone())), entry, found)
+            collect_authorities(&at.then(PathStep::Attribute(name.clone())), entry, found)
         }),
         _ => {}
     }

@@ -6,12 +6,12 @@ use pravo_model::capability::{self, Needs};
 use pravo_net::credential::{Login, Secret};
 
 use super::endpoint::Endpoint;
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
 
 pub(crate) struct Cloudflare;
 
-struct Key {
+struct KeyKind {
     setting: &'static str,
     variable: &'static str,
     header: &'static str,
@@ -20,22 +20,22 @@ struct Key {
     placeholder: &'static str,
 }
 
-const KEYS: [Key; 3] = [
-    Key {
+const KEYS: [KeyKind; 3] = [
+    KeyKind {
         setting: "api_token",
         variable: "CLOUDFLARE_API_TOKEN",
         header: "authorization",
         scheme: "Bearer ",
         placeholder: "PRAVOPLACEHOLDER000000000000000000000000",
     },
-    Key {
+    KeyKind {
         setting: "api_key",
         variable: "CLOUDFLARE_API_KEY",
         header: "x-auth-key",
         scheme: "",
         placeholder: "0000000000000000000000000000000000000",
     },
-    Key {
+    KeyKind {
         setting: "api_user_service_key",
         variable: "CLOUDFLARE_API_USER_SERVICE_KEY",
         header: "x-auth-user-service-key",
@@ -44,19 +44,19 @@ const KEYS: [Key; 3] = [
     },
 ];
 
-impl Key {
-    fn value(&self, instance: &Instance<'_>) -> Option<String> {
+impl KeyKind {
+    fn value(&self, instance: &ProviderInstance<'_>) -> Option<String> {
         instance.setting(self.setting, &[self.variable])
     }
 }
 
-impl Service for Cloudflare {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+impl GatewayService for Cloudflare {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         Ok(endpoint(instance)?.needs(capability::Service::Cloudflare, BTreeMap::new()))
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         if instance
             .settings
             .variable(&["CLOUDFLARE_CUSTOM_HEADERS"])
@@ -98,12 +98,12 @@ impl Service for Cloudflare {
         })
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         instance.without_secrets(with_placeholders(instance, variables))
     }
 }
 
-fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
+fn endpoint(instance: &ProviderInstance<'_>) -> Result<Endpoint, String> {
     instance
         .settings
         .require_known(["base_url", "api_hostname"])?;
@@ -123,7 +123,7 @@ fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
 
 /// Each placeholder stays where its key was, because the provider demands that a key and its
 /// address come from the same place.
-fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
+fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let mut redacted = instance.unredacted(variables);
     redacted.remove_variables(&["CLOUDFLARE_CUSTOM_HEADERS"]);
     for key in &KEYS {

@@ -6,7 +6,7 @@ use pravo_model::capability::{self, Needs};
 use pravo_net::credential::{Login, Secret};
 
 use super::endpoint::Endpoint;
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
 use crate::gateway::placeholder::MARK;
 
@@ -42,9 +42,9 @@ const CLOUD: Setting = Setting {
     variables: ["DD_CLOUD_PROVIDER_TYPE", "DATADOG_CLOUD_PROVIDER_TYPE"],
 };
 
-impl Service for Datadog {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
-        if value(instance, CLOUD)?.is_some() {
+impl GatewayService for Datadog {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
+        if unambiguous_value(instance, CLOUD)?.is_some() {
             return Err("pravo cannot log in to Datadog through a cloud; unset \
                         cloud_provider_type, and set api_key and app_key"
                 .to_owned());
@@ -62,15 +62,15 @@ impl Service for Datadog {
         Ok(needs)
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         if instance.has_granted_credential(&endpoint(instance)?.host)? {
             return Ok(Login::default());
         }
-        let headers = match value(instance, TOKEN)? {
+        let headers = match unambiguous_value(instance, TOKEN)? {
             Some(token) => vec![("authorization", Some(format!("Bearer {token}")))],
             None => vec![
-                ("dd-api-key", value(instance, API_KEY)?),
-                ("dd-application-key", value(instance, APP_KEY)?),
+                ("dd-api-key", unambiguous_value(instance, API_KEY)?),
+                ("dd-application-key", unambiguous_value(instance, APP_KEY)?),
             ],
         };
         let headers = headers
@@ -83,16 +83,16 @@ impl Service for Datadog {
         })
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         instance.without_secrets(with_placeholders(instance, variables))
     }
 }
 
-fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
+fn endpoint(instance: &ProviderInstance<'_>) -> Result<Endpoint, String> {
     instance.settings.require_known(["api_url"])?;
     Endpoint::parse(
         "api_url",
-        value(instance, URL)?
+        unambiguous_value(instance, URL)?
             .as_deref()
             .unwrap_or("https://api.datadoghq.com"),
         &SITES,
@@ -100,7 +100,10 @@ fn endpoint(instance: &Instance<'_>) -> Result<Endpoint, String> {
 }
 
 /// Versions of the provider differ in which of the two variables they prefer.
-fn value(instance: &Instance<'_>, setting: Setting) -> Result<Option<String>, String> {
+fn unambiguous_value(
+    instance: &ProviderInstance<'_>,
+    setting: Setting,
+) -> Result<Option<String>, String> {
     let [short, long] = setting.variables;
     let short_first = instance.setting(setting.name, &[short, long]);
     let long_first = instance.setting(setting.name, &[long, short]);
@@ -113,7 +116,7 @@ fn value(instance: &Instance<'_>, setting: Setting) -> Result<Option<String>, St
     }
 }
 
-fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
+fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let mut redacted = instance.unredacted(variables);
     for Setting { name, variables } in [API_KEY, APP_KEY, TOKEN] {
         redacted.replace_credential(

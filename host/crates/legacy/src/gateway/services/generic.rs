@@ -6,10 +6,10 @@ use pravo_model::capability::{Needs, SecretInput};
 use pravo_model::schema::Kind;
 use pravo_net::credential::Login;
 
-use super::{Instance, Redacted, Service, advice};
+use super::{GatewayService, ProviderInstance, RedactedSettings, advice};
 use crate::confine::variables::Variables;
 
-pub(crate) enum Generic {
+pub(crate) enum GenericService {
     Unknown,
     /// It has no credentials, so a variable that looks like one belongs to another program.
     Offline,
@@ -27,8 +27,8 @@ const GOOGLE: &str = "pravo cannot take over Google's logins yet. Set access_tok
 const AZURE: &str = "pravo cannot take over Azure's logins yet, because the provider always \
                      obtains its tokens itself; set gateway: false in the $allow of this instance";
 
-impl Service for Generic {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+impl GatewayService for GenericService {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         match self {
             Self::Azure => return Err(AZURE.to_owned()),
             Self::Google
@@ -84,7 +84,7 @@ impl Service for Generic {
         }
     }
 
-    fn proposed_secrets(&self, instance: &Instance<'_>) -> Vec<SecretInput> {
+    fn proposed_secrets(&self, instance: &ProviderInstance<'_>) -> Vec<SecretInput> {
         // Over TCP, the provider might log in with the placeholder itself.
         if self.must_trust_gateway(instance) {
             instance.proposed_secrets().into_iter().collect()
@@ -93,7 +93,7 @@ impl Service for Generic {
         }
     }
 
-    fn exposed_settings(&self, instance: &Instance<'_>) -> Vec<Path> {
+    fn exposed_settings(&self, instance: &ProviderInstance<'_>) -> Vec<Path> {
         if self.must_trust_gateway(instance) {
             instance.exposed_settings(&self.proposed_secrets(instance))
         } else {
@@ -101,11 +101,11 @@ impl Service for Generic {
         }
     }
 
-    fn login(&self, _: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, _: &ProviderInstance<'_>) -> Result<Login, String> {
         Ok(Login::default())
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         let mut redacted = instance.unredacted(variables);
         if self.keeps_credentials(instance.asked) {
             return redacted;
@@ -135,14 +135,14 @@ impl Service for Generic {
     }
 }
 
-impl Generic {
+impl GenericService {
     /// Over plain TCP, a provider sees the server's own certificate, and may need an authority for
     /// that.
-    fn must_trust_gateway(&self, instance: &Instance<'_>) -> bool {
+    fn must_trust_gateway(&self, instance: &ProviderInstance<'_>) -> bool {
         matches!(self, Self::Unknown) && !instance.asked.net.iter().any(|host| host.terms().tcp)
     }
 
-    fn check_authorities(&self, instance: &Instance<'_>) -> Result<(), String> {
+    fn check_authorities(&self, instance: &ProviderInstance<'_>) -> Result<(), String> {
         if !self.must_trust_gateway(instance) {
             return Ok(());
         }

@@ -5,10 +5,10 @@ use pravo_net::credential::{GithubApp, Login, Secret};
 
 use super::endpoint::{Endpoint, approved};
 use super::secrets::unset;
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
 use crate::gateway::placeholder::MARK;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::settings::blocks;
 
 pub(crate) struct Github;
@@ -22,8 +22,8 @@ const APP: [(&str, &str); 3] = [
     ("pem_file", "GITHUB_APP_PEM_FILE"),
 ];
 
-impl Service for Github {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+impl GatewayService for Github {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         let settings = &instance.settings;
         let app = instance.settings.within("app_auth");
@@ -35,7 +35,7 @@ impl Service for Github {
             ("app", app.get("id", &[])),
             ("installation", app.get("installation_id", &[])),
         ]);
-        let api = api(settings)?;
+        let api = api_endpoint(settings)?;
         let mut needs = api.needs(capability::Service::Github, chosen.clone());
         if !api.is_self_hosted() {
             let uploads = Endpoint::parse(
@@ -48,13 +48,13 @@ impl Service for Github {
         Ok(needs)
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         let settings = &instance.settings;
-        let api = api(&instance.settings)?;
+        let api = api_endpoint(&instance.settings)?;
         let secret = if instance.has_granted_credential(&api.host)? {
             Secret::None
         } else if has_app(settings) {
-            Secret::GithubApp(Box::new(app(settings, &api)?))
+            Secret::GithubApp(Box::new(app_login(settings, &api)?))
         } else if APP
             .iter()
             .all(|(_, variable)| settings.variable(&[variable]).is_some())
@@ -70,7 +70,7 @@ impl Service for Github {
                 "authorization".to_owned(),
                 format!("Bearer {}", token.trim()),
             )])
-        } else if let Some(program) = command_line(settings) {
+        } else if let Some(program) = gh_program(settings) {
             let server = api.url.authority();
             let name = if api.is_self_hosted() {
                 server
@@ -91,12 +91,12 @@ impl Service for Github {
         })
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         instance.without_secrets(with_placeholders(instance, variables))
     }
 }
 
-fn api(settings: &Settings<'_>) -> Result<Endpoint, String> {
+fn api_endpoint(settings: &ProviderSettings<'_>) -> Result<Endpoint, String> {
     let base = settings.get("base_url", &["GITHUB_BASE_URL"]);
     let base = Endpoint::parse(
         "base_url",
@@ -113,16 +113,16 @@ fn api(settings: &Settings<'_>) -> Result<Endpoint, String> {
     )
 }
 
-fn has_app(settings: &Settings<'_>) -> bool {
+fn has_app(settings: &ProviderSettings<'_>) -> bool {
     !blocks(settings.config.attribute("app_auth")).is_empty()
 }
 
-fn token(settings: &Settings<'_>) -> Option<String> {
+fn token(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.get("token", &["GITHUB_TOKEN"])
 }
 
 /// GitHub's command line, if it is installed and the provider could have used its login.
-fn command_line(settings: &Settings<'_>) -> Option<String> {
+fn gh_program(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.usual("~/.config/gh")?;
     let program = settings
         .variable(&["GH_PATH"])
@@ -130,7 +130,7 @@ fn command_line(settings: &Settings<'_>) -> Option<String> {
     settings.has_program(&program).then_some(program)
 }
 
-fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
+fn app_login(settings: &ProviderSettings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
     let block = settings.within("app_auth");
     let [id, installation, key] = APP.map(|(name, variable)| {
         block
@@ -153,15 +153,15 @@ fn app(settings: &Settings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
     })
 }
 
-fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
+fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let settings = &instance.settings;
     let mut redacted = instance.unredacted(variables);
-    let is_granted =
-        api(settings).is_ok_and(|api| instance.has_granted_credential(&api.host) == Ok(true));
+    let is_granted = api_endpoint(settings)
+        .is_ok_and(|api| instance.has_granted_credential(&api.host) == Ok(true));
     let has_login = is_granted
         || has_app(settings)
         || token(settings).is_some()
-        || command_line(settings).is_some();
+        || gh_program(settings).is_some();
     unset(&mut redacted.config, |name| name == "app_auth");
     redacted.replace_credential("token", &["GITHUB_TOKEN"], has_login.then_some(MARK));
     redacted

@@ -3,7 +3,7 @@
 use pravo_model::capability::{Grants, Host, Service};
 use serde_json::json;
 
-use super::Instance;
+use super::ProviderInstance;
 use crate::location::is_server_setting;
 
 /// Whether a grant with `host: setting:` can stand for one of a provider's own hosts. The logins of
@@ -14,7 +14,7 @@ pub(crate) fn can_follow_setting(host: &Host) -> bool {
         && login.is_none_or(|login| !matches!(login.service, Service::Aws | Service::Kubernetes))
 }
 
-impl Instance<'_> {
+impl ProviderInstance<'_> {
     /// The same grant with the setting or the variable that names its host.
     pub(super) fn template_for(&self, grant: &Host) -> Option<Host> {
         let config = self.settings.config;

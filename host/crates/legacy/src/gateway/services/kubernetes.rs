@@ -10,14 +10,14 @@ use pravo_net::kubeconfig::{ExecPlugin, KubeContext, Overrides};
 
 use super::endpoint::{Endpoint, approved};
 use super::secrets::{setting, unset};
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
-use crate::location::Settings;
-use crate::location::kubernetes::{Client, DEFAULT_KUBECONFIG};
+use crate::location::ProviderSettings;
+use crate::location::kubernetes::{DEFAULT_KUBECONFIG, KubernetesClient};
 use crate::location::settings::{blocks, is_true, text};
 use crate::words::is_among;
 
-pub(crate) struct Kubernetes(pub(crate) Client);
+pub(crate) struct Kubernetes(pub(crate) KubernetesClient);
 
 /// The settings that select a cluster and a way of logging in.
 const CLUSTER: &str = "host insecure tls_server_name cluster_ca_certificate proxy_url exec \
@@ -30,9 +30,9 @@ const CREDENTIALS: &str = "username password client_certificate client_key token
 const HARMLESS: &str = "HELM_DEBUG HELM_DRIVER HELM_BURST_LIMIT HELM_QPS HELM_MAX_HISTORY \
                         HELM_NAMESPACE KUBECTL_PROVIDER_APPLY_RETRY_COUNT";
 
-impl Service for Kubernetes {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
-        if self.0 == Client::Helm {
+impl GatewayService for Kubernetes {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
+        if self.0 == KubernetesClient::Helm {
             check_helm(&instance.settings)?;
         }
         instance.refuse_other_secrets(&self.without_connection(instance.settings.config))?;
@@ -80,7 +80,7 @@ impl Service for Kubernetes {
         Ok(endpoint.needs(capability::Service::Kubernetes, pinned))
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         let secret = self
             .context(&instance.settings)?
             .map_or(Secret::None, |context| Secret::Cluster(Box::new(context)));
@@ -90,11 +90,15 @@ impl Service for Kubernetes {
         })
     }
 
-    fn command_line(&self, instance: &Instance<'_>) -> Option<Vec<String>> {
+    fn command_line(&self, instance: &ProviderInstance<'_>) -> Option<Vec<String>> {
         self.context(&instance.settings).ok()??.command_line()
     }
 
-    fn redact(&self, instance: &Instance<'_>, mut variables: Variables) -> Redacted {
+    fn redact(
+        &self,
+        instance: &ProviderInstance<'_>,
+        mut variables: Variables,
+    ) -> RedactedSettings {
         let settings = &instance.settings;
         let is_granted = |name: &str| {
             !name.starts_with("KUBE")
@@ -106,7 +110,7 @@ impl Service for Kubernetes {
         };
         variables.retain(|name, _| is_among(name, HARMLESS) || is_granted(name));
         variables.insert("KUBE_LOAD_CONFIG_FILE".to_owned(), "false".into());
-        let mut redacted = Redacted {
+        let mut redacted = RedactedSettings {
             config: self.without_connection(settings.config),
             ..instance.unredacted(variables)
         };
@@ -124,7 +128,10 @@ impl Service for Kubernetes {
 }
 
 impl Kubernetes {
-    pub(crate) fn context(&self, outer: &Settings<'_>) -> Result<Option<KubeContext>, String> {
+    pub(crate) fn context(
+        &self,
+        outer: &ProviderSettings<'_>,
+    ) -> Result<Option<KubeContext>, String> {
         let settings = self.0.settings(outer);
         let get = |name, variable| {
             let is_empty = settings.config.attribute(name).as_str() == Some("");
@@ -168,14 +175,14 @@ impl Kubernetes {
         overrides.resolve(settings.root(), settings.variables())
     }
 
-    fn kubeconfigs(&self, settings: &Settings<'_>) -> Result<Vec<PathBuf>, String> {
+    fn kubeconfigs(&self, settings: &ProviderSettings<'_>) -> Result<Vec<PathBuf>, String> {
         let names = self.0.kubeconfigs(settings);
         let mut paths = names
             .iter()
             .filter(|name| !name.is_empty())
             .map(|name| settings.locate(name))
             .collect::<Result<Vec<_>, _>>()?;
-        if self.0 == Client::Kubectl && names == [DEFAULT_KUBECONFIG] {
+        if self.0 == KubernetesClient::Kubectl && names == [DEFAULT_KUBECONFIG] {
             paths.retain(|path| path.exists());
         }
         Ok(paths)
@@ -185,8 +192,8 @@ impl Kubernetes {
         let is_known = config.is_wholly_known();
         let mut config = config.clone();
         let block = match self.0 {
-            Client::Helm => setting(&mut config, "kubernetes"),
-            Client::Kubernetes | Client::Kubectl => Some(&mut config),
+            KubernetesClient::Helm => setting(&mut config, "kubernetes"),
+            KubernetesClient::Kubernetes | KubernetesClient::Kubectl => Some(&mut config),
         };
         let blocks = match block {
             Some(Value::List(blocks)) => blocks.as_mut_slice(),
@@ -206,7 +213,7 @@ impl Kubernetes {
     }
 }
 
-pub(crate) fn exec(block: &Settings<'_>) -> Option<ExecPlugin> {
+pub(crate) fn exec(block: &ProviderSettings<'_>) -> Option<ExecPlugin> {
     let word = |value| text(value).unwrap_or_default();
     let env = block.config.attribute("env").as_map().into_iter().flatten();
     Some(ExecPlugin {
@@ -222,7 +229,7 @@ pub(crate) fn exec(block: &Settings<'_>) -> Option<ExecPlugin> {
     })
 }
 
-fn check_helm(settings: &Settings<'_>) -> Result<(), String> {
+fn check_helm(settings: &ProviderSettings<'_>) -> Result<(), String> {
     if settings
         .get("helm_driver", &["HELM_DRIVER"])
         .is_some_and(|driver| driver.eq_ignore_ascii_case("sql"))

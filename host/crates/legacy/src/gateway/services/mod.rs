@@ -1,5 +1,5 @@
 //! How the gateway stands in for well-known providers: their hosts, where they find their
-//! credentials, and which placeholders they accept. A provider's profile names its [`Service`].
+//! credentials, and which placeholders they accept. A provider's profile names its [`GatewayService`].
 
 mod advice;
 mod authorities;
@@ -29,18 +29,18 @@ pub(super) use self::advice::binding;
 pub(crate) use self::aws::Aws;
 pub(crate) use self::cloudflare::Cloudflare;
 pub(crate) use self::datadog::Datadog;
-pub(crate) use self::generic::Generic;
+pub(crate) use self::generic::GenericService;
 pub(crate) use self::github::Github;
 pub(crate) use self::kubernetes::{Kubernetes, exec};
 pub(crate) use self::postgresql::Postgresql;
 pub(crate) use self::vault::Vault;
 use crate::confine::variables::Variables;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 
 /// One instance of a provider, as it would run without the gateway.
-pub(crate) struct Instance<'a> {
+pub(crate) struct ProviderInstance<'a> {
     /// Its configuration, variables and files.
-    pub(super) settings: Settings<'a>,
+    pub(super) settings: ProviderSettings<'a>,
     /// The schema of its configuration.
     pub(super) schema: &'a Block,
     /// What its `$allow` asks for.
@@ -50,7 +50,7 @@ pub(crate) struct Instance<'a> {
 }
 
 /// What a process gets behind the gateway.
-pub(crate) struct Redacted {
+pub(crate) struct RedactedSettings {
     /// The configuration, with placeholders instead of credentials.
     pub(crate) config: Value,
     /// The provider's variables, with placeholders instead of credentials.
@@ -60,31 +60,31 @@ pub(crate) struct Redacted {
 }
 
 /// How the gateway stands in for one provider. Errors are sentences that tell the user what to do.
-pub(crate) trait Service: Sync {
+pub(crate) trait GatewayService: Sync {
     /// The hosts, clusters and reads that a known configuration needs. This contacts nothing and
     /// needs no credential, and its result is the same on every machine that uses the same service.
     /// The hosts that get the login have the credential `provider`.
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String>;
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String>;
 
     /// Finds the credentials of a known configuration, in the provider's own order of precedence.
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String>;
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String>;
 
     /// Removes the credentials from a configuration, which may be null or partly unknown, and from
     /// the variables. It cannot fail, because validation needs a process even if there is no login.
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted;
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings;
 
     /// The secrets that get placeholders although `$allow` does not name them.
-    fn proposed_secrets(&self, _instance: &Instance<'_>) -> Vec<SecretInput> {
+    fn proposed_secrets(&self, _instance: &ProviderInstance<'_>) -> Vec<SecretInput> {
         Vec::new()
     }
 
     /// The settings with sensitive values for which there is no placeholder.
-    fn exposed_settings(&self, _instance: &Instance<'_>) -> Vec<Path> {
+    fn exposed_settings(&self, _instance: &ProviderInstance<'_>) -> Vec<Path> {
         Vec::new()
     }
 
     /// The command that the login runs, for display, if the approval only has its hash.
-    fn command_line(&self, _instance: &Instance<'_>) -> Option<Vec<String>> {
+    fn command_line(&self, _instance: &ProviderInstance<'_>) -> Option<Vec<String>> {
         None
     }
 

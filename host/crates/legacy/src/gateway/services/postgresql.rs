@@ -4,7 +4,7 @@
 use pravo_model::capability::{Host, Needs};
 use pravo_net::credential::Login;
 
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
 use crate::location::services::postgresql_server;
 
@@ -13,8 +13,8 @@ pub(crate) struct Postgresql;
 /// The settings that make the provider fetch its password from a cloud.
 const CLOUD_LOGINS: [&str; 2] = ["aws_rds_iam_auth", "azure_identity_auth"];
 
-impl Service for Postgresql {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+impl GatewayService for Postgresql {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         let settings = &instance.settings;
         if let Some(name) = CLOUD_LOGINS
             .into_iter()
@@ -56,11 +56,11 @@ impl Service for Postgresql {
         })
     }
 
-    fn login(&self, _: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, _: &ProviderInstance<'_>) -> Result<Login, String> {
         Ok(Login::default())
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         instance.unredacted(variables)
     }
 

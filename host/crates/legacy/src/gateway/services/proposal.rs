@@ -10,11 +10,11 @@ use pravo_model::{Path, PathStep, Value};
 use pravo_net::egress::is_placeholder;
 use url::Url;
 
-use super::Instance;
+use super::ProviderInstance;
 use super::secrets::without_file_ending;
 use crate::location::is_server_setting;
 
-impl Instance<'_> {
+impl ProviderInstance<'_> {
     /// The secrets that a grant in `$allow` binds already.
     pub(super) fn is_bound(&self, input: &SecretInput) -> bool {
         let mut places = self

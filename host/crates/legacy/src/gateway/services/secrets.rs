@@ -5,8 +5,8 @@ use pravo_model::{Path, PathStep, Value};
 use pravo_net::egress::is_placeholder;
 use pravo_secrets::classifier::looks_like_credential;
 
-use super::{Instance, Redacted};
-use crate::confine::places::real;
+use super::{ProviderInstance, RedactedSettings};
+use crate::confine::path_resolver::resolve_links;
 use crate::confine::variables::Variables;
 use crate::credentials::credentials_in;
 use crate::gateway::placeholder::MARK;
@@ -14,7 +14,7 @@ use crate::gateway::placeholder::MARK;
 /// The endings of the names of settings that point to a credential instead of holding it.
 const FILE_ENDINGS: [&str; 3] = ["_file", "_path", "_filename"];
 
-impl Instance<'_> {
+impl ProviderInstance<'_> {
     /// A setting or its variables, unless this version of the provider does not have the setting.
     pub(super) fn setting(&self, name: &str, variables: &[&str]) -> Option<String> {
         if !self.schema.attributes.contains_key(name) {
@@ -24,7 +24,7 @@ impl Instance<'_> {
     }
 
     /// Where pravo reads the credentials that `$allow` names.
-    fn sources(&self) -> impl Iterator<Item = &SecretSource> {
+    fn credential_sources(&self) -> impl Iterator<Item = &SecretSource> {
         self.asked
             .net
             .iter()
@@ -32,21 +32,21 @@ impl Instance<'_> {
     }
 
     fn is_source(&self, variable: &str) -> bool {
-        self.sources()
+        self.credential_sources()
             .any(|source| matches!(source, SecretSource::Env(name) if name.as_str() == variable))
     }
 
     /// Whether a value is the path of a file that a grant's credential comes from.
     fn names_source(&self, value: &str) -> bool {
-        let file = |path: &str| self.settings.path(path).map(|path| real(&path));
+        let file = |path: &str| self.settings.path(path).map(|path| resolve_links(&path));
         file(value)
-            .is_some_and(|named| self.sources().any(|source| matches!(source, SecretSource::File(path) if file(path).as_ref() == Some(&named))))
+            .is_some_and(|named| self.credential_sources().any(|source| matches!(source, SecretSource::File(path) if file(path).as_ref() == Some(&named))))
     }
 
     /// Sets the variables that the grants' credentials come from, because a script may expect them
     /// although the provider does not.
     pub(super) fn add_placeholders(&self, variables: &mut Variables) {
-        let names = self.sources().filter_map(|source| {
+        let names = self.credential_sources().filter_map(|source| {
             // A provider that logs in by itself has to notice that its variable is not set.
             if let SecretSource::Env(name) = source
                 && !self.is_bound(&SecretInput::variable(name.clone()))
@@ -114,7 +114,7 @@ impl Instance<'_> {
         paths
     }
 
-    /// Like [`Instance::secret_settings`], but a map of headers counts only with its secret entries.
+    /// Like [`ProviderInstance::secret_settings`], but a map of headers counts only with its secret entries.
     pub(super) fn secret_values_in(&self, config: &Value) -> Vec<Path> {
         let entries = |path: Path| {
             let members = config
@@ -175,8 +175,8 @@ impl Instance<'_> {
     }
 
     /// What the process gets if nothing is known about its credentials.
-    pub(super) fn unredacted(&self, variables: Variables) -> Redacted {
-        Redacted {
+    pub(super) fn unredacted(&self, variables: Variables) -> RedactedSettings {
+        RedactedSettings {
             config: self.settings.config.clone(),
             variables,
             secret_files: Vec::new(),
@@ -185,9 +185,9 @@ impl Instance<'_> {
 
     /// Removes whatever else looks like a credential. A variable that a grant's credential comes
     /// from gets a placeholder.
-    pub(super) fn without_secrets(&self, mut redacted: Redacted) -> Redacted {
+    pub(super) fn without_secrets(&self, mut redacted: RedactedSettings) -> RedactedSettings {
         for path in self.secret_values_in(&redacted.config) {
-            if let Some(value) = find(&mut redacted.config, path.steps()) {
+            if let Some(value) = value_at_mut(&mut redacted.config, path.steps()) {
                 conceal(value);
             }
         }
@@ -197,7 +197,7 @@ impl Instance<'_> {
             }
             !self.is_unapproved_secret(name, &value.to_string_lossy())
         });
-        let files = self.sources().filter_map(|source| {
+        let files = self.credential_sources().filter_map(|source| {
             if let SecretSource::File(path) = source {
                 self.settings.path(path)
             } else {
@@ -209,7 +209,7 @@ impl Instance<'_> {
     }
 }
 
-impl Redacted {
+impl RedactedSettings {
     /// Replaces a setting, if this version of the provider has it.
     pub(super) fn set(&mut self, name: &str, value: Value) {
         if let Some(setting) = setting(&mut self.config, name) {
@@ -255,7 +255,7 @@ pub(super) fn unset(block: &mut Value, is_selected: impl Fn(&str) -> bool) {
     }
 }
 
-pub(super) fn find<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
+pub(super) fn value_at_mut<'v>(value: &'v mut Value, steps: &[PathStep]) -> Option<&'v mut Value> {
     steps
         .iter()
         .try_fold(value, |value, step| match (value, step) {
@@ -283,20 +283,20 @@ pub(super) fn without_file_ending(name: &str) -> Option<&str> {
         .find_map(|ending| name.strip_suffix(ending))
 }
 
-fn is_real(text: &str) -> bool {
+fn is_real_text(text: &str) -> bool {
     !is_placeholder(text) && !["true", "false"].contains(&text)
 }
 
 fn is_secret(name: &str, value: &str) -> bool {
     let is_login_header = name.eq_ignore_ascii_case("cookie") || value.starts_with("Bearer ");
-    is_real(value)
+    is_real_text(value)
         && (is_login_header
             || looks_like_credential(without_file_ending(name).unwrap_or(name), value))
 }
 
 fn has_real_text(value: &Value) -> bool {
     match value {
-        Value::String(text) => is_real(text),
+        Value::String(text) => is_real_text(text),
         Value::Number(_) => true,
         Value::List(elements) => elements.iter().any(has_real_text),
         Value::Map(entries) => entries.values().any(has_real_text),

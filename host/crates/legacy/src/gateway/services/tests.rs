@@ -67,7 +67,7 @@ impl Case {
         self
     }
 
-    fn with<T>(&self, action: impl FnOnce(&dyn Service, &Instance<'_>) -> T) -> T {
+    fn with<T>(&self, action: impl FnOnce(&dyn GatewayService, &ProviderInstance<'_>) -> T) -> T {
         let kind = |value: &Value| {
             if value.as_map().is_some() {
                 Type::Map(Type::String.into())
@@ -88,7 +88,7 @@ impl Case {
             },
             self.allow.asked(),
         );
-        let settings = Settings::of_binary(
+        let settings = ProviderSettings::of_binary(
             &self.environment,
             self.package,
             &self.allow,
@@ -97,7 +97,7 @@ impl Case {
         );
         action(
             crate::profile::of(self.package).gateway,
-            &Instance {
+            &ProviderInstance {
                 settings,
                 schema: &schema,
                 asked: &asked,
@@ -140,7 +140,7 @@ impl Case {
 
     /// What the process gets. Every secret in these tests contains `s3cret`, which must not be part
     /// of it.
-    fn redacted(&self) -> Redacted {
+    fn redacted(&self) -> RedactedSettings {
         let redacted = self.with(|service, instance| {
             service.redact(
                 instance,

@@ -11,8 +11,8 @@ use pravo_model::schema::{Attribute, AttributeKind, NestedBlock, Nesting, Resour
 use serde_json::json;
 
 use super::*;
-use crate::confine::Policy;
-use crate::program::Program;
+use crate::confine::ProcessPolicy;
+use crate::program::ProviderProgram;
 
 /// A home directory with the directory `root` in it.
 struct Home {
@@ -35,7 +35,7 @@ impl Home {
     }
 
     fn path(&self, name: &str) -> PathBuf {
-        crate::confine::places::normal(
+        crate::confine::path_resolver::normalize_lexically(
             &self
                 .directory
                 .path()
@@ -69,9 +69,9 @@ impl Home {
         )
     }
 
-    fn policy(&self, package: &str, allow: &str, approved: &[&str]) -> Policy {
+    fn policy(&self, package: &str, allow: &str, approved: &[&str]) -> ProcessPolicy {
         let inputs: BTreeSet<_> = approved.iter().map(|path| path.parse().unwrap()).collect();
-        let program = Program {
+        let program = ProviderProgram {
             name: package.to_owned(),
             version: String::new(),
             executable: PathBuf::new(),
@@ -84,7 +84,7 @@ impl Home {
             sensitive_settings: Vec::new(),
             gateway: None,
         };
-        Policy::unprepared(&program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()
+        ProcessPolicy::unprepared(&program, &Allow::parse(allow).unwrap(), &Value::Null).unwrap()
     }
 }
 

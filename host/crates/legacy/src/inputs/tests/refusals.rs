@@ -4,7 +4,7 @@ use super::*;
 fn findings(
     home: &Home,
     package: &str,
-    owner: Owner<'_>,
+    owner: ConfigOwner<'_>,
     config: &serde_json::Value,
     allow: &str,
 ) -> Vec<(bool, String)> {
@@ -24,7 +24,7 @@ fn of_resource(home: &Home, type_name: &str, config: &serde_json::Value) -> Vec<
     findings(
         home,
         "any/it",
-        Owner::Body(Kind::Resource, type_name),
+        ConfigOwner::Body(Kind::Resource, type_name),
         config,
         "",
     )
@@ -116,7 +116,7 @@ fn a_link_out_of_a_granted_directory_is_refused() {
     let home = Home::with("chart/Chart.yaml ../outside");
     home.link("chart/values.yaml", "../../outside");
     let (owner, allow) = (
-        Owner::Body(Kind::Resource, "helm_release"),
+        ConfigOwner::Body(Kind::Resource, "helm_release"),
         r#"{"fs":[{"path":"chart","access":"read"}]}"#,
     );
     asks_for(
@@ -183,14 +183,14 @@ fn a_credential_file_that_is_not_granted_is_refused() {
     ] {
         asks_for(
             &home,
-            &findings(&home, package, Owner::Provider, &config, ""),
+            &findings(&home, package, ConfigOwner::Provider, &config, ""),
             path,
         );
     }
     let found = findings(
         &home,
         "hashicorp/aws",
-        Owner::Provider,
+        ConfigOwner::Provider,
         &json!({"shared_config_files": ["~/.aws/$STAGE"]}),
         "",
     );
@@ -235,7 +235,7 @@ fn the_variables_that_a_script_loses_are_named() {
         findings(
             &home,
             "hashicorp/external",
-            Owner::Body(Kind::Data, "external"),
+            ConfigOwner::Body(Kind::Data, "external"),
             &config,
             allow,
         )
@@ -283,7 +283,13 @@ fn the_files_of_the_selected_context_of_a_kubeconfig_need_grants() {
         let config = json!({"config_path": "kube/config", "config_context": context});
         asks_for(
             &home,
-            &findings(&home, "alekc/kubectl", Owner::Provider, &config, allow),
+            &findings(
+                &home,
+                "alekc/kubectl",
+                ConfigOwner::Provider,
+                &config,
+                allow,
+            ),
             path,
         );
     }

@@ -28,7 +28,10 @@ pub(crate) type Rows = &'static [(&'static str, &'static [(Relation, &'static st
 pub fn relations(provider: &str, type_name: &str) -> Relations {
     let mut relations = Relations::default();
     for (types, declared) in super::of(provider).relations {
-        if types.split_whitespace().any(|one| matches(one, type_name)) {
+        if types
+            .split_whitespace()
+            .any(|pattern| matches(pattern, type_name))
+        {
             for (relation, template) in *declared {
                 relations.add(*relation, template.replace("TYPE", type_name));
             }
@@ -42,7 +45,7 @@ pub fn relation_rows(
     provider: &str,
 ) -> impl Iterator<Item = (&'static str, &'static [(Relation, &'static str)])> + use<> {
     let rows = super::of(provider).relations.iter();
-    rows.flat_map(|(types, declared)| types.split_whitespace().map(|one| (one, *declared)))
+    rows.flat_map(|(types, declared)| types.split_whitespace().map(|pattern| (pattern, *declared)))
 }
 
 /// Whether a name matches a pattern in which `*` stands for any text.

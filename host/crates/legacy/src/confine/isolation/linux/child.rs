@@ -1,7 +1,7 @@
 //! What a child does between `fork` and `exec`.
 //!
 //! It is a copy of one thread of pravo, in which other threads may have held any lock. So
-//! [`Steps::run`] and all that it calls only make system calls. They do not allocate, lock or
+//! [`PreExecSteps::run`] and all that it calls only make system calls. They do not allocate, lock or
 //! panic.
 
 #![expect(
@@ -25,7 +25,7 @@ use rustix::thread::{CapabilitySet, CapabilitySets, UnshareFlags};
 use seccompiler::BpfProgram;
 
 /// What the child sets up for pravo.
-pub(super) enum Entry {
+pub(super) enum NetworkSetup {
     /// New namespaces. It sends a routing socket, a packet socket, a UDP socket and this many TCP
     /// sockets.
     Namespace {
@@ -36,17 +36,17 @@ pub(super) enum Entry {
     Nothing,
 }
 
-pub(super) struct Steps {
+pub(super) struct PreExecSteps {
     pravo: UnixStream,
-    entry: Entry,
+    network_setup: NetworkSetup,
     capabilities: CapabilitySets,
     filters: Vec<BpfProgram>,
 }
 
-impl Steps {
+impl PreExecSteps {
     pub(super) fn new(
         pravo: UnixStream,
-        entry: Entry,
+        network_setup: NetworkSetup,
         filters: Vec<BpfProgram>,
     ) -> io::Result<Self> {
         // Root keeps its way into other users' files, which Landlock limits to the grants. Most
@@ -54,7 +54,7 @@ impl Steps {
         let kept = rustix::thread::capabilities(None)?.effective & CapabilitySet::DAC_OVERRIDE;
         Ok(Self {
             pravo,
-            entry,
+            network_setup,
             capabilities: CapabilitySets {
                 effective: kept,
                 permitted: kept,
@@ -72,10 +72,10 @@ impl Steps {
     fn run(&self) -> io::Result<()> {
         // This also keeps root from regaining its capabilities in `exec`.
         rustix::thread::set_no_new_privs(true)?;
-        match &self.entry {
-            Entry::Namespace { listeners } => self.enter_namespace(*listeners)?,
-            Entry::Notify(filter) => self.send(Some(install_with_listener(filter)?))?,
-            Entry::Nothing => {}
+        match &self.network_setup {
+            NetworkSetup::Namespace { listeners } => self.enter_namespace(*listeners)?,
+            NetworkSetup::Notify(filter) => self.send(Some(install_with_listener(filter)?))?,
+            NetworkSetup::Nothing => {}
         }
         close_inherited_on_exec()?;
         rustix::thread::set_capabilities(None, self.capabilities)?;

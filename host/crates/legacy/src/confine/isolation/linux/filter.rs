@@ -5,7 +5,7 @@ use libc::{c_int, c_long};
 use seccompiler::SeccompCmpOp::{Eq, MaskedEq, Ne};
 use seccompiler::{BackendError, BpfProgram, SeccompRule, sock_filter};
 
-use super::super::Mode;
+use super::super::IsolationMode;
 use crate::confine::seccomp::{
     Rules, TYPE_MASK, argument, compile, implicit_connections, other_sockets,
 };
@@ -79,8 +79,8 @@ const OPENS: &[(c_long, u8)] = &[(libc::SYS_openat, 2), (libc::SYS_open, 1)];
 const OPENS: &[(c_long, u8)] = &[(libc::SYS_openat, 2)];
 
 /// The filters that keep calls from being executed.
-pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> {
-    let mut ignored = if mode == Mode::Seccomp {
+pub(super) fn denying_filters(mode: IsolationMode, is_reviewed: bool) -> Result<Vec<BpfProgram>> {
+    let mut ignored = if mode == IsolationMode::Seccomp {
         internet_options()?
     } else {
         Rules::new()
@@ -88,9 +88,9 @@ pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> 
     if !is_reviewed {
         // Programs set the modes of their temporary files, and would give up if that failed.
         ignored.extend(
-            always(ATTRIBUTE_CHANGES)
+            unconditional_rules(ATTRIBUTE_CHANGES)
                 .into_iter()
-                .chain(always(OLD_ATTRIBUTE_CHANGES)),
+                .chain(unconditional_rules(OLD_ATTRIBUTE_CHANGES)),
         );
     }
     Ok(vec![
@@ -100,7 +100,7 @@ pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> 
         compile(local_sockets(mode)?, libc::EACCES)?,
         compile(
             [
-                always(SIDE_CHANNELS),
+                unconditional_rules(SIDE_CHANNELS),
                 limits_of_others()?,
                 second_listener()?,
                 truncations()?,
@@ -109,13 +109,13 @@ pub(super) fn denying(mode: Mode, is_reviewed: bool) -> Result<Vec<BpfProgram>> 
             libc::EPERM,
         )?,
         // Its flags are out of a filter's reach. Programs fall back to `openat`.
-        compile(always(&[libc::SYS_openat2]), libc::ENOSYS)?,
+        compile(unconditional_rules(&[libc::SYS_openat2]), libc::ENOSYS)?,
         compile(ignored, 0)?,
     ])
 }
 
 /// The filter that passes calls to `notify`.
-pub(super) fn notifying() -> Result<BpfProgram> {
+pub(super) fn socket_notification_filter() -> Result<BpfProgram> {
     let internet = [libc::AF_INET, libc::AF_INET6]
         .map(|family| SeccompRule::new(vec![argument(0, Eq, family)?]));
     let rules = [
@@ -123,14 +123,14 @@ pub(super) fn notifying() -> Result<BpfProgram> {
             libc::SYS_socket,
             internet.into_iter().collect::<Result<_>>()?,
         )],
-        always(&[libc::SYS_connect, libc::SYS_getsockname]),
+        unconditional_rules(&[libc::SYS_connect, libc::SYS_getsockname]),
     ];
     compile_notifying(rules.concat())
 }
 
 /// The filter that passes plain reads of files to `opener`. It restricts nothing, so it lets the
 /// calls of other architectures pass.
-pub(super) fn reading() -> Result<BpfProgram> {
+pub(super) fn read_notification_filter() -> Result<BpfProgram> {
     let others = libc::O_ACCMODE
         | libc::O_CREAT
         | libc::O_TRUNC
@@ -180,7 +180,7 @@ pub(super) const fn instruction(code: u32, operand: u32, if_true: u8, if_false: 
     }
 }
 
-fn always(calls: &[c_long]) -> Rules {
+fn unconditional_rules(calls: &[c_long]) -> Rules {
     calls.iter().map(|call| (*call, Vec::new())).collect()
 }
 
@@ -201,7 +201,7 @@ fn without_x32() -> BpfProgram {
 
 /// Sockets that can send to any address without `connect`: netlink, Unix datagrams, and UDP unless
 /// it ends at the gateway.
-fn local_sockets(mode: Mode) -> Result<Rules> {
+fn local_sockets(mode: IsolationMode) -> Result<Rules> {
     let of_type = |family, kind| {
         SeccompRule::new(vec![
             argument(0, Eq, family)?,
@@ -223,7 +223,7 @@ fn local_sockets(mode: Mode) -> Result<Rules> {
             argument(0, Eq, family)?,
             argument(1, MaskedEq(TYPE_MASK), libc::SOCK_DGRAM)?,
         ];
-        if mode != Mode::Landlock {
+        if mode != IsolationMode::Landlock {
             udp.extend([argument(2, Ne, 0)?, argument(2, Ne, libc::IPPROTO_UDP)?]);
         }
         sockets.push(SeccompRule::new(udp)?);
@@ -279,7 +279,7 @@ fn truncations() -> Result<Rules> {
             .unsigned_abs()
             .into(),
     );
-    let mut rules = always(&[libc::SYS_truncate]);
+    let mut rules = unconditional_rules(&[libc::SYS_truncate]);
     for (call, flags) in OPENS {
         // With both bits set, a file is opened for neither reading nor writing.
         let modes = [libc::O_RDONLY, libc::O_WRONLY | libc::O_RDWR];

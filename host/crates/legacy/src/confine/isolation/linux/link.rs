@@ -10,7 +10,7 @@ use tokio::net::{TcpListener, TcpStream};
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 
-use super::monitor::Monitor;
+use super::monitor::PacketMonitor;
 use crate::confine::with_limit_advice;
 
 pub(super) const DNS: u16 = 53;
@@ -22,16 +22,16 @@ pub(super) fn served_ports(granted: BTreeSet<u16>) -> BTreeSet<u16> {
 }
 
 /// Keeps a process connected to its gateway until it is closed or dropped.
-pub(crate) struct Link {
+pub(crate) struct GatewayLink {
     gateway: Arc<Gateway>,
     closed: watch::Sender<()>,
-    pub(super) monitor: Option<Arc<Monitor>>,
+    pub(super) monitor: Option<Arc<PacketMonitor>>,
 }
 
-impl Link {
-    pub(super) fn new(gateway: &Arc<Gateway>) -> (Self, Delivery) {
+impl GatewayLink {
+    pub(super) fn new(gateway: &Arc<Gateway>) -> (Self, ConnectionForwarder) {
         let (closed, is_closed) = watch::channel(());
-        let delivery = Delivery {
+        let forwarder = ConnectionForwarder {
             gateway: Arc::clone(gateway),
             ports: served_ports(gateway.ports()),
             runtime: Handle::current(),
@@ -43,7 +43,7 @@ impl Link {
                 closed,
                 monitor: None,
             },
-            delivery,
+            forwarder,
         )
     }
 
@@ -63,14 +63,14 @@ impl Link {
 
 /// What the modes need to serve a process.
 #[derive(Clone)]
-pub(super) struct Delivery {
+pub(super) struct ConnectionForwarder {
     pub(super) gateway: Arc<Gateway>,
     pub(super) ports: BTreeSet<u16>,
     runtime: Handle,
     is_closed: watch::Receiver<()>,
 }
 
-impl Delivery {
+impl ConnectionForwarder {
     /// Runs a task until it ends or the link is closed.
     pub(super) fn spawn<T>(&self, task: impl Future<Output = T> + Send + 'static) {
         let mut is_closed = self.is_closed.clone();
@@ -111,13 +111,15 @@ impl Delivery {
         F: Future<Output = ()> + Send + 'static,
     {
         let listener = TcpListener::from_std(listener)?;
-        let delivery = self.clone();
+        let forwarder = self.clone();
         self.spawn(async move {
             loop {
                 match listener.accept().await {
-                    Ok((stream, _)) => delivery.spawn(serve(Arc::clone(&delivery.gateway), stream)),
+                    Ok((stream, _)) => {
+                        forwarder.spawn(serve(Arc::clone(&forwarder.gateway), stream))
+                    }
                     Err(error) if error.kind() == io::ErrorKind::ConnectionAborted => {}
-                    Err(error) => return delivery.fail(&error),
+                    Err(error) => return forwarder.fail(&error),
                 }
             }
         });

@@ -27,52 +27,53 @@ use rustix::io::Errno;
 use rustix::net::{RecvAncillaryBuffer, RecvAncillaryMessage, RecvFlags, ReturnFlags, recvmsg};
 use tokio::process::{Child, Command};
 
-use self::child::{Entry, Steps};
-pub(crate) use self::link::Link;
-use self::link::{Delivery, served_ports};
+use self::child::{NetworkSetup, PreExecSteps};
+pub(crate) use self::link::GatewayLink;
+use self::link::{ConnectionForwarder, served_ports};
 use self::namespace::Namespace;
-use self::notify::Listener;
-pub(in crate::confine) use self::opener::Opener;
-use super::Mode;
-use crate::confine::{Policy, landlock};
-use crate::gateway::Setup;
+use self::notify::SeccompListener;
+pub(in crate::confine) use self::opener::FileOpener;
+use super::IsolationMode;
+use crate::confine::{ProcessPolicy, landlock};
+use crate::gateway::GatewaySetup;
 
 /// How long a child waits for pravo, which may have been killed.
 const CHILD_TIMEOUT: Duration = Duration::from_secs(60);
 
 /// pravo's end of the network of a process.
-enum Network {
+enum ProcessNetwork {
     Namespace(Namespace),
-    Seccomp(Listener),
+    Seccomp(SeccompListener),
     Landlock,
 }
 
 /// Whether a mode works here. It is tried on a process that has no program to run.
-pub(super) fn probe(mode: Mode) -> Result<(), String> {
+pub(super) fn probe(mode: IsolationMode) -> Result<(), String> {
     static RESULTS: [OnceLock<Result<(), String>>; 3] = [const { OnceLock::new() }; 3];
     let [namespace, seccomp, landlock] = &RESULTS;
     let result = match mode {
-        Mode::Namespace => namespace,
-        Mode::Seccomp => seccomp,
-        Mode::Landlock => landlock,
+        IsolationMode::Namespace => namespace,
+        IsolationMode::Seccomp => seccomp,
+        IsolationMode::Landlock => landlock,
     };
     let attempt = || {
         let mut command = std::process::Command::new("/dev/null/none");
-        let handshake = Handshake::new(&mut command, mode, served_ports(BTreeSet::new()), true)?;
+        let handshake =
+            ChildHandshake::new(&mut command, mode, served_ports(BTreeSet::new()), true)?;
         handshake.run(move || Ok(command.spawn())).map(drop)
     };
     result
-        .get_or_init(|| attempt().map_err(|error| explain(mode, &error)))
+        .get_or_init(|| attempt().map_err(|error| explain_error(mode, &error)))
         .clone()
 }
 
 /// The kernel's own words for these errors would mislead.
-fn explain(mode: Mode, error: &io::Error) -> String {
+fn explain_error(mode: IsolationMode, error: &io::Error) -> String {
     match (mode, Errno::from_io_error(error)) {
-        (Mode::Namespace, Some(Errno::NOSPC)) => {
+        (IsolationMode::Namespace, Some(Errno::NOSPC)) => {
             "user.max_user_namespaces or user.max_net_namespaces allows no more".to_owned()
         }
-        (Mode::Seccomp, Some(Errno::BUSY)) => {
+        (IsolationMode::Seccomp, Some(Errno::BUSY)) => {
             "a program that pravo runs under already uses it".to_owned()
         }
         _ => pravo_diag::reason(error),
@@ -81,37 +82,39 @@ fn explain(mode: Mode, error: &io::Error) -> String {
 
 /// Starts a process that may write to `private`. The inner error is that of its program.
 pub(in crate::confine) fn spawn(
-    policy: &Policy,
-    setup: &Setup,
-    mode: Mode,
+    policy: &ProcessPolicy,
+    setup: &GatewaySetup,
+    mode: IsolationMode,
     private: &Path,
     command: Command,
-) -> Result<io::Result<(Child, Link)>, String> {
+) -> Result<io::Result<(Child, GatewayLink)>, String> {
     start(policy, setup, mode, private, command).map_err(|error| {
         format!(
             "it cannot be put behind the gateway: {}",
-            explain(mode, &error)
+            explain_error(mode, &error)
         )
     })
 }
 
 fn start(
-    policy: &Policy,
-    setup: &Setup,
-    mode: Mode,
+    policy: &ProcessPolicy,
+    setup: &GatewaySetup,
+    mode: IsolationMode,
     private: &Path,
     mut command: Command,
-) -> io::Result<io::Result<(Child, Link)>> {
-    let (mut link, delivery) = Link::new(&setup.gateway);
+) -> io::Result<io::Result<(Child, GatewayLink)>> {
+    let (mut link, forwarder) = GatewayLink::new(&setup.gateway);
     let open_ports = match mode {
-        Mode::Namespace => None,
-        Mode::Seccomp => Some(BTreeSet::new()),
-        Mode::Landlock => Some(BTreeSet::from([serve_as_proxy(&delivery, &mut command)?])),
+        IsolationMode::Namespace => None,
+        IsolationMode::Seccomp => Some(BTreeSet::new()),
+        IsolationMode::Landlock => {
+            Some(BTreeSet::from([serve_as_proxy(&forwarder, &mut command)?]))
+        }
     };
-    let handshake = Handshake::new(
+    let handshake = ChildHandshake::new(
         command.as_std_mut(),
         mode,
-        delivery.ports.clone(),
+        forwarder.ports.clone(),
         setup.is_reviewed,
     )?;
     let runtime = tokio::runtime::Handle::current();
@@ -121,28 +124,28 @@ fn start(
         let _context = runtime.enter();
         Ok(command.spawn())
     })?;
-    network.serve(&delivery, &mut link)?;
+    network.serve(&forwarder, &mut link)?;
     Ok(spawned.map(|child| (child, link)))
 }
 
 /// Offers the gateway to a process as its HTTP proxy, and returns the port.
-fn serve_as_proxy(delivery: &Delivery, command: &mut Command) -> io::Result<u16> {
+fn serve_as_proxy(forwarder: &ConnectionForwarder, command: &mut Command) -> io::Result<u16> {
     let listener = TcpListener::bind((Ipv4Addr::LOCALHOST, 0))?;
     listener.set_nonblocking(true)?;
     let address = listener.local_addr()?;
     command.envs(
         ["HTTPS_PROXY", "HTTP_PROXY", "https_proxy", "http_proxy"]
-            .map(|name| (name, delivery.gateway.proxy_url(address))),
+            .map(|name| (name, forwarder.gateway.proxy_url(address))),
     );
-    delivery.accept(listener, Gateway::serve_proxy)?;
+    forwarder.accept(listener, Gateway::serve_proxy)?;
     Ok(address.port())
 }
 
-impl Network {
-    fn serve(self, delivery: &Delivery, link: &mut Link) -> io::Result<()> {
+impl ProcessNetwork {
+    fn serve(self, forwarder: &ConnectionForwarder, link: &mut GatewayLink) -> io::Result<()> {
         match self {
-            Self::Namespace(namespace) => link.monitor = Some(namespace.serve(delivery)?),
-            Self::Seccomp(listener) => listener.serve(delivery)?,
+            Self::Namespace(namespace) => link.monitor = Some(namespace.serve(forwarder)?),
+            Self::Seccomp(listener) => listener.serve(forwarder)?,
             Self::Landlock => {}
         }
         Ok(())
@@ -150,33 +153,35 @@ impl Network {
 }
 
 /// The exchange between pravo and a child that has not run its program yet.
-struct Handshake {
-    mode: Mode,
+struct ChildHandshake {
+    mode: IsolationMode,
     ports: BTreeSet<u16>,
     ours: UnixStream,
     theirs: UnixStream,
 }
 
-impl Handshake {
+impl ChildHandshake {
     fn new(
         command: &mut std::process::Command,
-        mode: Mode,
+        mode: IsolationMode,
         ports: BTreeSet<u16>,
         is_reviewed: bool,
     ) -> io::Result<Self> {
         let (ours, theirs) = UnixStream::pair()?;
         theirs.set_read_timeout(Some(CHILD_TIMEOUT))?;
-        let entry = match mode {
-            Mode::Namespace => Entry::Namespace {
+        let network_setup = match mode {
+            IsolationMode::Namespace => NetworkSetup::Namespace {
                 listeners: ports.len(),
             },
-            Mode::Seccomp => Entry::Notify(filter::notifying().map_err(io::Error::other)?),
-            Mode::Landlock => Entry::Nothing,
+            IsolationMode::Seccomp => NetworkSetup::Notify(
+                filter::socket_notification_filter().map_err(io::Error::other)?,
+            ),
+            IsolationMode::Landlock => NetworkSetup::Nothing,
         };
-        Steps::new(
+        PreExecSteps::new(
             theirs.try_clone()?,
-            entry,
-            filter::denying(mode, is_reviewed).map_err(io::Error::other)?,
+            network_setup,
+            filter::denying_filters(mode, is_reviewed).map_err(io::Error::other)?,
         )?
         .add_to(command);
         Ok(Self {
@@ -192,7 +197,7 @@ impl Handshake {
     fn run<T: Send>(
         self,
         spawn: impl FnOnce() -> io::Result<io::Result<T>> + Send,
-    ) -> io::Result<(io::Result<T>, Network)> {
+    ) -> io::Result<(io::Result<T>, ProcessNetwork)> {
         std::thread::scope(|scope| {
             let thread = std::thread::Builder::new().spawn_scoped(scope, || {
                 let spawned = spawn();
@@ -216,7 +221,7 @@ impl Handshake {
     }
 
     /// Returns `None` if the child has failed.
-    fn prepare(&self) -> io::Result<Option<Network>> {
+    fn prepare(&self) -> io::Result<Option<ProcessNetwork>> {
         let mut descriptors = Vec::new();
         let process = loop {
             match self.receive()? {
@@ -226,11 +231,13 @@ impl Handshake {
             }
         };
         let network = match self.mode {
-            Mode::Namespace => {
-                Network::Namespace(Namespace::prepare(process, descriptors, &self.ports)?)
+            IsolationMode::Namespace => {
+                ProcessNetwork::Namespace(Namespace::prepare(process, descriptors, &self.ports)?)
             }
-            Mode::Seccomp => Network::Seccomp(Listener::prepare(process, descriptors)?),
-            Mode::Landlock => Network::Landlock,
+            IsolationMode::Seccomp => {
+                ProcessNetwork::Seccomp(SeccompListener::prepare(process, descriptors)?)
+            }
+            IsolationMode::Landlock => ProcessNetwork::Landlock,
         };
         (&self.ours).write_all(&[0])?;
         Ok(Some(network))

@@ -1,7 +1,7 @@
 //! Notices what a process in a namespace sends to ports on which the gateway does not listen.
 //!
 //! The kernel refuses these attempts by itself, but it queues a copy of the packet for the monitor
-//! first. So after [`Monitor::drain`], every refusal that the process has seen is noted.
+//! first. So after [`PacketMonitor::drain`], every refusal that the process has seen is noted.
 
 use std::io;
 use std::net::{IpAddr, SocketAddr};
@@ -18,7 +18,7 @@ use tokio::io::Interest;
 use tokio::net::UdpSocket;
 
 use super::filter::instruction;
-use super::link::{DNS, Delivery};
+use super::link::{ConnectionForwarder, DNS};
 use crate::lock;
 
 const TCP: u8 = 6;
@@ -57,25 +57,28 @@ pub(super) const FILTER: [sock_filter; 16] = [
     instruction(BPF_RET, 0, 0, 0),
 ];
 
-pub(super) struct Monitor {
+pub(super) struct PacketMonitor {
     /// A packet socket. This type only lets tokio wait for it.
     packets: UdpSocket,
-    delivery: Delivery,
+    forwarder: ConnectionForwarder,
     /// Held from receiving a packet until it is noted, so that a second drain cannot overtake the
     /// first.
     draining: Mutex<()>,
 }
 
-impl Monitor {
-    pub(super) fn start(packets: OwnedFd, delivery: &Delivery) -> io::Result<Arc<Self>> {
+impl PacketMonitor {
+    pub(super) fn start(
+        packets: OwnedFd,
+        forwarder: &ConnectionForwarder,
+    ) -> io::Result<Arc<Self>> {
         let packets = UdpSocket::from_std(packets.into())?;
         let monitor = Arc::new(Self {
             packets,
-            delivery: delivery.clone(),
+            forwarder: forwarder.clone(),
             draining: Mutex::default(),
         });
         let running = Arc::clone(&monitor);
-        delivery.spawn(async move {
+        forwarder.spawn(async move {
             while running.packets.readable().await.is_ok() {
                 // This clears the readiness, which the next packet sets again.
                 let _ = running.packets.try_io(Interest::READABLE, || {
@@ -94,16 +97,16 @@ impl Monitor {
             if rustix::net::recv(&self.packets, &mut packet, RecvFlags::DONTWAIT).is_err() {
                 return;
             }
-            let Some(header) = parse(&packet) else {
+            let Some(header) = parse_header(&packet) else {
                 continue;
             };
             let destination = header.destination;
             match header.protocol {
-                TCP if !self.delivery.ports.contains(&destination.port()) => {
-                    self.delivery.gateway.refuse_connection(destination)
+                TCP if !self.forwarder.ports.contains(&destination.port()) => {
+                    self.forwarder.gateway.refuse_connection(destination)
                 }
                 UDP if header.source_port != DNS && destination.port() != DNS => {
-                    self.delivery.refuse_datagram(Some(destination))
+                    self.forwarder.refuse_datagram(Some(destination))
                 }
                 _ => {}
             }
@@ -118,7 +121,7 @@ struct PacketHeader {
 }
 
 /// Parses the start of an IPv4 or IPv6 packet that carries TCP or UDP.
-fn parse(packet: &[u8]) -> Option<PacketHeader> {
+fn parse_header(packet: &[u8]) -> Option<PacketHeader> {
     let first = *packet.first()?;
     let (protocol, address, header) = if first >> 4 == 4 {
         (

@@ -15,8 +15,8 @@ use rustix::net::{AddressFamily, RecvFlags, SendFlags, sockopt};
 use tokio::io::Interest;
 use tokio::net::UdpSocket;
 
-use super::link::{DNS, Delivery};
-use super::monitor::{self, Monitor};
+use super::link::{ConnectionForwarder, DNS};
+use super::monitor::{self, PacketMonitor};
 use super::sys;
 
 /// The index of the loopback interface in every namespace.
@@ -43,7 +43,7 @@ impl Namespace {
             <[OwnedFd; 3]>::try_from(sockets).map_err(|_| io::ErrorKind::InvalidData)?;
         map_identities(process);
         sys::attach_filter(&packets, &monitor::FILTER)?;
-        configure(&routing)?;
+        configure_loopback(&routing)?;
         sys::report_destinations(&queries, bind_to_all(&queries, DNS)?)?;
         // An answer can have any IPv6 address as its source.
         sockopt::set_ip_freebind(&queries, true)?;
@@ -58,27 +58,27 @@ impl Namespace {
         })
     }
 
-    pub(super) fn serve(self, delivery: &Delivery) -> io::Result<Arc<Monitor>> {
+    pub(super) fn serve(self, forwarder: &ConnectionForwarder) -> io::Result<Arc<PacketMonitor>> {
         for listener in self.listeners {
-            delivery.accept(listener.into(), |gateway, stream| async move {
+            forwarder.accept(listener.into(), |gateway, stream| async move {
                 if let Ok(destination) = stream.local_addr() {
                     gateway.serve(stream, destination).await;
                 }
             })?;
         }
-        delivery.spawn(answer_queries(
+        forwarder.spawn(answer_queries(
             UdpSocket::from_std(self.queries.into())?,
-            delivery.clone(),
+            forwarder.clone(),
         ));
-        Monitor::start(self.packets, delivery)
+        PacketMonitor::start(self.packets, forwarder)
     }
 }
 
-async fn answer_queries(socket: UdpSocket, delivery: Delivery) {
+async fn answer_queries(socket: UdpSocket, forwarder: ConnectionForwarder) {
     let answer = |query: &[u8]| {
-        let answer = delivery.gateway.answer(query);
+        let answer = forwarder.gateway.answer(query);
         if answer.is_none() {
-            delivery.refuse_datagram(None);
+            forwarder.refuse_datagram(None);
         }
         answer
     };
@@ -87,7 +87,7 @@ async fn answer_queries(socket: UdpSocket, delivery: Delivery) {
             .async_io(Interest::READABLE, || sys::answer_datagram(&socket, answer))
             .await
         {
-            return delivery.fail(&error);
+            return forwarder.fail(&error);
         }
     }
 }
@@ -123,9 +123,9 @@ fn map_identities(process: u32) {
 }
 
 /// Does what `ip link set lo up` and `ip route add local default dev lo` do. See `rtnetlink(7)`.
-fn configure(routing: &OwnedFd) -> io::Result<()> {
+fn configure_loopback(routing: &OwnedFd) -> io::Result<()> {
     let up = libc::IFF_UP.unsigned_abs().to_ne_bytes();
-    request(
+    send_netlink_request(
         routing,
         libc::RTM_NEWLINK,
         0,
@@ -159,7 +159,7 @@ fn add_local_route(routing: &OwnedFd, family: libc::c_int) -> io::Result<()> {
         &LOOPBACK.to_ne_bytes(),
     ]
     .concat();
-    request(
+    send_netlink_request(
         routing,
         libc::RTM_NEWROUTE,
         libc::NLM_F_CREATE,
@@ -167,7 +167,12 @@ fn add_local_route(routing: &OwnedFd, family: libc::c_int) -> io::Result<()> {
     )
 }
 
-fn request(routing: &OwnedFd, kind: u16, flags: libc::c_int, body: &[u8]) -> io::Result<()> {
+fn send_netlink_request(
+    routing: &OwnedFd,
+    kind: u16,
+    flags: libc::c_int,
+    body: &[u8],
+) -> io::Result<()> {
     const HEADER: usize = size_of::<libc::nlmsghdr>();
     let length = (HEADER + body.len()) as u32;
     let flags = (flags | libc::NLM_F_REQUEST | libc::NLM_F_ACK) as u16;

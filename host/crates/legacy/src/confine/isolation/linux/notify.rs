@@ -19,8 +19,8 @@ use rustix::io::Errno;
 use rustix::net::{AddressFamily, SendFlags, SocketFlags, SocketType};
 use tokio::net::UnixDatagram;
 
-use super::link::{DNS, Delivery};
-use super::sys::{Answer, MAX_QUERY, Notifications};
+use super::link::{ConnectionForwarder, DNS};
+use super::sys::{MAX_QUERY, Notifications, SyscallAnswer};
 use crate::confine::seccomp::TYPE_MASK;
 use crate::lock;
 
@@ -33,9 +33,9 @@ type Inode = u64;
 /// The address that a UDP socket was last connected to.
 type Peer = Mutex<Option<SocketAddr>>;
 
-pub(super) struct Listener(Notifications);
+pub(super) struct SeccompListener(Notifications);
 
-impl Listener {
+impl SeccompListener {
     /// Takes the listener that a waiting child has sent, and checks that the system offers all that
     /// serving it needs.
     pub(super) fn prepare(process: u32, descriptors: Vec<OwnedFd>) -> io::Result<Self> {
@@ -59,35 +59,35 @@ impl Listener {
         Ok(Self(listener))
     }
 
-    pub(super) fn serve(self, delivery: &Delivery) -> io::Result<()> {
+    pub(super) fn serve(self, forwarder: &ConnectionForwarder) -> io::Result<()> {
         let (closed, open) = io::pipe()?;
-        delivery.spawn(async move {
+        forwarder.spawn(async move {
             let _open = open;
             std::future::pending::<()>().await;
         });
-        let supervisor = Supervisor {
+        let handler = SocketCallHandler {
             calls: self.0,
-            delivery: delivery.clone(),
+            forwarder: forwarder.clone(),
             streams: HashMap::new(),
             datagrams: HashMap::new(),
         };
         std::thread::Builder::new()
             .name("gateway".to_owned())
-            .spawn(move || supervisor.run(&closed))
+            .spawn(move || handler.run(&closed))
             .map(drop)
     }
 }
 
-struct Supervisor {
+struct SocketCallHandler {
     calls: Notifications,
-    delivery: Delivery,
+    forwarder: ConnectionForwarder,
     /// pravo's ends of the TCP sockets that `connect` has not been called on, by the inode of the
     /// process's end.
     streams: HashMap<Inode, TcpStream>,
     datagrams: HashMap<Inode, Weak<Peer>>,
 }
 
-impl Supervisor {
+impl SocketCallHandler {
     /// Serves calls until the link is closed or no process is left. Later calls fail.
     fn run(mut self, closed: &PipeReader) {
         while self.wait(closed) {
@@ -95,7 +95,7 @@ impl Supervisor {
                 Ok(call) => self.handle(&call),
                 // The caller has been killed or interrupted.
                 Err(error) if error.kind() == io::ErrorKind::NotFound => {}
-                Err(error) => return self.delivery.fail(&error),
+                Err(error) => return self.forwarder.fail(&error),
             }
         }
     }
@@ -107,7 +107,7 @@ impl Supervisor {
             PollFd::new(closed, PollFlags::IN),
         ];
         if let Err(error) = rustix::io::retry_on_intr(|| poll(&mut watched, None)) {
-            self.delivery.fail(&error.into());
+            self.forwarder.fail(&error.into());
             return false;
         }
         let [calls, closed] = watched.map(|watched| watched.revents());
@@ -121,13 +121,17 @@ impl Supervisor {
                 .connect(call)
                 .and_then(|answer| self.calls.answer(call.id, &answer)),
             libc::SYS_getsockname => self.calls.answer(call.id, &self.local_address(call)),
-            _ => self.calls.answer(call.id, &Answer::Failure(Errno::NOSYS)),
+            _ => self
+                .calls
+                .answer(call.id, &SyscallAnswer::Failure(Errno::NOSYS)),
         };
         if let Err(error) = result
             && self.calls.is_pending(call.id)
         {
-            self.delivery.fail(&error);
-            let _ = self.calls.answer(call.id, &Answer::Failure(Errno::NOBUFS));
+            self.forwarder.fail(&error);
+            let _ = self
+                .calls
+                .answer(call.id, &SyscallAnswer::Failure(Errno::NOBUFS));
         }
     }
 
@@ -168,11 +172,11 @@ impl Supervisor {
             None,
         )?;
         let peer = Arc::new(Peer::default());
-        let delivery = self.delivery.clone();
+        let forwarder = self.forwarder.clone();
         self.datagrams
             .insert(rustix::fs::fstat(&theirs)?.st_ino, Arc::downgrade(&peer));
-        self.delivery
-            .spawn(async move { answer_queries(ours, &peer, &delivery).await });
+        self.forwarder
+            .spawn(async move { answer_queries(ours, &peer, &forwarder).await });
         Ok(theirs)
     }
 
@@ -184,7 +188,7 @@ impl Supervisor {
         self.datagrams.retain(|_, peer| peer.strong_count() > 0);
     }
 
-    fn connect(&mut self, call: &seccomp_notif) -> io::Result<Answer> {
+    fn connect(&mut self, call: &seccomp_notif) -> io::Result<SyscallAnswer> {
         let inode = socket_of(call);
         let destination = destination_of(call)?;
         if !self.calls.is_pending(call.id) {
@@ -193,35 +197,35 @@ impl Supervisor {
         if let Some(peer) = inode.and_then(|inode| self.datagrams.get(&inode)?.upgrade()) {
             // Resolvers connect UDP sockets just to rank addresses, so only sending is refused.
             *lock(&peer) = destination;
-            return Ok(Answer::Success);
+            return Ok(SyscallAnswer::Success);
         }
         let Some(destination) = destination else {
-            return Ok(Answer::Failure(Errno::ACCESS));
+            return Ok(SyscallAnswer::Failure(Errno::ACCESS));
         };
-        if !self.delivery.ports.contains(&destination.port()) {
-            self.delivery.gateway.refuse_connection(destination);
-            return Ok(Answer::Failure(Errno::CONNREFUSED));
+        if !self.forwarder.ports.contains(&destination.port()) {
+            self.forwarder.gateway.refuse_connection(destination);
+            return Ok(SyscallAnswer::Failure(Errno::CONNREFUSED));
         }
         // A signal may have restarted a call that has succeeded.
         let Some(ours) = inode.and_then(|inode| self.streams.remove(&inode)) else {
-            return Ok(Answer::Failure(Errno::ISCONN));
+            return Ok(SyscallAnswer::Failure(Errno::ISCONN));
         };
-        let delivery = self.delivery.clone();
-        self.delivery.spawn(async move {
+        let forwarder = self.forwarder.clone();
+        self.forwarder.spawn(async move {
             match tokio::net::TcpStream::from_std(ours) {
-                Ok(ours) => delivery.gateway.serve(ours, destination).await,
-                Err(error) => delivery.fail(&error),
+                Ok(ours) => forwarder.gateway.serve(ours, destination).await,
+                Err(error) => forwarder.fail(&error),
             }
         });
-        Ok(Answer::Success)
+        Ok(SyscallAnswer::Success)
     }
 
     /// glibc aborts if a UDP socket has the address of a Unix socket, but it can do without one.
-    fn local_address(&self, call: &seccomp_notif) -> Answer {
+    fn local_address(&self, call: &seccomp_notif) -> SyscallAnswer {
         if socket_of(call).is_some_and(|inode| self.datagrams.contains_key(&inode)) {
-            Answer::Failure(Errno::NOBUFS)
+            SyscallAnswer::Failure(Errno::NOBUFS)
         } else {
-            Answer::Execute
+            SyscallAnswer::Execute
         }
     }
 }
@@ -239,7 +243,11 @@ fn tcp_pair() -> io::Result<(TcpStream, TcpStream)> {
     }
 }
 
-async fn answer_queries(socket: OwnedFd, peer: &Peer, delivery: &Delivery) -> io::Result<()> {
+async fn answer_queries(
+    socket: OwnedFd,
+    peer: &Peer,
+    forwarder: &ConnectionForwarder,
+) -> io::Result<()> {
     let socket = UnixDatagram::from_std(socket.into())?;
     let mut query = vec![0; MAX_QUERY];
     loop {
@@ -249,8 +257,8 @@ async fn answer_queries(socket: OwnedFd, peer: &Peer, delivery: &Delivery) -> io
         };
         let destination = *lock(peer);
         let is_dns = destination.is_none_or(|destination| destination.port() == DNS);
-        let Some(answer) = is_dns.then(|| delivery.gateway.answer(query)).flatten() else {
-            delivery.refuse_datagram(destination);
+        let Some(answer) = is_dns.then(|| forwarder.gateway.answer(query)).flatten() else {
+            forwarder.refuse_datagram(destination);
             return Ok(());
         };
         rustix::net::send(&socket, &answer, SendFlags::NOSIGNAL)?;

@@ -1,4 +1,4 @@
-//! Opens the [`Replaceable`] files for a process that does not run behind the gateway.
+//! Opens the [`ReplaceableFiles`] files for a process that does not run behind the gateway.
 //!
 //! A seccomp filter shows pravo each call that opens a file for reading. pravo answers those for a
 //! replaceable file with a descriptor, and leaves all others to the kernel, where Landlock checks them
@@ -20,14 +20,14 @@ use rustix::fs::{CWD, Mode, OFlags, ResolveFlags, openat2};
 use super::child::install_with_listener;
 use super::filter;
 use super::notify::open_memory;
-use super::sys::{Answer, Notifications};
-use crate::confine::replaceable::Replaceable;
+use super::sys::{Notifications, SyscallAnswer};
+use crate::confine::replaceable::ReplaceableFiles;
 
 /// A thread that is not confined, and serves one process and its children until all have exited.
-pub(in crate::confine) struct Opener(SyncSender<OwnedFd>);
+pub(in crate::confine) struct FileOpener(SyncSender<OwnedFd>);
 
-impl Opener {
-    pub(in crate::confine) fn start(files: Replaceable) -> io::Result<Self> {
+impl FileOpener {
+    pub(in crate::confine) fn start(files: ReplaceableFiles) -> io::Result<Self> {
         let (sender, listener) = sync_channel(1);
         std::thread::Builder::new()
             .name("opener".to_owned())
@@ -41,14 +41,14 @@ impl Opener {
 
     /// Serves the calling thread, which must be confined, and the processes that it starts.
     pub(in crate::confine) fn attach(self) -> io::Result<()> {
-        let filter = filter::reading().map_err(io::Error::other)?;
+        let filter = filter::read_notification_filter().map_err(io::Error::other)?;
         self.0
             .send(install_with_listener(&filter)?)
             .map_err(io::Error::other)
     }
 }
 
-fn serve(calls: &Notifications, files: &Replaceable) {
+fn serve(calls: &Notifications, files: &ReplaceableFiles) {
     while has_callers(calls) {
         let call = match calls.receive() {
             Ok(call) => call,
@@ -56,10 +56,10 @@ fn serve(calls: &Notifications, files: &Replaceable) {
             Err(error) if error.kind() == io::ErrorKind::NotFound => continue,
             Err(_) => return,
         };
-        let is_answered = arguments(&call).is_some_and(|(path, flags)| {
+        let is_answered = open_arguments(&call).is_some_and(|(path, flags)| {
             files
                 .resolve(&path)
-                .and_then(|real| open(&real))
+                .and_then(|real| open_regular_file(&real))
                 .is_some_and(|file| {
                     calls
                         .answer_with(call.id, file, flags & libc::O_CLOEXEC != 0)
@@ -67,7 +67,7 @@ fn serve(calls: &Notifications, files: &Replaceable) {
                 })
         });
         if !is_answered {
-            let _ = calls.answer(call.id, &Answer::Execute);
+            let _ = calls.answer(call.id, &SyscallAnswer::Execute);
         }
     }
 }
@@ -82,7 +82,7 @@ fn has_callers(calls: &Notifications) -> bool {
 }
 
 /// The absolute path and the flags of an `open` or `openat`.
-fn arguments(call: &seccomp_notif) -> Option<(PathBuf, c_int)> {
+fn open_arguments(call: &seccomp_notif) -> Option<(PathBuf, c_int)> {
     let (directory, pointer, flags) = match (c_long::from(call.data.nr), call.data.args) {
         (libc::SYS_openat, [directory, pointer, flags, ..]) => (directory as c_int, pointer, flags),
         (_, [pointer, flags, ..]) => (libc::AT_FDCWD, pointer, flags),
@@ -104,7 +104,7 @@ fn arguments(call: &seccomp_notif) -> Option<(PathBuf, c_int)> {
 }
 
 /// Opens a regular file. Its path may have become a link or a pipe since it was checked.
-fn open(real: &Path) -> Option<File> {
+fn open_regular_file(real: &Path) -> Option<File> {
     let flags = OFlags::RDONLY | OFlags::CLOEXEC | OFlags::NONBLOCK | OFlags::NOCTTY;
     let file =
         File::from(openat2(CWD, real, flags, Mode::empty(), ResolveFlags::NO_SYMLINKS).ok()?);

@@ -121,7 +121,7 @@ pub(super) fn answer_datagram(
 pub(super) struct Notifications(pub(super) OwnedFd);
 
 /// How a call ends.
-pub(super) enum Answer {
+pub(super) enum SyscallAnswer {
     Success,
     Failure(Errno),
     /// The kernel executes the call. The caller can change its arguments first, so this is only for
@@ -145,11 +145,11 @@ impl Notifications {
         unsafe { self.control(libc::SECCOMP_IOCTL_NOTIF_ID_VALID, &mut id) }.is_ok()
     }
 
-    pub(super) fn answer(&self, id: u64, answer: &Answer) -> io::Result<()> {
+    pub(super) fn answer(&self, id: u64, answer: &SyscallAnswer) -> io::Result<()> {
         let (error, flags) = match answer {
-            Answer::Success => (0, 0),
-            Answer::Failure(errno) => (-errno.raw_os_error(), 0),
-            Answer::Execute => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
+            SyscallAnswer::Success => (0, 0),
+            SyscallAnswer::Failure(errno) => (-errno.raw_os_error(), 0),
+            SyscallAnswer::Execute => (0, libc::SECCOMP_USER_NOTIF_FLAG_CONTINUE as u32),
         };
         // SAFETY: this request takes a `seccomp_notif_resp`.
         unsafe {

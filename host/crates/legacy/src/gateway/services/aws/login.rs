@@ -8,7 +8,7 @@ use pravo_net::credential::{Login, Secret, expand_variables};
 use pravo_net::egress::TlsOptions;
 
 use super::{LOGIN_SERVICES, roles};
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::aws::{ANY_SERVICE, SharedFiles};
 
 /// The settings of the configuration that override the keys of the same name in a profile.
@@ -19,8 +19,8 @@ const OVERRIDES: [&str; 4] = [
     "ec2_metadata_service_endpoint_mode",
 ];
 
-pub(super) fn find(settings: &Settings<'_>) -> Result<Login, String> {
-    let config = config(settings)?;
+pub(super) fn find(settings: &ProviderSettings<'_>) -> Result<Login, String> {
+    let config = sdk_config(settings)?;
     let source = match (configured_keys(settings)?, roles::web_identity(settings)?) {
         (Some(keys), _) => AwsSource::Keys(keys),
         (None, Some(identity)) => identity,
@@ -37,13 +37,13 @@ pub(super) fn find(settings: &Settings<'_>) -> Result<Login, String> {
         check_region(&config.region)?;
     }
     Ok(Login {
-        tls: tls(settings, &config)?,
+        tls: tls_options(settings, &config)?,
         secret: Secret::Aws(Arc::new(AwsLogin { config, source })),
     })
 }
 
 /// The config files and the credentials files.
-pub(super) fn shared_paths(settings: &Settings<'_>) -> [Vec<PathBuf>; 2] {
+pub(super) fn shared_paths(settings: &ProviderSettings<'_>) -> [Vec<PathBuf>; 2] {
     expanded_paths(settings).map(|paths| {
         paths
             .iter()
@@ -53,22 +53,26 @@ pub(super) fn shared_paths(settings: &Settings<'_>) -> [Vec<PathBuf>; 2] {
 }
 
 /// The settings in the shared files that are no credentials.
-pub(super) fn shared_settings(settings: &Settings<'_>) -> SharedFiles {
-    SharedFiles::at(&expanded_paths(settings), settings)
+pub(super) fn shared_settings(settings: &ProviderSettings<'_>) -> SharedFiles {
+    SharedFiles::from_paths(&expanded_paths(settings), settings)
 }
 
-fn expanded_paths(settings: &Settings<'_>) -> [Vec<String>; 2] {
-    SharedFiles::paths(settings)
-        .map(|paths| paths.iter().map(|path| expanded(path, settings)).collect())
+fn expanded_paths(settings: &ProviderSettings<'_>) -> [Vec<String>; 2] {
+    SharedFiles::paths(settings).map(|paths| {
+        paths
+            .iter()
+            .map(|path| expand_path(path, settings))
+            .collect()
+    })
 }
 
 /// The provider expands variables in paths.
-fn expanded(path: &str, settings: &Settings<'_>) -> String {
+fn expand_path(path: &str, settings: &ProviderSettings<'_>) -> String {
     expand_variables(path, settings.variables())
 }
 
-fn config(settings: &Settings<'_>) -> Result<Config, String> {
-    let (lenient, [config_files, credentials_files]) =
+fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
+    let (shared_files, [config_files, credentials_files]) =
         (shared_settings(settings), shared_paths(settings));
     let mut environment = settings
         .variables()
@@ -88,7 +92,7 @@ fn config(settings: &Settings<'_>) -> Result<Config, String> {
         selection,
         &environment,
     )?;
-    let region = lenient
+    let region = shared_files
         .region(settings)
         .or_else(|| config.profile.all.get("region"));
     let region = region.ok_or(
@@ -116,7 +120,7 @@ fn config(settings: &Settings<'_>) -> Result<Config, String> {
             .overrides
             .insert("ec2_metadata_service_endpoint".to_owned(), endpoint);
     }
-    let endpoints = lenient.endpoints(settings);
+    let endpoints = shared_files.endpoints(settings);
     for (name, key) in LOGIN_SERVICES {
         config.overrides.extend(
             endpoints
@@ -128,7 +132,7 @@ fn config(settings: &Settings<'_>) -> Result<Config, String> {
     Ok(config)
 }
 
-fn configured_keys(settings: &Settings<'_>) -> Result<Option<Keys>, String> {
+fn configured_keys(settings: &ProviderSettings<'_>) -> Result<Option<Keys>, String> {
     match ["access_key", "secret_key", "token"].map(|name| settings.get(name, &[])) {
         [None, None, None] => Ok(None),
         [Some(id), Some(secret), token] => Keys::new(id, secret, token)
@@ -159,10 +163,10 @@ fn check_region(region: &str) -> Result<(), String> {
     ))
 }
 
-fn tls(settings: &Settings<'_>, config: &Config) -> Result<TlsOptions, String> {
+fn tls_options(settings: &ProviderSettings<'_>, config: &Config) -> Result<TlsOptions, String> {
     let bundle = settings
         .get("custom_ca_bundle", &[])
-        .map(|path| expanded(&path, settings))
+        .map(|path| expand_path(&path, settings))
         .or_else(|| config.get("ca_bundle"));
     let mut options = TlsOptions::default();
     options.roots = bundle.map(|path| settings.read_file(&path)).transpose()?;

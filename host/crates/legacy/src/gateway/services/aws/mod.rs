@@ -14,9 +14,9 @@ use pravo_model::schema::Kind;
 use pravo_net::credential::Login;
 
 use super::endpoint::{Endpoint, approved};
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::aws::ANY_SERVICE;
 use crate::location::settings::{blocks, text};
 
@@ -39,8 +39,8 @@ const LOGIN_SERVICES: [(&str, &str); 3] = [("sts", "sts"), ("sso", "sso"), ("sso
 
 pub(crate) struct Aws;
 
-impl Service for Aws {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+impl GatewayService for Aws {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         let settings = &instance.settings;
         if let Some(name) = ["http_proxy", "https_proxy"]
             .into_iter()
@@ -100,11 +100,11 @@ impl Service for Aws {
         Ok(needs)
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         login::find(&instance.settings)
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         redact::without_login(instance, variables)
     }
 
@@ -131,7 +131,7 @@ fn subdomains(domain: &str) -> Option<Host> {
 }
 
 /// Whether the provider puts the name of a bucket or an account in front of a service's endpoint.
-fn has_names_below(service: &str, settings: &Settings<'_>) -> bool {
+fn has_names_below(service: &str, settings: &ProviderSettings<'_>) -> bool {
     service == "s3control"
         || (matches!(service, ANY_SERVICE | "s3" | "s3api")
             && settings.flag("s3_use_path_style", &[]) != Some(true))
@@ -139,7 +139,7 @@ fn has_names_below(service: &str, settings: &Settings<'_>) -> bool {
 
 /// What is approved with the hosts. The endpoints of logins are part of it, because the wildcard
 /// for AWS includes anybody's servers.
-fn choices(settings: &Settings<'_>) -> BTreeMap<String, String> {
+fn choices(settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
     let insecure = settings
         .flag("insecure", &[])
         .filter(|is_set| *is_set)

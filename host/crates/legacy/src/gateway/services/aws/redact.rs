@@ -6,11 +6,11 @@ use pravo_model::Value;
 use pravo_model::capability::AWS_PLACEHOLDER_KEY;
 use pravo_model::schema::Nesting;
 
-use super::super::{Instance, Redacted};
+use super::super::{ProviderInstance, RedactedSettings};
 use super::{CHOICES, FILE_LISTS, login, roles};
 use crate::confine::variables::Variables;
 use crate::gateway::placeholder::MARK;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::aws::SharedFiles;
 
 /// The settings that only concern the login or the connection, besides those that need approval.
@@ -75,7 +75,10 @@ const TOKEN_FILES: [&str; 2] = [
     "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
 ];
 
-pub(super) fn without_login(instance: &Instance<'_>, mut variables: Variables) -> Redacted {
+pub(super) fn without_login(
+    instance: &ProviderInstance<'_>,
+    mut variables: Variables,
+) -> RedactedSettings {
     let settings = &instance.settings;
     let files = login::shared_settings(settings);
     variables.retain(|name, value| !value.is_empty() && is_kept(name));
@@ -83,7 +86,7 @@ pub(super) fn without_login(instance: &Instance<'_>, mut variables: Variables) -
         variables.entry(name).or_insert(value.into());
     }
     variables.extend(FIXED.map(|(name, value)| (name.to_owned(), value.into())));
-    let mut redacted = Redacted {
+    let mut redacted = RedactedSettings {
         config: settings.config.clone(),
         variables,
         secret_files: secret_files(settings, &files),
@@ -127,7 +130,7 @@ fn is_kept(variable: &str) -> bool {
 }
 
 /// The variables that stand in for the profile, unless they are set already.
-fn from_profile(settings: &Settings<'_>, files: &SharedFiles) -> Vec<(String, String)> {
+fn from_profile(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Vec<(String, String)> {
     let variable = |key: &str, value: String| (format!("AWS_{}", key.to_uppercase()), value);
     let value = |key| {
         if key == "region" {
@@ -148,7 +151,7 @@ fn from_profile(settings: &Settings<'_>, files: &SharedFiles) -> Vec<(String, St
         .collect()
 }
 
-fn secret_files(settings: &Settings<'_>, files: &SharedFiles) -> Vec<PathBuf> {
+fn secret_files(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Vec<PathBuf> {
     let key = "web_identity_token_file";
     let named = [
         settings.within(roles::WEB_IDENTITY).get(key, &[]),

@@ -6,7 +6,7 @@
 use pravo_model::Value;
 use pravo_net::aws::{AwsSource, Role, WebToken};
 
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::settings::{blocks, text};
 
 pub(super) const CHAIN: &str = "assume_role";
@@ -48,7 +48,7 @@ pub(super) fn require_known(config: &Value) -> Result<(), String> {
 }
 
 /// The settings of all roles that need approval.
-pub(super) fn choices(settings: &Settings<'_>) -> Vec<(String, String)> {
+pub(super) fn choices(settings: &ProviderSettings<'_>) -> Vec<(String, String)> {
     let roles = chain(settings.config);
     let web = blocks(settings.config.attribute(WEB_IDENTITY));
     let name = |index: usize| {
@@ -64,14 +64,19 @@ pub(super) fn choices(settings: &Settings<'_>) -> Vec<(String, String)> {
         .map(|(index, role)| (name(index), role))
         .chain(web.iter().map(|role| (WEB_IDENTITY.to_owned(), role)));
     let settings_of = |(block, role): (String, &Value)| {
-        CHOICES.map(|name| Some((format!("{block}.{name}"), shown(role.attribute(name))?)))
+        CHOICES.map(|name| {
+            Some((
+                format!("{block}.{name}"),
+                approval_text(role.attribute(name))?,
+            ))
+        })
     };
     named.flat_map(settings_of).flatten().collect()
 }
 
-fn shown(value: &Value) -> Option<String> {
+fn approval_text(value: &Value) -> Option<String> {
     let parts: Vec<_> = match value {
-        Value::List(_) => strings(value),
+        Value::List(_) => string_list(value),
         Value::Map(_) => tags(value)
             .map(|(key, value)| format!("{key}={value}"))
             .collect(),
@@ -85,7 +90,7 @@ fn shown(value: &Value) -> Option<String> {
 }
 
 /// The login of `assume_role_with_web_identity`, if the configuration has that block.
-pub(super) fn web_identity(settings: &Settings<'_>) -> Result<Option<AwsSource>, String> {
+pub(super) fn web_identity(settings: &ProviderSettings<'_>) -> Result<Option<AwsSource>, String> {
     if blocks(settings.config.attribute(WEB_IDENTITY)).is_empty() {
         return Ok(None);
     }
@@ -155,15 +160,15 @@ fn with_parameters(role: Role, block: &Value) -> Result<Role, String> {
         external_id: text(block.attribute("external_id")),
         seconds: text(block.attribute("duration")).map(seconds).transpose()?,
         policy: text(block.attribute("policy")),
-        policy_arns: strings(block.attribute("policy_arns")),
+        policy_arns: string_list(block.attribute("policy_arns")),
         source_identity: text(block.attribute("source_identity")),
         tags: tags(block.attribute("tags")).collect(),
-        transitive_tag_keys: strings(block.attribute("transitive_tag_keys")),
+        transitive_tag_keys: string_list(block.attribute("transitive_tag_keys")),
         ..role
     })
 }
 
-fn strings(list: &Value) -> Vec<String> {
+fn string_list(list: &Value) -> Vec<String> {
     blocks(list).iter().filter_map(text).collect()
 }
 

@@ -12,10 +12,10 @@ use pravo_net::credential::{Login, Secret, VaultLogin};
 
 use super::endpoint::{Endpoint, approved};
 use super::secrets::{setting, unset};
-use super::{Instance, Redacted, Service};
+use super::{GatewayService, ProviderInstance, RedactedSettings};
 use crate::confine::variables::Variables;
 use crate::gateway::placeholder::MARK;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::services::vault_address;
 use crate::location::settings::{blocks, text};
 
@@ -32,8 +32,8 @@ const UNSUPPORTED: [(&str, &str); 4] = [
     ("VAULT_MFA", "unset it, and log in with vault login first"),
 ];
 
-impl Service for Vault {
-    fn needs(&self, instance: &Instance<'_>) -> Result<Needs, String> {
+impl GatewayService for Vault {
+    fn needs(&self, instance: &ProviderInstance<'_>) -> Result<Needs, String> {
         let settings = &instance.settings;
         instance.refuse_other_secrets(&with_placeholders(instance, Variables::new()).config)?;
         settings.require_known(tls::SETTINGS.into_iter().chain(["address"]))?;
@@ -50,7 +50,7 @@ impl Service for Vault {
         Ok(endpoint(settings)?.needs(capability::Service::Vault, chosen))
     }
 
-    fn login(&self, instance: &Instance<'_>) -> Result<Login, String> {
+    fn login(&self, instance: &ProviderInstance<'_>) -> Result<Login, String> {
         let settings = &instance.settings;
         if let Some((name, advice)) = UNSUPPORTED
             .iter()
@@ -74,12 +74,12 @@ impl Service for Vault {
         })
     }
 
-    fn redact(&self, instance: &Instance<'_>, variables: Variables) -> Redacted {
+    fn redact(&self, instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
         instance.without_secrets(with_placeholders(instance, variables))
     }
 }
 
-fn endpoint(settings: &Settings<'_>) -> Result<Endpoint, String> {
+fn endpoint(settings: &ProviderSettings<'_>) -> Result<Endpoint, String> {
     Endpoint::parse(
         "Vault's address",
         &vault_address(settings).ok_or("it has no address; set address or VAULT_ADDR")?,
@@ -99,7 +99,7 @@ fn is_vaults_own(header: &Value) -> bool {
 }
 
 fn configured_headers<'a>(
-    settings: &Settings<'a>,
+    settings: &ProviderSettings<'a>,
 ) -> impl Iterator<Item = (String, String)> + use<'a> {
     let headers = blocks(settings.config.attribute("headers"))
         .iter()
@@ -112,7 +112,7 @@ fn configured_headers<'a>(
     })
 }
 
-fn headers(settings: &Settings<'_>) -> Result<Vec<(String, String)>, String> {
+fn headers(settings: &ProviderSettings<'_>) -> Result<Vec<(String, String)>, String> {
     let in_variable = settings
         .variable(&["VAULT_HEADERS"])
         .map(|json| serde_json::from_str::<BTreeMap<String, String>>(&json));
@@ -133,7 +133,7 @@ fn headers(settings: &Settings<'_>) -> Result<Vec<(String, String)>, String> {
     Ok(headers)
 }
 
-fn with_placeholders(instance: &Instance<'_>, variables: Variables) -> Redacted {
+fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let settings = &instance.settings;
     let mut redacted = instance.unredacted(variables);
     unset(&mut redacted.config, |name| {

@@ -6,7 +6,7 @@ use pravo_net::egress::{Identity, TlsOptions};
 use sha2::{Digest, Sha256};
 
 use crate::gateway::services::endpoint::approved;
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 
 pub(super) const SETTINGS: [&str; 5] = [
     "ca_cert_file",
@@ -31,7 +31,7 @@ const MAX_FILES: usize = 1024;
 /// A pull request cannot edit a file that is named here, but it could add one to a directory. So
 /// that is pinned by its contents.
 pub(super) fn approved_settings(
-    settings: &Settings<'_>,
+    settings: &ProviderSettings<'_>,
 ) -> Result<BTreeMap<String, String>, String> {
     let pinned = |pem: String| {
         format!(
@@ -39,7 +39,7 @@ pub(super) fn approved_settings(
             Sha256::digest(pem.split_whitespace().collect::<String>())
         )
     };
-    let client = client(settings);
+    let client = client_certificate_block(settings);
     Ok(approved([
         ("ca_cert_file", settings.get("ca_cert_file", &[])),
         (
@@ -62,7 +62,7 @@ pub(super) fn approved_settings(
     ]))
 }
 
-pub(super) fn options(settings: &Settings<'_>) -> Result<TlsOptions, String> {
+pub(super) fn options(settings: &ProviderSettings<'_>) -> Result<TlsOptions, String> {
     let mut options = TlsOptions::default();
     options.insecure = settings.flag("skip_tls_verify", &["VAULT_SKIP_VERIFY"]) == Some(true);
     options.server_name = settings.get("tls_server_name", &["VAULT_TLS_SERVER_NAME"]);
@@ -78,7 +78,7 @@ pub(super) fn options(settings: &Settings<'_>) -> Result<TlsOptions, String> {
             .transpose()?,
     };
     options.identity = match (
-        client(settings).get("cert_file", &["VAULT_CLIENT_CERT"]),
+        client_certificate_block(settings).get("cert_file", &["VAULT_CLIENT_CERT"]),
         key_file(settings),
     ) {
         (Some(certificate), Some(key)) => Some(Identity::new(
@@ -95,12 +95,12 @@ pub(super) fn options(settings: &Settings<'_>) -> Result<TlsOptions, String> {
     Ok(options)
 }
 
-pub(super) fn key_file(settings: &Settings<'_>) -> Option<String> {
-    client(settings).get("key_file", &["VAULT_CLIENT_KEY"])
+pub(super) fn key_file(settings: &ProviderSettings<'_>) -> Option<String> {
+    client_certificate_block(settings).get("key_file", &["VAULT_CLIENT_KEY"])
 }
 
 /// The block that names the client certificate.
-fn client<'a>(settings: &Settings<'a>) -> Settings<'a> {
+fn client_certificate_block<'a>(settings: &ProviderSettings<'a>) -> ProviderSettings<'a> {
     let login = settings.within("auth_login_cert");
     if login.config.is_null() {
         settings.within("client_auth")
@@ -109,7 +109,7 @@ fn client<'a>(settings: &Settings<'a>) -> Settings<'a> {
     }
 }
 
-fn read_directory(settings: &Settings<'_>, path: &str) -> Result<String, String> {
+fn read_directory(settings: &ProviderSettings<'_>, path: &str) -> Result<String, String> {
     let mut pem = String::new();
     for (count, entry) in walkdir::WalkDir::new(settings.locate(path)?)
         .sort_by_file_name()

@@ -8,7 +8,7 @@ use pravo_net::credential::{AuthMethod, VaultToken};
 use serde_json::Map;
 
 use crate::gateway::services::endpoint::{Endpoint, approved};
-use crate::location::Settings;
+use crate::location::ProviderSettings;
 use crate::location::settings::text;
 
 /// How the names of the blocks for auth methods start.
@@ -18,15 +18,15 @@ const TOKEN_FILE: &str = "auth_login_token_file";
 const DEFAULT_FILE: &str = "~/.vault-token";
 
 /// A block for an auth method, and its name.
-struct Block<'a> {
+struct AuthBlock<'a> {
     name: &'a str,
-    settings: Settings<'a>,
+    settings: ProviderSettings<'a>,
 }
 
 pub(super) fn approved_settings(
-    settings: &Settings<'_>,
+    settings: &ProviderSettings<'_>,
 ) -> Result<BTreeMap<String, String>, String> {
-    let Some(block) = Block::of(settings)? else {
+    let Some(block) = AuthBlock::of(settings)? else {
         return Ok(BTreeMap::new());
     };
     block.settings.require_known([
@@ -39,31 +39,37 @@ pub(super) fn approved_settings(
         "filename",
         "password_file",
     ])?;
-    let own = |name| block.settings.get(name, &[]);
+    let block_setting = |name| block.settings.get(name, &[]);
     Ok(approved([
         (
             "login",
             Some(if block.name == TOKEN_FILE {
                 TOKEN_FILE.to_owned()
             } else {
-                block.path()?
+                block.login_path()?
             }),
         ),
         ("namespace", block.namespace(settings.get("namespace", &[]))),
         (
             "role",
-            own("role")
-                .or_else(|| own("name"))
+            block_setting("role")
+                .or_else(|| block_setting("name"))
                 .or_else(|| block.settings.within("parameters").get("role", &[])),
         ),
-        ("username", own("username")),
-        ("file", own("filename").or_else(|| own("password_file"))),
+        ("username", block_setting("username")),
+        (
+            "file",
+            block_setting("filename").or_else(|| block_setting("password_file")),
+        ),
     ]))
 }
 
-pub(super) fn find(settings: &Settings<'_>, server: &Endpoint) -> Result<VaultToken, String> {
-    match Block::of(settings)? {
-        Some(block) if block.name == TOKEN_FILE => file(
+pub(super) fn find(
+    settings: &ProviderSettings<'_>,
+    server: &Endpoint,
+) -> Result<VaultToken, String> {
+    match AuthBlock::of(settings)? {
+        Some(block) if block.name == TOKEN_FILE => token_from_file(
             settings,
             &block.required("filename", "TERRAFORM_VAULT_TOKEN_FILENAME")?,
         ),
@@ -76,7 +82,7 @@ pub(super) fn find(settings: &Settings<'_>, server: &Endpoint) -> Result<VaultTo
 }
 
 /// The files that may hold a token or a password, or name the token helper.
-pub(super) fn files(settings: &Settings<'_>) -> impl Iterator<Item = String> {
+pub(super) fn files(settings: &ProviderSettings<'_>) -> impl Iterator<Item = String> {
     let token = settings
         .within(TOKEN_FILE)
         .get("filename", &["TERRAFORM_VAULT_TOKEN_FILENAME"]);
@@ -93,8 +99,8 @@ pub(super) fn files(settings: &Settings<'_>) -> impl Iterator<Item = String> {
     .flatten()
 }
 
-impl<'a> Block<'a> {
-    fn of(settings: &Settings<'a>) -> Result<Option<Self>, String> {
+impl<'a> AuthBlock<'a> {
+    fn of(settings: &ProviderSettings<'a>) -> Result<Option<Self>, String> {
         let names = settings
             .config
             .as_map()
@@ -118,16 +124,20 @@ impl<'a> Block<'a> {
     }
 
     /// The path of the login, without the name of a user.
-    fn path(&self) -> Result<String, String> {
-        let own = |name| self.settings.get(name, &[]);
+    fn login_path(&self) -> Result<String, String> {
+        let block_setting = |name| self.settings.get(name, &[]);
         let path = match self.name.strip_prefix("auth_login_") {
             Some(method @ ("userpass" | "jwt" | "cert")) => {
-                format!("auth/{}/login", own("mount").as_deref().unwrap_or(method))
+                format!(
+                    "auth/{}/login",
+                    block_setting("mount").as_deref().unwrap_or(method)
+                )
             }
             // With this method, the provider would sign the request with the keys for AWS.
-            None if own("method").as_deref() != Some("aws") => {
-                own("path").unwrap_or_default().trim_matches('/').to_owned()
-            }
+            None if block_setting("method").as_deref() != Some("aws") => block_setting("path")
+                .unwrap_or_default()
+                .trim_matches('/')
+                .to_owned(),
             _ => {
                 return Err(format!(
                     "pravo cannot perform {} on the provider's behalf; log in with vault login \
@@ -166,9 +176,13 @@ impl<'a> Block<'a> {
         self.settings.get(name, &[variable]).ok_or_else(advice)
     }
 
-    fn method(&self, provider: &Settings<'_>, server: &Endpoint) -> Result<AuthMethod, String> {
-        let mut path = self.path()?;
-        let own = |name: &'a str| (name, self.settings.get(name, &[]));
+    fn method(
+        &self,
+        provider: &ProviderSettings<'_>,
+        server: &Endpoint,
+    ) -> Result<AuthMethod, String> {
+        let mut path = self.login_path()?;
+        let block_setting = |name: &'a str| (name, self.settings.get(name, &[]));
         let parameters = match self.name {
             "auth_login_userpass" => {
                 let user = self.required("username", "TERRAFORM_VAULT_USERNAME")?;
@@ -185,7 +199,7 @@ impl<'a> Block<'a> {
                     &["TERRAFORM_VAULT_AUTH_DISTRIBUTED_CLAIM_ACCESS_TOKEN"],
                 );
                 vec![
-                    own("role"),
+                    block_setting("role"),
                     (
                         "jwt",
                         Some(self.required("jwt", "TERRAFORM_VAULT_AUTH_JWT")?),
@@ -193,7 +207,7 @@ impl<'a> Block<'a> {
                     (claims, access),
                 ]
             }
-            "auth_login_cert" => vec![own("name")],
+            "auth_login_cert" => vec![block_setting("name")],
             _ => self
                 .settings
                 .config
@@ -229,26 +243,26 @@ fn is_segment(text: &str) -> bool {
         && !text.contains(char::is_control)
 }
 
-fn file(settings: &Settings<'_>, path: &str) -> Result<VaultToken, String> {
+fn token_from_file(settings: &ProviderSettings<'_>, path: &str) -> Result<VaultToken, String> {
     Ok(VaultToken::Source(SecretSource::File(
         settings.locate(path)?.to_string_lossy().into_owned(),
     )))
 }
 
-fn from_helper(settings: &Settings<'_>) -> Result<VaultToken, String> {
+fn from_helper(settings: &ProviderSettings<'_>) -> Result<VaultToken, String> {
     let missing = || "it has no token; set VAULT_TOKEN, or run vault login".to_owned();
     let configuration = settings
         .variable(&["VAULT_CONFIG_PATH"])
         .or_else(|| settings.usual("~/.vault"));
     let Some(helper) = configuration
-        .map(|path| helper_in(&settings.read(&path)))
+        .map(|path| parse_token_helper(&settings.read(&path)))
         .transpose()?
         .flatten()
     else {
         let default = settings
             .usual(DEFAULT_FILE)
             .filter(|path| settings.path(path).is_some_and(|path| path.exists()));
-        return file(settings, &default.ok_or_else(missing)?);
+        return token_from_file(settings, &default.ok_or_else(missing)?);
     };
     // A helper may keep a token for each server.
     let mut command = Vec::new();
@@ -263,7 +277,7 @@ fn from_helper(settings: &Settings<'_>) -> Result<VaultToken, String> {
 
 /// The program in `token_helper = "/path"`, which is the only setting of the file. It may be
 /// written in HCL or in JSON.
-fn helper_in(configuration: &str) -> Result<Option<String>, String> {
+fn parse_token_helper(configuration: &str) -> Result<Option<String>, String> {
     let lines = configuration
         .lines()
         .map(str::trim)

@@ -6,22 +6,22 @@ use pravo_files::Environment;
 
 /// The root and the home directory, which paths can be relative to.
 #[derive(Clone)]
-pub(crate) struct Places {
-    root: Base,
-    home: Option<Base>,
+pub(crate) struct PathResolver {
+    root: BaseDirectory,
+    home: Option<BaseDirectory>,
 }
 
 #[derive(Clone)]
-struct Base {
+struct BaseDirectory {
     written: PathBuf,
     real: PathBuf,
 }
 
-impl Places {
+impl PathResolver {
     pub(crate) fn new(root: &Path, environment: &Environment) -> Self {
-        let base = |path: &Path| Base {
+        let base = |path: &Path| BaseDirectory {
             written: path.to_owned(),
-            real: real(path),
+            real: resolve_links(path),
         };
         Self {
             root: base(root),
@@ -77,13 +77,13 @@ impl Places {
     }
 
     /// Whether a real path contains the root or the home directory.
-    pub(crate) fn is_too_wide(&self, real: &Path) -> bool {
+    pub(crate) fn contains_root_or_home(&self, real: &Path) -> bool {
         self.bases().any(|base| base.real.starts_with(real))
     }
 
     /// Writes a real path for a grant, so that it means the same on other machines. `written` is
     /// the string that it was resolved from.
-    pub(crate) fn spell(&self, real: &Path, written: &str) -> String {
+    pub(crate) fn portable_path(&self, real: &Path, written: &str) -> String {
         let levels = if self.is_in_repository(real) {
             usize::MAX
         } else {
@@ -115,17 +115,17 @@ impl Places {
         if real == self.root.real {
             "the root directory".to_owned()
         } else {
-            self.spell(real, "")
+            self.portable_path(real, "")
         }
     }
 
-    fn bases(&self) -> impl Iterator<Item = &Base> {
+    fn bases(&self) -> impl Iterator<Item = &BaseDirectory> {
         [&self.root].into_iter().chain(&self.home)
     }
 }
 
 /// Resolves the links in an absolute path, as far as the path exists.
-pub(crate) fn real(path: &Path) -> PathBuf {
+pub(crate) fn resolve_links(path: &Path) -> PathBuf {
     let path = pravo_files::follow_links(path).unwrap_or_else(|_| path.to_owned());
     let existing = path.ancestors().find_map(|above| {
         Some(
@@ -135,11 +135,11 @@ pub(crate) fn real(path: &Path) -> PathBuf {
                 .join(path.strip_prefix(above).ok()?),
         )
     });
-    normal(existing.as_deref().unwrap_or(&path))
+    normalize_lexically(existing.as_deref().unwrap_or(&path))
 }
 
 /// Resolves `..` in an absolute path, as if it had no links.
-pub(crate) fn normal(path: &Path) -> PathBuf {
+pub(crate) fn normalize_lexically(path: &Path) -> PathBuf {
     let mut normal = PathBuf::new();
     for step in path.components() {
         if step == Component::ParentDir {
