@@ -86,10 +86,12 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
         "component-dev"
     };
     let target = target_directory(out);
+
     let custom_cargo = env::var_os("PRAVO_WASM_CARGO");
     if custom_cargo.is_none() && !has_target() {
         return Err(MISSING.into());
     }
+
     let mut command = Command::new(custom_cargo.as_deref().unwrap_or("cargo".as_ref()));
     for (name, _) in env::vars_os() {
         if belongs_to_outer_build(&name.to_string_lossy()) {
@@ -112,6 +114,7 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
     for provider in PROVIDERS {
         command.args(["--package", &format!("provider-{}", short_name(provider))]);
     }
+
     let status = command
         .status()
         .map_err(|error| format!("cannot run {}: {error}", command.get_program().display()))?;
@@ -123,6 +126,8 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
         )
         .into());
     }
+
+    // Tell cargo which files must trigger another run of this script.
     let directory = target.join("wasm32-wasip2").join(profile);
     for provider in PROVIDERS {
         let component = directory.join(format!("provider_{}.wasm", short_name(provider)));
@@ -133,9 +138,9 @@ fn build(out: &Path) -> Result<PathBuf, Box<dyn Error>> {
     Ok(directory)
 }
 
-/// The nested cargo's target directory. If `out` is below `TARGET/PROFILE/build`, then `cargo build`,
-/// `cargo clippy` and the tests share `TARGET/components`. Cargo does not promise that layout, and
-/// with any other, the components are built in `out` itself.
+/// The nested cargo's target directory. If `out` is below `TARGET/PROFILE/build`, then `cargo
+/// build`, `cargo clippy` and the tests share `TARGET/components`. Cargo does not promise that
+/// layout, and with any other, the components are built in `out` itself.
 fn target_directory(out: &Path) -> PathBuf {
     out.ancestors()
         .find(|directory| directory.ends_with("build"))

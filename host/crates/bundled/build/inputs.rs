@@ -1,5 +1,5 @@
-//! The files that a component is built from. Only a change in one of them runs this script again,
-//! which also recompiles every crate that embeds the components.
+//! Lists the files that a component is built from. Only a change in one of these files runs the
+//! build script again, which also recompiles every crate that embeds the components.
 
 use std::collections::BTreeSet;
 use std::fs;

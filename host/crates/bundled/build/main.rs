@@ -27,6 +27,7 @@ fn main() {
     }
 }
 
+/// Builds and packs every provider, and writes `providers.rs`, which the library includes.
 fn run() -> Result<(), Box<dyn Error>> {
     let out = PathBuf::from(env::var_os("OUT_DIR").ok_or("OUT_DIR is not set")?);
     let engine = native::engine(&env::var("TARGET")?)?;

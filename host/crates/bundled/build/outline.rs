@@ -5,8 +5,8 @@ use wasmparser::{BinaryReaderError, Parser, Payload};
 
 const MANIFEST: &str = "pravo:manifest";
 
-/// A component with only the manifests of this one, from any depth, and its own imports. It can be
-/// parsed, but it is not valid.
+/// Makes a copy of `component` that has only its top-level imports and its manifests, from any
+/// depth. The copy can be parsed, but is not a valid component.
 pub fn of(component: &[u8]) -> Result<Vec<u8>, BinaryReaderError> {
     let mut outline = Component::new();
     let mut depth = 0;

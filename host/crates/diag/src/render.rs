@@ -32,11 +32,13 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
         Severity::Error => ("Error", Color::Red),
         Severity::Warning => ("Warning", Color::Yellow),
     };
+
     let mut out = format!(
         "{} {}\n",
         style.strong(color, &format!("{word}:")),
         style.paint(Color::Bold, &escape_controls(&diagnostic.summary))
     );
+
     let shown_in_summary =
         diagnostic.path.is_empty() || contains_word(&diagnostic.summary, &diagnostic.path);
     if !shown_in_summary {
@@ -47,9 +49,11 @@ pub fn render(diagnostic: &Diagnostic, sources: &SourceMap, style: Style) -> Str
             escape_controls(&diagnostic.path)
         );
     }
+
     for label in &diagnostic.labels {
         render_label(&mut out, label, sources, style, color);
     }
+
     for line in escape_controls(&diagnostic.detail).lines() {
         let indented = if line.is_empty() {
             String::new()
@@ -80,8 +84,8 @@ fn contains_word(text: &str, path: &str) -> bool {
 /// How many characters of a line are shown.
 const WIDEST: usize = 240;
 
-/// Shortens a long line to the part around a location. Returns that part, and its prefix up to the
-/// location.
+/// Shortens a long `line` to the part around a location. `before` is the text of the line up to the
+/// location. Returns the shortened forms of both.
 fn shorten_around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, str>) {
     if line.len() <= WIDEST || line.chars().count() <= WIDEST {
         return (line.into(), before.into());
@@ -105,10 +109,13 @@ fn shorten_around<'l>(line: &'l str, before: &'l str) -> (Cow<'l, str>, Cow<'l, 
     )
 }
 
+/// Appends the location of a label, its source line, and carets below the span. Appends nothing if
+/// `sources` does not have the file.
 fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Style, color: Color) {
     let Some((source, position)) = sources.locate(label.span) else {
         return;
     };
+
     let line = &*sources.masked(source.line(position.line));
     let number = position.line.to_string();
     let gutter = " ".repeat(number.len());
@@ -120,6 +127,7 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
         position.line,
         position.column
     );
+
     let bar = style.strong(Color::Cyan, "|");
     let before = line.get(..position.column as usize - 1).unwrap_or(line);
     let length = (label.span.end.saturating_sub(label.span.start) as usize)
@@ -127,6 +135,7 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
     let covered = line
         .get(before.len()..before.len() + length)
         .map_or(length, |text| text.chars().count());
+
     let (shown, before) = shorten_around(line, before);
     let _ = writeln!(
         out,
@@ -134,6 +143,8 @@ fn render_label(out: &mut String, label: &Label, sources: &SourceMap, style: Sty
         style.strong(Color::Cyan, &number),
         escape_controls(&shown)
     );
+
+    // Tabs are kept, so that the carets line up with the source line.
     let pad: String = escape_controls(&before)
         .chars()
         .map(|c| if c == '\t' { '\t' } else { ' ' })

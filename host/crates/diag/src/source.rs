@@ -162,8 +162,8 @@ impl SourceMap {
         self.secrets.iter().map(|secret| &**secret)
     }
 
-    /// Replaces each byte of a secret with an asterisk, so that columns do not shift. Very short
-    /// secrets are only masked in quotes.
+    /// Replaces each byte of a secret in `line` with an asterisk, so that columns do not shift. A
+    /// secret of fewer than four bytes is masked only where it stands in quotes.
     pub(crate) fn masked(&self, line: &str) -> String {
         let mut masked = line.to_owned();
         for secret in self

@@ -42,6 +42,7 @@ pub fn read_text(path: &Path, limit: u64) -> io::Result<String> {
     decode_text(read_bytes(path, limit)?)
 }
 
+/// Fails with [`ErrorKind::FileTooLarge`] if `size` exceeds `limit`.
 fn check_size(size: u64, limit: u64) -> io::Result<()> {
     const MIB: u64 = 1 << 20;
     if size <= limit {
@@ -106,7 +107,8 @@ fn decode_utf32(bytes: &[u8], unit: fn([u8; 4]) -> u32) -> io::Result<String> {
     )
 }
 
-/// Joins decoded characters; `rest` is what follows the last whole code unit.
+/// Joins decoded characters into a string. Fails at the first `None`, or if there is a `rest`,
+/// which holds the bytes that follow the last whole code unit.
 fn join_characters(
     encoding: &str,
     characters: impl Iterator<Item = Option<char>>,
@@ -123,6 +125,8 @@ fn join_characters(
     }
 }
 
+/// The error for an invalid byte. `before` is the valid text that precedes the byte, and gives its
+/// line and column.
 fn invalid_text_error(encoding: &str, before: &str) -> io::Error {
     let lines = || before.trim_start_matches('\u{feff}').rsplit('\n');
     let line = lines().count();

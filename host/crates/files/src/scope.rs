@@ -15,13 +15,14 @@ use crate::ScratchCopy;
 #[doc(hidden)]
 pub struct Scope(Option<Bounds>);
 
-/// All paths have their links resolved.
+/// The limits of a restricted [`Scope`]. All paths have their links resolved.
 #[derive(Clone, Debug)]
 struct Bounds {
     checkout: PathBuf,
+    /// The files and directories outside the checkout that may be read too.
     further: Vec<PathBuf>,
     git_directories: Vec<PathBuf>,
-    /// Who is refused, in messages.
+    /// Names whoever is refused, for error messages.
     reader: &'static str,
     /// Shared with the scopes that are derived from this one, so that all see the same files.
     copy: Arc<OnceLock<Result<ScratchCopy, String>>>,
@@ -40,7 +41,8 @@ impl Scope {
         }))
     }
 
-    /// Says who is refused, if it is not the plan of a pull request.
+    /// Sets the name that error messages use for whoever is refused. The default is "the plan of a
+    /// pull request".
     #[must_use]
     pub fn read_by(self, reader: &'static str) -> Self {
         Self(self.0.map(|bounds| Bounds { reader, ..bounds }))
@@ -140,8 +142,9 @@ impl Scope {
         self.0.as_ref()?.copy.get()?.as_ref().ok()
     }
 
-    /// Where a real path has the contents that providers see. Code, settings and approvals must
-    /// never be read from there.
+    /// Returns the path at which providers see the contents of `real`: its counterpart in the
+    /// scratch copy if there is one, or else `real` itself. Code, settings and approvals must never
+    /// be read from the returned path, because providers can write to the copy.
     pub fn current(&self, real: &Path) -> PathBuf {
         match self.scratch_copy() {
             Some(copy) if self.is_in_checkout(real) => copy.mirror(real),

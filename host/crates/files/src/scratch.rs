@@ -28,7 +28,8 @@ const MAX_GIB: u64 = 8;
 const OWNER_ONLY: u32 = 0o700;
 const ACCESS_BITS: u32 = 0o777;
 
-/// The copy is removed when this is dropped, or else when the process ends.
+/// A temporary copy of a checkout. The copy is removed when this value is dropped, or else when the
+/// process ends.
 #[derive(Debug)]
 #[doc(hidden)]
 pub struct ScratchCopy {
@@ -37,7 +38,8 @@ pub struct ScratchCopy {
 }
 
 impl ScratchCopy {
-    /// Copies what passes the test into a new directory in `parent`. `checkout` has no links.
+    /// Copies the entries of `checkout` that pass `is_copied` into a new directory in `parent`. The
+    /// path `checkout` must already have its links resolved.
     pub(crate) fn new(
         checkout: &Path,
         parent: &Path,
@@ -74,6 +76,8 @@ impl ScratchCopy {
         self.base().join(path.strip_prefix("/").unwrap_or(path))
     }
 
+    /// Links to the other entries of each directory above the checkout, so that a relative path
+    /// that leaves the copy leads to the same file as from the checkout.
     fn link_surroundings(&self, checkout: &Path) -> io::Result<()> {
         // A user may be allowed to enter a directory such as `/home` without being able to list it.
         let listings = checkout.ancestors().skip(1).flat_map(fs::read_dir);
@@ -86,6 +90,8 @@ impl ScratchCopy {
         Ok(())
     }
 
+    /// Copies the entries of the checkout that pass `is_copied`. Fails if there are too many, or if
+    /// they are too large.
     fn fill(&self, checkout: &Path, is_copied: &dyn Fn(&Path) -> bool) -> io::Result<()> {
         let mut directories = vec![checkout.to_owned()];
         let mut entries = 0;
@@ -114,7 +120,8 @@ impl ScratchCopy {
         Ok(())
     }
 
-    /// Modes and times are kept, because they end up in archives. Pipes and sockets are left out.
+    /// Copies one file or link, or creates one empty directory. Modes and the times of files are
+    /// kept, because they end up in archives. Pipes and sockets are left out.
     fn copy_entry(&self, checkout: &Path, path: &Path, metadata: &Metadata) -> io::Result<()> {
         let copy = self.mirror(path);
         let mode = metadata.permissions().mode() & ACCESS_BITS;
@@ -133,7 +140,8 @@ impl ScratchCopy {
     }
 }
 
-/// The shortest relative path from a link to where it finally leads.
+/// The shortest relative path from `link` to its final target. Fails if that target is outside the
+/// checkout.
 fn direct_target(checkout: &Path, link: &Path) -> io::Result<PathBuf> {
     let target = link.canonicalize()?;
     let (up, down) = link
@@ -153,12 +161,13 @@ fn direct_target(checkout: &Path, link: &Path) -> io::Result<PathBuf> {
     })
 }
 
+/// Returns a function that adds `path` to the message of an error.
 fn error_at(path: &Path) -> impl FnOnce(io::Error) -> io::Error {
     move |error| io::Error::new(error.kind(), format!("{path:?}: {error}"))
 }
 
-/// A shell that runs `script` even if pravo is killed. It waits for the end of a pipe that only pravo
-/// holds open.
+/// A shell that runs `script` even if pravo is killed. It waits for the end of a pipe that only
+/// pravo holds open.
 #[doc(hidden)]
 pub fn on_exit(name: &str, script: &str) -> Command {
     let mut shell = Command::new("/bin/sh");

@@ -67,6 +67,7 @@ pub fn create_new_private(path: &Path, contents: &[u8]) -> io::Result<()> {
     create_with(path, contents, PRIVATE)
 }
 
+/// Writes a new file with this `mode` atomically, and fails if the path exists.
 fn create_with(path: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
     let temporary = write_beside(path, contents, mode)?;
     temporary.as_file().sync_all()?;
@@ -75,6 +76,7 @@ fn create_with(path: &Path, contents: &[u8], mode: u32) -> io::Result<()> {
     Ok(())
 }
 
+/// Writes a file atomically. Without a `mode`, an existing file keeps its mode and its owner.
 fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<()> {
     let existing = match OpenOptions::new().write(true).open(path) {
         Ok(file) if file.metadata()?.is_file() => Some(file.metadata()?),
@@ -104,7 +106,8 @@ fn replace_with(path: &Path, contents: &[u8], mode: Option<u32>) -> io::Result<(
     Ok(())
 }
 
-/// The temporary file removes itself when it is dropped. Errors do not mention its name.
+/// Writes `contents` to a new temporary file in the directory of `target`. The file removes itself
+/// when it is dropped, and errors do not mention its name.
 fn write_beside(target: &Path, contents: &[u8], mode: u32) -> io::Result<NamedTempFile> {
     let create = |path: &Path| {
         OpenOptions::new()

@@ -74,8 +74,8 @@ impl Binary {
         }
     }
 
-    /// Returns the same executable with access to the inputs that configurations name in an approved
-    /// directory. It shares no processes with this one.
+    /// Returns the same executable with access to the inputs that configurations name in an
+    /// approved directory. It shares no processes with this one.
     #[doc(hidden)]
     #[must_use]
     pub fn with_input_directory(
@@ -99,9 +99,9 @@ impl Binary {
         }
     }
 
-    /// Returns the same executable for use without an approval. Its processes run behind a gateway that
-    /// lets nothing through, with the system's files and no variables. They validate, but cannot be
-    /// configured.
+    /// Returns the same executable for use without an approval. Its processes run behind a gateway
+    /// that lets nothing through, with the system's files and no variables. They validate, but
+    /// cannot be configured.
     ///
     /// # Errors
     /// If this machine cannot enforce that.
@@ -142,7 +142,8 @@ impl Binary {
         })
     }
 
-    /// What an instance gets of the grants that it asks for.
+    /// The grants that an instance gets if it asks for `allow`. A binary that is only used for
+    /// validation gets none.
     fn granted(&self, allow: Allow) -> Allow {
         if self.sessions.program.validates_only {
             Allow {
@@ -238,7 +239,7 @@ impl Binary {
     }
 
     /// Whether pravo may read the variables and files that an instance names. For unreviewed code,
-    /// they have to be approved.
+    /// the lock file has to approve those variables and files.
     #[doc(hidden)]
     pub fn may_inspect(&self, schema: &ProviderSchema, allow: &Allow, config: &Value) -> bool {
         gateway::unreviewed::check_settings(&self.sessions.program, allow, &schema.provider, config)
@@ -265,6 +266,7 @@ impl Binary {
         ))
     }
 
+    /// Starts an unconfigured process, asks for its schemas, stops it, and converts the answer.
     async fn fetch_schema(&self, allow: &Allow) -> Result<ProviderSchema> {
         let program = &self.sessions.program;
         let plugin = Plugin::start(
@@ -272,6 +274,7 @@ impl Binary {
             &ProcessPolicy::new(program, allow, &Block::default(), &Value::Null)?,
         )
         .await?;
+
         let ask = async {
             Ok((
                 plugin.call(rpc::SCHEMA, ()).await?,
@@ -283,12 +286,14 @@ impl Binary {
         };
         let answered = while_starting(program, ask).await;
         plugin.shutdown().await;
+
         let (types, identities) = answered.map_err(|reason| program.cannot_start(&reason))??;
         reply::require_success(&types.diagnostics, "did not return its schema")?;
         reply::require_success(
             &identities.diagnostics,
             "did not return its identity schemas",
         )?;
+
         let schema = schema::convert(plugin.protocol, types, identities.schemas);
         let schema = schema.map_err(|problem| {
             Error::invalid(format!(

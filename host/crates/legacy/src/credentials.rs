@@ -26,6 +26,7 @@ pub fn credentials_in(schema: &Block, config: &Value) -> Vec<Path> {
     paths
 }
 
+/// The paths of the credentials in a block. Without a `value`, only the schema is considered.
 fn credentials_in_block(block: &Block, value: Option<&Value>) -> Vec<Path> {
     let mut paths = credentials_in_attributes(&block.attributes, value);
     for (name, nested) in &block.blocks {
@@ -66,7 +67,9 @@ fn credentials_in_attributes(
     paths
 }
 
-/// `within` returns the paths below one element.
+/// The paths of the credentials in the nested block or attribute `name`. `paths_in_element` returns
+/// the paths within one of its elements. If the elements cannot be addressed, the result is the
+/// path of the whole.
 fn credentials_in_nested(
     name: &Name,
     nesting: Nesting,
@@ -94,6 +97,7 @@ fn credentials_in_nested(
     }
 }
 
+/// Whether the name and the type of an attribute suggest a credential.
 fn is_credential(name: &str, kind: &Type) -> bool {
     match kind {
         // A bare `key` is just as often the name of a tag.

@@ -25,7 +25,8 @@ fn is_computed_dynamic(attribute: &Attribute) -> bool {
     attribute.computed && attribute.kind == AttributeKind::Type(Type::Dynamic)
 }
 
-/// The types in a response. It must have been decoded before, which limits its depth.
+/// Extracts the types of the computed dynamic attributes from an encoded object. The object must
+/// have been decoded before, which limits its depth.
 pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<DynamicTypes> {
     if !block.attributes.values().any(is_computed_dynamic) {
         return None;
@@ -45,7 +46,8 @@ pub(crate) fn types_in(answer: &DynamicValue, block: &Block) -> Option<DynamicTy
     Some(types)
 }
 
-/// Encodes an object, with these types for the attributes whose values have them.
+/// Encodes an object of the type `kind`. A dynamic attribute gets its type from `types`, if its
+/// value fits that type.
 pub(crate) fn encode(
     object: &Value,
     kind: &Type,
@@ -66,6 +68,8 @@ pub(crate) fn encode(
     }
 }
 
+/// Implements [`encode`] for an object with these declared `attributes`. Returns `None` if a value
+/// cannot be encoded.
 fn encode_attributes(
     object: &Value,
     attributes: &DynamicTypes,
@@ -92,6 +96,7 @@ fn encode_attributes(
     Some(bytes)
 }
 
+/// Encodes a dynamic value as MessagePack: an array of its type and the value.
 pub(crate) fn encode_pair(value: &Value, kind: &Type) -> Option<Vec<u8>> {
     let mut bytes = vec![PAIR];
     write::write_bin(&mut bytes, json::encode_type(kind).to_string().as_bytes()).ok()?;

@@ -46,6 +46,8 @@ impl Error {
         }
     }
 
+    /// Converts the error to a failure that names the provider, with its text escaped and limited
+    /// in length.
     pub(crate) fn of(self, provider: &str) -> ProviderFailure {
         let message = one_line(
             &format!("provider {provider} {}", self.message),

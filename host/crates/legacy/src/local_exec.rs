@@ -71,6 +71,7 @@ impl LocalExec {
         let policy = ProcessPolicy::unprepared(&self.program, &self.allow, &Value::Null).map_err(
             |error| Diagnostic::error(FAILED, format!("its provisioner {}", error.message)),
         )?;
+
         let directory = resolve_links(&self.program.root.join(&command.directory));
         if policy.confines_files() && !policy.permits(&directory, Access::Read) {
             return Err(Diagnostic::error(
@@ -82,6 +83,7 @@ impl LocalExec {
                  init"
             )));
         }
+
         let words: Vec<_> = command.words().map(String::as_str).collect();
         let mut lost = lost_by_words(&words, &command.directory, &policy);
         lost.retain(|name| !command.environment.contains_key(*name));
@@ -97,7 +99,8 @@ impl LocalExec {
         )))
     }
 
-    /// Runs a command, and passes on the lines that may be shown. Dropping the future kills it.
+    /// Runs a command, and passes each line of its output to `print` unless the output is hidden.
+    /// Dropping the future kills the command.
     ///
     /// # Errors
     /// If it cannot be started, or does not succeed.
@@ -119,6 +122,7 @@ impl LocalExec {
                 }
             }
         };
+
         let summary = match self.status(command, on_line).await {
             Ok(status) if status.success() => return Ok(()),
             Ok(status) => format!("its provisioner failed ({status})"),
@@ -129,6 +133,7 @@ impl LocalExec {
                 ));
             }
         };
+
         let detail = printable_end(&lock(&last).make_contiguous().join("\n"), MAX_DETAIL);
         let mut error = Diagnostic::error(FAILED, summary).with_detail(detail);
         if !is_unconfined(&self.program.environment, LOCAL_EXEC) {
@@ -137,7 +142,8 @@ impl LocalExec {
         Err(error)
     }
 
-    /// An error quotes no part of the command, which may be secret.
+    /// Runs a command in its confinement, passes each line of its output to `on_line`, and returns
+    /// its exit status. An error quotes no part of the command, which may be secret.
     async fn status(
         &self,
         command: &Command,
@@ -156,10 +162,12 @@ impl LocalExec {
             return Err("`working_dir` is not a directory".to_owned());
         }
         let private = private_directory(&self.program.environment)?;
+
         let system = |error: io::Error| reason(&error);
         // One pipe for both streams keeps their lines in order.
         let (reader, writer) = io::pipe().map_err(system)?;
         let mut output = BufReader::new(Receiver::from_owned_fd(reader.into()).map_err(system)?);
+
         // As in Terraform, a `PATH` in `environment` applies only to what the interpreter starts.
         let program = policy
             .find_program(interpreter)
@@ -180,6 +188,8 @@ impl LocalExec {
         let (child, _) = policy
             .spawn(process, private.path())?
             .map_err(|error| format!("its interpreter: {}", reason(&error)))?;
+
+        // The task drops `open` at the end of the output.
         let (open, closed) = oneshot::channel::<()>();
         let reading = tokio::spawn(async move {
             while let Some(line) = read_line(&mut output).await {
@@ -187,6 +197,7 @@ impl LocalExec {
             }
             drop(open);
         });
+
         let mut supervisor = ProcessSupervisor::new(child, reading, private, None)?;
         supervisor.exited().await.map_err(system)?;
         // A filter such as `tee` may still be passing on the output.

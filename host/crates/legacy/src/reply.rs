@@ -17,6 +17,7 @@ pub(crate) fn is_error(diagnostic: &Diagnostic) -> bool {
     diagnostic.severity() != Severity::Warning
 }
 
+/// A reply with these diagnostics, errors first and limited in number.
 pub(crate) fn new<T>(value: Option<T>, mut diagnostics: Vec<Diagnostic>) -> Reply<T> {
     diagnostics.sort_by_key(|diagnostic| !is_error(diagnostic));
     Reply {
@@ -37,7 +38,8 @@ pub(crate) fn done(diagnostics: Vec<Diagnostic>) -> Reply<()> {
     )
 }
 
-/// Makes a call unless one of pravo's own findings is an error, and adds the findings to its reply.
+/// Makes `call` unless one of pravo's own `findings` is an error. The reply starts with the
+/// findings in either case.
 pub(crate) async fn unless_refused<T>(
     findings: Vec<ProviderDiagnostic>,
     call: impl Future<Output = Result<Reply<T>>>,
@@ -54,7 +56,8 @@ pub(crate) async fn unless_refused<T>(
     Ok(reply)
 }
 
-/// The reply to a call whose result counts only if it has neither failed nor been deferred.
+/// Builds the reply to a call. `decode` provides its value, and runs only if the call has neither
+/// failed nor been deferred.
 pub(crate) fn decoded<T>(
     diagnostics: Vec<Diagnostic>,
     deferred: Option<Deferred>,
@@ -82,6 +85,7 @@ pub(crate) fn require_success(diagnostics: &[Diagnostic], message: &str) -> Resu
     }
 }
 
+/// Converts the path of a diagnostic, up to its first invalid step.
 pub(crate) fn path(path: AttributePath) -> Path {
     let steps = path
         .steps
@@ -95,6 +99,8 @@ pub(crate) fn path(path: AttributePath) -> Path {
     Path(steps.collect())
 }
 
+/// Converts a provider's diagnostic to printable text of limited length, and adds advice if the
+/// confinement may have caused it.
 fn convert(diagnostic: Diagnostic) -> ProviderDiagnostic {
     // The old SDK puts whole errors of several lines into the summary.
     let (summary, more) = diagnostic

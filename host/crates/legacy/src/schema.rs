@@ -20,6 +20,8 @@ const MAX_NAME: usize = 256;
 
 type Result<T> = std::result::Result<T, String>;
 
+/// Converts a provider's schema and its identity schemas to pravo's form, and checks that they are
+/// valid.
 pub(crate) fn convert(
     protocol: Protocol,
     response: proto::SchemaResponse,
@@ -27,12 +29,14 @@ pub(crate) fn convert(
 ) -> Result<ProviderSchema> {
     let converter = SchemaConverter { protocol, depth: 0 };
     let capabilities = response.server_capabilities.unwrap_or_default();
+
     let mut identities = convert_named(identities, identity)?;
     let mut resources = convert_named(response.resources, |schema| converter.schema(schema))?;
     for (name, resource) in &mut resources {
         resource.plans_destroy = capabilities.plan_destroy;
         resource.identity_schema = identities.remove(name);
     }
+
     let mut provider = converter
         .schema(response.provider.unwrap_or_default())?
         .block;
@@ -54,6 +58,8 @@ pub(crate) fn convert(
             .map(|(name, _)| name.clone())
             .collect(),
     };
+
+    // Users set `provider_meta` as a block of the provider's configuration.
     if let Some(block) = meta.filter(|block| has_attributes(&block.value_type())) {
         provider.blocks.insert(
             PROVIDER_META.into(),
@@ -65,6 +71,7 @@ pub(crate) fn convert(
             },
         );
     }
+
     Ok(ProviderSchema {
         format: SCHEMA_FORMAT,
         provider,
@@ -85,8 +92,8 @@ pub(crate) fn has_attributes(kind: &Type) -> bool {
     matches!(kind, Type::Object(attributes) if !attributes.is_empty())
 }
 
-/// Whether a configuration attribute is required can depend on the environment of the process, so
-/// that check is left to the provider.
+/// Makes the required attributes of a provider's configuration optional. Whether one is required
+/// can depend on the environment of the process, so that check is left to the provider.
 fn make_optional(block: &mut Block) {
     for attribute in block.attributes.values_mut() {
         if attribute.required {
@@ -100,7 +107,8 @@ fn make_optional(block: &mut Block) {
         .for_each(|nested| make_optional(&mut nested.block));
 }
 
-/// Converts named items. The names are checked, and errors are prefixed with them.
+/// Converts each of the named `entries`, and prefixes an error with the entry's name. Fails if a
+/// name is not valid or occurs twice.
 fn convert_named<K: Ord + AsRef<str> + Clone, A, B>(
     entries: impl IntoIterator<Item = (K, A)>,
     convert: impl Fn(A) -> Result<B>,
@@ -122,6 +130,7 @@ fn convert_named<K: Ord + AsRef<str> + Clone, A, B>(
     Ok(converted)
 }
 
+/// Converts blocks and attributes, and limits how deeply they are nested.
 #[derive(Clone, Copy)]
 struct SchemaConverter {
     protocol: Protocol,
@@ -189,6 +198,8 @@ impl SchemaConverter {
         })
     }
 
+    /// Converts an attribute. `shared` has the fields that both protocols have in common, and the
+    /// others are decoded from `bytes` according to the protocol.
     fn attribute(self, shared: &proto::Attribute, bytes: &[u8]) -> Result<Attribute> {
         let rest = match self.protocol {
             Protocol::V6 => decode(bytes)?,
@@ -252,6 +263,7 @@ fn identity(schema: proto::IdentitySchema) -> Result<IdentitySchema> {
     })
 }
 
+/// Converts the schema of a function. A variadic parameter becomes a last parameter that is a list.
 fn function(function: proto::Function) -> Result<FunctionSchema> {
     let mut parameters: Vec<Parameter> = Vec::new();
     let mut names = BTreeSet::new();
@@ -275,6 +287,7 @@ fn function(function: proto::Function) -> Result<FunctionSchema> {
             description: clean_description(&parameter.description),
         });
     }
+
     if function.variadic_parameter.is_some()
         && let Some(rest) = parameters.pop()
     {
@@ -284,6 +297,7 @@ fn function(function: proto::Function) -> Result<FunctionSchema> {
             ..rest
         });
     }
+
     let mut description = if function.description.is_empty() {
         function.summary
     } else {

@@ -15,6 +15,7 @@ const SELECTING: &str = "account addr address arn cluster context ctx database d
                          organization owner pgdatabase pghost pgport port profile project region \
                          server site subscription tags tenancy tenant url workspace zone";
 
+/// Whether the name of a variable or setting suggests that it selects an account or a region.
 pub(crate) fn is_selector(name: &str) -> bool {
     (has_word(name, SELECTING) || name.starts_with("KUBE_CONFIG")) && !is_secret_or_transient(name)
 }
@@ -41,6 +42,7 @@ pub(crate) fn settings_file(environment: &Environment, (variable, usual): (&str,
         .unwrap_or_default()
 }
 
+/// Removes the user and the password from a URL. Any other text is returned unchanged.
 fn without_password(value: &str) -> String {
     let stripped = value
         .split_once("://")

@@ -51,6 +51,8 @@ impl Sessions {
         }
     }
 
+    /// Returns the session for these grants and this configuration, and creates it if there is
+    /// none. No process is started.
     pub(crate) fn get(
         &self,
         schema: &Arc<ProviderSchema>,
@@ -74,6 +76,8 @@ impl Sessions {
     }
 }
 
+/// One configuration of a provider. The session starts its process when a call needs it, and
+/// replaces or stops the process later.
 pub(crate) struct Session {
     program: Arc<ProviderProgram>,
     pub(crate) schema: Arc<ProviderSchema>,
@@ -98,20 +102,24 @@ pub(crate) struct Session {
     alive: watch::Sender<()>,
 }
 
+/// The current process of a session.
 #[derive(Default)]
 struct ProcessSlot {
     running: Option<ProcessHandle>,
     /// Processes that were replaced while calls may still have been running in them.
     retired: Vec<Weak<RunningProcess>>,
+    /// Whether the process has been used since the last check for idleness.
     was_used: bool,
 }
 
 /// Keeps a process from being stopped as idle.
 pub(crate) type ProcessHandle = Arc<RunningProcess>;
 
+/// A provider's process, with everything that lasts only as long as the process does.
 pub(crate) struct RunningProcess {
     pub(crate) plugin: Arc<Plugin>,
-    /// They last as long as the process, because the next one may log in as somebody else.
+    /// The results of shared reads. The next process may log in as somebody else, so it starts
+    /// without them.
     pub(crate) reads: SharedReads,
     policy: ProcessPolicy,
     /// The inputs that had been named when it started.
@@ -132,7 +140,8 @@ impl RunningProcess {
                 .any(|path| !self.policy.permits(path, Access::Read))
     }
 
-    /// On its first attempt, a provider behind the gateway only sees a connection that breaks.
+    /// Adds the hosts that the gateway could not resolve to the first error of a reply. On its
+    /// first attempt, a provider behind the gateway only sees a connection that breaks.
     fn name_unknown_hosts<T>(&self, reply: &mut Reply<T>) {
         let error = reply
             .diagnostics
@@ -152,6 +161,8 @@ impl RunningProcess {
         }
     }
 
+    /// Adds what pravo knows about their causes to the errors of a reply: unknown hosts, or a login
+    /// that the confinement may have broken.
     fn explain_errors<T>(&self, reply: &mut Reply<T>) {
         self.name_unknown_hosts(reply);
         if reply.has_errors() && self.policy.gateway.is_none() && !self.plugin.is_reattached() {
@@ -200,6 +211,8 @@ impl Session {
         }
     }
 
+    /// Checks the files that the provider's configuration names, and then lets the provider
+    /// validate it.
     pub(crate) async fn validate_config(self: &Arc<Self>) -> Result<Reply<()>> {
         let running = self.ensure_started().await?;
         let validate = async { Ok(reply::done(self.validate_once(&running).await?.clone())) };
@@ -210,6 +223,8 @@ impl Session {
         .await
     }
 
+    /// Configures the process, unless it cannot use the files that the configuration names. Errors
+    /// get advice on the confinement.
     pub(crate) async fn configure(self: &Arc<Self>) -> Result<Reply<()>> {
         let running = self.ensure_started().await?;
         let mut refusals = self.check(&running, ConfigOwner::Provider, &self.config);
@@ -273,6 +288,7 @@ impl Session {
         diagnostics
     }
 
+    /// Adds a caution to any advice that would fill a list which `$allow` has left empty.
     fn note_revocations(&self, diagnostics: &mut [ProviderDiagnostic]) {
         for diagnostic in diagnostics {
             crate::confine::note_revocations(&mut diagnostic.detail, &self.allow);
@@ -316,8 +332,8 @@ impl Session {
         }
     }
 
-    /// Explains a failed login, and adds a warning to the first reply after a process has turned out to
-    /// have been given a credential.
+    /// Adds advice to the errors of a reply. The first reply after a process has turned out to know
+    /// its credential also gets a warning.
     pub(crate) fn with_advice<T>(&self, running: &RunningProcess, mut reply: Reply<T>) -> Reply<T> {
         running.explain_errors(&mut reply);
         self.note_revocations(&mut reply.diagnostics);
@@ -369,8 +385,8 @@ impl Session {
         })
     }
 
-    /// Like [`Self::lease`], for a process that can read the inputs which these values name in the approved
-    /// directory.
+    /// Like [`Self::lease`], for a process that can read the inputs which these values name in the
+    /// approved directory.
     pub(crate) async fn lease_for(
         self: &Arc<Self>,
         owner: ConfigOwner<'_>,
@@ -400,6 +416,8 @@ impl Session {
         self.lease().await
     }
 
+    /// Asks the current process, and the replaced ones that still have calls, to cancel their
+    /// calls.
     pub(crate) async fn stop(&self) {
         // Only a starting process holds the slot for long, and in that case no call is running.
         let Ok(slot) = tokio::time::timeout(Duration::from_secs(1), self.slot.lock()).await else {
@@ -415,6 +433,7 @@ impl Session {
         futures::future::join_all(all.iter().map(|running| running.plugin.stop())).await;
     }
 
+    /// Forgets the open ephemeral resources, and ends the current process.
     pub(crate) async fn shutdown(&self) {
         lock(&self.ephemerals).clear();
         let running = self.slot.lock().await.running.take();
@@ -443,6 +462,8 @@ impl Session {
             .map_or(&self.config, |setup| &setup.redacted.config)
     }
 
+    /// Encodes the provider's configuration as this process gets it, with its placeholders or
+    /// copied login files, and without the block `provider_meta`.
     fn encoded_config(&self, running: &RunningProcess) -> Result<Option<proto::DynamicValue>> {
         let mut block = self.schema.provider.clone();
         let mut config = match &running.logins {
@@ -458,6 +479,8 @@ impl Session {
         wire::encode_body(&config, &block)
     }
 
+    /// Has a process validate the provider's configuration, unless it has already, and returns the
+    /// diagnostics.
     async fn validate_once<'a>(
         &self,
         running: &'a RunningProcess,
@@ -475,6 +498,8 @@ impl Session {
         running.validated.get_or_try_init(validate).await
     }
 
+    /// Configures a process, unless that has been tried already, and returns the result of the one
+    /// attempt.
     async fn configure_once(&self, running: &RunningProcess) -> Result<Vec<proto::Diagnostic>> {
         let configure = || async {
             if let Some(obstacle) = running
@@ -503,7 +528,8 @@ impl Session {
         running.configured.get_or_init(configure).await.clone()
     }
 
-    /// The gateway has its own logins, and an unconfined process needs no help.
+    /// Sets up the login programs that pravo runs for a confined process. The gateway has its own
+    /// logins, and an unconfined process needs no help.
     fn delegate_logins(&self, policy: &mut ProcessPolicy) -> Result<Option<Logins>> {
         let program = &self.program;
         let is_configured = !self.config.is_null();
@@ -516,9 +542,13 @@ impl Session {
             .map_err(|reason| program.cannot_start(&reason))
     }
 
+    /// Returns the current process, which may not be configured yet. A new process is started if
+    /// there is none, or if the current one has ended, was refused by the gateway, or lacks a
+    /// granted file.
     async fn ensure_started(self: &Arc<Self>) -> Result<ProcessHandle> {
         let mut slot = self.slot.lock().await;
         slot.was_used = true;
+
         if let Some(running) = slot
             .running
             .as_ref()
@@ -535,6 +565,8 @@ impl Session {
                 was_refused,
                 "replacing a provider's process"
             );
+
+            // Calls may still be running in the old process, so it is stopped only after them.
             let outdated = Arc::downgrade(running);
             tokio::spawn(stop_when_released(
                 outdated.clone(),
@@ -543,6 +575,7 @@ impl Session {
             slot.retired.push(outdated);
             slot.running = None;
         }
+
         let named_inputs = lock(&self.named_inputs).clone();
         let mut program = self
             .program
@@ -555,8 +588,11 @@ impl Session {
         if let (Some(setup), Some(recorder)) = (&policy.gateway, &self.recorder) {
             setup.gateway.record_to(Arc::clone(recorder));
         }
+
         let logins = self.delegate_logins(&mut policy)?;
         let plugin = Plugin::start(&self.program, &policy).await?;
+
+        // Unless a provider says otherwise, it expects to be asked for its schema first.
         if !self
             .schema
             .terraform
@@ -567,6 +603,7 @@ impl Session {
                 .await
                 .map_err(|reason| self.program.cannot_start(&reason))??;
         }
+
         let running = slot.running.insert(Arc::new(RunningProcess {
             plugin,
             policy,
@@ -587,6 +624,7 @@ impl Session {
     }
 }
 
+/// Shuts a plugin down once nothing holds a handle to its process any more.
 async fn stop_when_released(watched: Weak<RunningProcess>, plugin: Arc<Plugin>) {
     while watched.strong_count() > 0 {
         tokio::time::sleep(RETIREMENT).await;
@@ -610,9 +648,13 @@ async fn stop_when_idle(
             break;
         };
         let mut slot = session.slot.lock().await;
+
+        // Another process has taken this one's place, or the session has been shut down.
         if slot.running.as_ref().map(Arc::as_ptr) != Some(watched.as_ptr()) {
             return;
         }
+
+        // The slot itself holds one handle, so any further handle is a lease.
         let is_leased = watched.strong_count() > 1;
         let was_used = std::mem::replace(&mut slot.was_used, is_leased);
         if !is_leased && !was_used {

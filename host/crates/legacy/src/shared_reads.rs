@@ -18,6 +18,7 @@ use crate::{lock, profile, proto, rpc};
 pub(crate) struct SharedReads(Mutex<HashMap<Vec<u8>, Arc<OnceCell<proto::ValueResponse>>>>);
 
 impl SharedReads {
+    /// Reads a data source, or returns the response to an equal read if the type may be shared.
     /// `provider` is the name of the provider that `plugin` runs.
     pub(crate) async fn read(
         &self,
@@ -41,6 +42,7 @@ impl SharedReads {
     }
 }
 
+/// Whether the provider's profile allows equal reads of a data source to share one response.
 fn is_shared(provider: &str, data_source: &str) -> bool {
     let profile = profile::of(provider);
     profile

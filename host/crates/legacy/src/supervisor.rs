@@ -31,6 +31,7 @@ pub(crate) fn temporary_directory(environment: &Environment) -> &Path {
         .unwrap_or(Path::new("/tmp"))
 }
 
+/// Creates a temporary directory for one process, which other users cannot enter.
 pub(crate) fn private_directory(environment: &Environment) -> Result<TempDir, String> {
     let parent = temporary_directory(environment);
     let created = tempfile::Builder::new()
@@ -58,7 +59,8 @@ fn watchdog(group: Pid, directory: &Path) -> Option<Child> {
         .ok()
 }
 
-/// If this is dropped, its watchdog kills the group.
+/// Owns a process, and cleans up its group and its directory after it. If this value is dropped
+/// early, the watchdog does so.
 pub(crate) struct ProcessSupervisor {
     child: Child,
     group: Pid,
@@ -69,7 +71,8 @@ pub(crate) struct ProcessSupervisor {
 }
 
 impl ProcessSupervisor {
-    /// The child has to lead a process group. `reading` is the task that reads its output.
+    /// Takes over a `child`, which has to lead a process group. `reading` is the task that reads
+    /// its output.
     pub(crate) fn new(
         child: Child,
         reading: JoinHandle<()>,

@@ -27,7 +27,8 @@ pub(crate) fn encode_body(config: &Value, block: &Block) -> Result<Option<Dynami
     encode(&with_blocks(config, block), &block.value_type())
 }
 
-/// A value of a response, spelled as the `sent` values are.
+/// Decodes a value in a response. Where it means the same as one of the `sent` values, it takes
+/// that value's spelling.
 pub(crate) fn decode(
     encoded: Option<&DynamicValue>,
     kind: &Type,

@@ -67,6 +67,8 @@ pub fn is_pravos(path: &Path) -> bool {
     kind_of_pravo_file(path, &start(path)).is_some()
 }
 
+/// Recognises pravo's own formats by their `first` bytes, and the files that its store keeps next
+/// to a state.
 fn kind_of_pravo_file(path: &Path, first: &[u8]) -> Option<Kind> {
     let is_beside_state = || {
         path.extension()
@@ -79,7 +81,7 @@ fn kind_of_pravo_file(path: &Path, first: &[u8]) -> Option<Kind> {
         .or_else(|| is_beside_state().then_some(Kind::State))
 }
 
-/// Terraform saves a plan as a zip archive whose first entry is `tfplan`.
+/// Whether a file starts like Terraform's saved plan: a zip archive whose first entry is `tfplan`.
 fn is_plan_archive(start: &[u8]) -> bool {
     const NAME_OFFSET: usize = 30;
     start.starts_with(b"PK\x03\x04")
@@ -88,17 +90,21 @@ fn is_plan_archive(start: &[u8]) -> bool {
             .is_some_and(|name| name.starts_with(b"tfplan"))
 }
 
-/// Terraform's states, OpenTofu's encrypted files, and the output of `show -json`.
+/// Recognises Terraform's states, OpenTofu's encrypted files and the output of `show -json` by the
+/// keys in their first bytes.
 fn kind_of_json_file(start: &[u8]) -> Option<Kind> {
     const UUID_LENGTH: usize = 36;
-    // This removes indentation, a byte order mark, and the zeros of UTF-16, which PowerShell writes.
+    // This removes indentation, a byte order mark, and the zeros of UTF-16, which PowerShell
+    // writes.
     let mut visible = start.iter().filter(|byte| byte.is_ascii_graphic());
     visible.next().filter(|first| **first == b'{')?;
     let text: String = visible.map(|byte| char::from(*byte)).collect();
+
     let has = |key: &str| text.contains(&format!("\"{key}\":"));
     let has_lineage = text
         .split_once(r#""lineage":""#)
         .is_some_and(|(_, rest)| rest.find('"') == Some(UUID_LENGTH));
+
     if has("format_version") && has("terraform_version") {
         let is_plan = has("variables") || has("planned_values");
         return Some(if is_plan { Kind::Plan } else { Kind::State });
@@ -106,6 +112,7 @@ fn kind_of_json_file(start: &[u8]) -> Option<Kind> {
     if has("pravo_version") && text.contains(r#""type":"plan""#) {
         return Some(Kind::Plan);
     }
+
     let is_state = text.starts_with(r#""version":4,"terraform_version""#)
         || (has_lineage && (has("serial") || has("outputs")))
         || (has("meta") && text.contains("\"key_provider."))

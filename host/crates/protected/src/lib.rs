@@ -1,8 +1,9 @@
-//! Recognises the files of pravo, Terraform, OpenTofu and Terragrunt, which providers are kept from.
+//! Recognises the files of pravo, Terraform, OpenTofu and Terragrunt, which providers are kept
+//! from.
 //!
-//! Some of these files hold the secrets of every resource. Others decide what the next run does, and
-//! that run is not in a sandbox. A project may be run by several of the tools, so all of their files
-//! count, whichever one is running.
+//! Some of these files hold the secrets of every resource. Others decide what the next run does,
+//! and that run is not in a sandbox. A project may be run by several of the tools, so all of their
+//! files count, whichever one is running.
 //!
 //! This crate only says what a file is. `pravo_wasm` enforces the answer for components, served or
 //! not, and `pravo_legacy` for the inputs of binaries.

@@ -1,7 +1,7 @@
 //! The names that the tools give to their files.
 //!
-//! Names are compared as [folded](reserved::fold), because some file systems ignore case. The few that
-//! the SDK's test harness needs too are defined in [`reserved`].
+//! Names are compared as [folded](reserved::fold), because some file systems ignore case. The few
+//! that the SDK's test harness needs too are defined in [`reserved`].
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -27,7 +27,7 @@ const EXAMPLE_EXTENSIONS: [&str; 10] = [
     "dist", "example", "html", "j2", "md", "sample", "template", "tftpl", "tmpl", "tpl",
 ];
 
-/// What a file or directory of this name is.
+/// What a file or directory is according to its name, or `None` if the name is not protected.
 pub fn kind(name: &OsStr) -> Option<Kind> {
     let folded = fold(name);
     // Backups and editors add to a name: `terraform.tfstate.1700000000.backup`, `#prod.tfvars#`.
@@ -83,7 +83,8 @@ pub fn is_pravos(name: &OsStr) -> bool {
     name.starts_with(reserved::STATE_PREFIX) || reserved::IN_ROOT.contains(&name.as_str())
 }
 
-/// What the entry `name` is because of the `directory` that has it.
+/// What the entry `name` is because it lies in a `directory` of that name, such as `providers` in
+/// `.terraform`.
 pub(crate) fn kind_within(directory: &OsStr, name: &OsStr) -> Option<Kind> {
     match (fold(directory).as_str(), fold(name).as_str()) {
         (".terraform", "pravo-init.json") => Some(Kind::State),
@@ -92,8 +93,8 @@ pub(crate) fn kind_within(directory: &OsStr, name: &OsStr) -> Option<Kind> {
     }
 }
 
-/// Whether a path is that of a package in a mirror: `HOST/NAMESPACE/TYPE/terraform-provider-TYPE…`, with
-/// or without `VERSION/PLATFORM` before the last name.
+/// Whether a path is that of a package in a mirror: `HOST/NAMESPACE/TYPE/terraform-provider-TYPE…`,
+/// with or without `VERSION/PLATFORM` before the last name.
 pub(crate) fn is_in_mirror(path: &Path) -> bool {
     let steps: Vec<_> = path.iter().rev().take(6).map(fold).collect();
     let Some(package) = steps

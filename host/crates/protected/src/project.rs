@@ -50,7 +50,8 @@ impl fmt::Display for Refusal {
 }
 
 impl Project {
-    /// `named` lists the files that the caller knows from the run's own settings. Paths are absolute.
+    /// Finds the protected files of a `root` for a component with these `grants`. `named` lists the
+    /// files that the caller knows from the run's own settings. All paths are absolute.
     pub fn new(
         root: &Path,
         environment: &Environment,
@@ -81,7 +82,8 @@ impl Project {
         }
     }
 
-    /// Checks the use of an absolute path whose directories are not links.
+    /// Checks that the component may use an absolute path with this `access`. The directories in
+    /// the path must not be links.
     pub fn check(&self, path: &Path, access: Access) -> Result<(), Refusal> {
         let is_named = self.grants.iter().any(|(granted_path, granted_access)| {
             granted_path == path && *granted_access >= access
@@ -102,7 +104,8 @@ impl Project {
         Ok(())
     }
 
-    /// Checks that a directory or a link may get or lose this path, whatever it contains.
+    /// Checks that the component may create, remove or rename a directory or a link at this path,
+    /// whatever it contains.
     pub fn check_directory(&self, path: &Path) -> Result<(), Refusal> {
         match self.named.iter().find(|(named, _)| named.starts_with(path)) {
             Some(&(_, kind)) => Err(Refusal { kind, remedy: None }),
@@ -145,6 +148,8 @@ impl Project {
         kinds
     }
 
+    /// Refuses a write to a path that some root loads as code. The code of this run's own root can
+    /// never be written, and that of another root only with a grant that is specific enough.
     fn check_code(&self, path: &Path) -> Result<(), Refusal> {
         let mut roots = self.roots.lock().unwrap_or_else(PoisonError::into_inner);
         self.find_roots(&mut roots, path);

@@ -55,9 +55,11 @@ fn sources<'t>(file: &Body, text: &'t str) -> Vec<&'t str> {
         .collect()
 }
 
+/// The local directories that the `source` of a module may refer to. A remote source has none.
 fn resolve(source: &str, base: &Path) -> Vec<PathBuf> {
     match source.rsplit_once("}/") {
-        // Terragrunt's functions, such as `get_repo_root()`, return a directory at or above the unit.
+        // Terragrunt's functions, such as `get_repo_root()`, return a directory at or above the
+        // unit.
         Some((_, rest)) if source.starts_with("${") => {
             let rest = rest.trim_start_matches('/');
             base.ancestors().map(|above| above.join(rest)).collect()

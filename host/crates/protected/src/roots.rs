@@ -57,6 +57,7 @@ pub struct Code {
 }
 
 impl Code {
+    /// Finds the code of a root, by following its local modules, imports and includes.
     pub fn of(root: &Path) -> Self {
         let included = terragrunt::IncludedFiles::by(root);
         let mut pending = vec![root.to_owned()];

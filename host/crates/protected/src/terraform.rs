@@ -24,6 +24,7 @@ pub fn installed_modules(root: &Path, data: &Path) -> Vec<PathBuf> {
         .collect()
 }
 
+/// Parses a JSON file. The result is null if the file is missing or invalid.
 fn read_json(path: &Path) -> Json {
     contents::text(path)
         .and_then(|text| text.parse().ok())

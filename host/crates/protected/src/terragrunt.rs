@@ -24,8 +24,8 @@ pub fn unit_of(directory: &Path) -> Option<&Path> {
 
 /// The configuration files that a unit reads.
 ///
-/// Their paths come from functions, as in `find_in_parent_folders("root.hcl")`, which all start at the
-/// unit or above it. So each literal path is tried in every such directory.
+/// Their paths come from functions, as in `find_in_parent_folders("root.hcl")`, which all start at
+/// the unit or above it. So each literal path is tried in every such directory.
 #[derive(Default)]
 pub(crate) struct IncludedFiles {
     /// The real paths of those that exist.
@@ -35,6 +35,8 @@ pub(crate) struct IncludedFiles {
 }
 
 impl IncludedFiles {
+    /// Finds the files that a unit includes, directly or through other files. A directory that is
+    /// no unit has none.
     pub(crate) fn by(unit: &Path) -> Self {
         let mut included = Self::default();
         if !is_unit(unit) {
@@ -56,6 +58,7 @@ impl IncludedFiles {
     }
 }
 
+/// The literal paths in a configuration that end in `.hcl`.
 fn named_files(text: &str) -> impl Iterator<Item = PathBuf> {
     text.split(['"', '}'])
         .filter(|part| part.ends_with(".hcl"))

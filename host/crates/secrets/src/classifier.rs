@@ -209,7 +209,8 @@ pub fn names_write_only(name: &str) -> bool {
     name.ends_with("_wo")
 }
 
-/// A connection string names a server and also contains its password.
+/// Whether a setting is named like a connection string, which names a server and also contains its
+/// password.
 pub fn is_connection_string(name: &str) -> bool {
     ["dsn", "connection_string", "conn_str"]
         .iter()
@@ -236,6 +237,7 @@ pub fn has_password(text: &str) -> bool {
         })
 }
 
+/// Whether a word is one of [`WORDS`], and counts for this use.
 fn counts_in(word: &str, wanted: WordUse) -> bool {
     WORDS
         .iter()
@@ -246,6 +248,7 @@ fn is_among(word: &str, list: &[&str]) -> bool {
     list.iter().any(|known| known.eq_ignore_ascii_case(word))
 }
 
+/// `api_key` for `apiKey` or `API_KEY`.
 fn snake_case(name: &str) -> String {
     let mut words = String::new();
     let mut previous = '_';

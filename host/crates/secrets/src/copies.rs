@@ -15,7 +15,8 @@ use crate::{FRAGMENT, MIN_LENGTH, Secrets};
 /// A short secret is recognised after its key if the two together are at least this long.
 const SHORTEST_ENTRY: usize = 6;
 
-/// What to look for. A search is linear in the length of the text.
+/// The patterns by which copies of some secrets are recognised. A search is linear in the length of
+/// the text.
 #[derive(Default)]
 pub struct Copies {
     /// Secrets that are too short to distinguish from parts of ordinary words. A copy must match
@@ -28,7 +29,8 @@ pub struct Copies {
 }
 
 impl Copies {
-    /// `public` holds strings that are shown anyway. Nothing in them counts as a secret.
+    /// Prepares a search for `secrets`. `public` holds strings that are shown anyway, so nothing in
+    /// them counts as a secret.
     pub fn of(secrets: &Secrets, public: &[&str]) -> Self {
         let public: HashSet<Vec<u8>> = public
             .iter()
@@ -62,6 +64,8 @@ impl Copies {
         self.search(text, Secrecy::Certain)
     }
 
+    /// Whether `text` equals a short secret, or contains a pattern whose secrecy is at least
+    /// `least`.
     fn search(&self, text: &str, least: Secrecy) -> bool {
         let text = skeleton(&unescaped(text));
         let starts_at = |at: usize| {
@@ -78,6 +82,7 @@ impl Copies {
         self.short.contains(&text) || (0..text.len()).any(starts_at)
     }
 
+    /// Adds patterns for the parts of one secret document, such as the values in its YAML.
     fn add_parts(&mut self, parts: &[TextPart<'_>], public: &HashSet<Vec<u8>>) {
         let ordinary = parts
             .iter()
@@ -111,7 +116,8 @@ impl Copies {
         }
     }
 
-    /// `length` is that of the secret as it was written.
+    /// Adds a certain secret, unless it is public or very short. `length` is the length of the
+    /// secret as it was written, with its escapes.
     fn add_secret(&mut self, text: &str, length: usize, public: &HashSet<Vec<u8>>) {
         let secret = skeleton(text);
         if length < MIN_LENGTH || secret.is_empty() || public.contains(&secret) {
@@ -124,6 +130,8 @@ impl Copies {
         }
     }
 
+    /// Adds a pattern that is searched for anywhere in a text. A pattern that is added twice keeps
+    /// the higher secrecy.
     fn add_long(&mut self, mut pattern: Vec<u8>, secrecy: Secrecy) {
         pattern.truncate(LONGEST);
         let Some(start) = pattern.first_chunk() else {
@@ -138,14 +146,15 @@ impl Copies {
     }
 }
 
+/// The bytes of a text without whitespace, quotes and separators, in which formats differ.
 fn skeleton(text: &str) -> Vec<u8> {
     text.bytes()
         .filter(|byte| !byte.is_ascii_whitespace() && !b"\"':=+".contains(byte))
         .collect()
 }
 
-/// A secret may itself look like an escape, and is then escaped once more than its original. So
-/// percent signs are decoded twice.
+/// Resolves the backslash escapes and the percent encoding in a text. A secret may itself look like
+/// an escape, and a copy then has one more layer than the original, so both are resolved twice.
 fn unescaped(text: &str) -> String {
     let once: Vec<_> = percent_decode(without_backslashes(text).as_bytes()).collect();
     without_backslashes(&percent_decode(&once).decode_utf8_lossy())

@@ -1,7 +1,7 @@
 //! Decides what is a secret, and masks secrets in text.
 //!
-//! Values are hidden by their marks and schemas. This crate is for what has neither: messages, logs,
-//! recordings, and the credentials that providers do not declare.
+//! Values are hidden by their marks and schemas. This crate is for what has neither: messages,
+//! logs, recordings, and the credentials that providers do not declare.
 //!
 //! | Question | Module |
 //! |---|---|

@@ -29,7 +29,8 @@ impl Masker {
         }
     }
 
-    /// Like [`Masker::learn`], for a string that other outputs need not hear of.
+    /// Like [`Masker::learn`], for one string. Unlike the strings in [`Secrets`], it is not passed
+    /// to subscriptions.
     #[doc(hidden)]
     pub fn learn_one(&mut self, secret: &str) {
         let secret = without_armor(secret);
@@ -43,6 +44,7 @@ impl Masker {
         named_values(secret).for_each(|value| self.add(value));
     }
 
+    /// Adds a short secret as a whole, or every fragment of a longer one.
     fn add(&mut self, secret: &str) {
         if (MIN_LENGTH..FRAGMENT).contains(&secret.len()) {
             self.short.insert(secret.into());
@@ -92,8 +94,8 @@ impl Masker {
         shown
     }
 
-    /// Also masks the values of keys such as `password`, because a provider may log a secret before
-    /// it returns it.
+    /// Like [`Masker::mask`], but also masks the values of keys such as `password`, because a
+    /// provider may log a secret before it returns the secret.
     pub fn mask_log(&self, entry: &str) -> String {
         let named = named_values(entry).filter(|value| value.len() >= FRAGMENT);
         let mut own = Self::default();
@@ -102,7 +104,8 @@ impl Masker {
     }
 }
 
-/// Go prints binary data, such as the values of a Kubernetes Secret, as `{0x61, 0x62}`.
+/// Masks the lists of bytes in a text. Go prints binary data, such as the values of a Kubernetes
+/// Secret, as `{0x61, 0x62}`.
 fn without_byte_lists(text: &str) -> String {
     let mut pieces = text.split("{0x");
     let mut shown = pieces.next().unwrap_or_default().to_owned();
@@ -141,13 +144,14 @@ fn without_armor(secret: &str) -> &str {
     inner.map_or(secret, |(inner, _)| inner.trim())
 }
 
-/// Replaces each secret with its mask, or returns `None` if there is none. Where secrets overlap,
-/// the one that is listed first is replaced.
+/// Replaces each of the `secrets` in `bytes` with the result of `mask`. Returns `None` if no secret
+/// occurs. Where secrets overlap, the one that is listed first is replaced.
 pub fn replace<M: AsRef<str>>(
     bytes: &[u8],
     secrets: impl IntoIterator<Item: AsRef<str>>,
     mask: impl Fn(&str) -> M,
 ) -> Option<Vec<u8>> {
+    // The end and the mask of each occurrence, by its start.
     let mut places = BTreeMap::<usize, (usize, M)>::new();
     for secret in secrets
         .into_iter()
@@ -165,6 +169,7 @@ pub fn replace<M: AsRef<str>>(
     if places.is_empty() {
         return None;
     }
+
     let mut masked = Vec::with_capacity(bytes.len());
     let mut copied = 0;
     for (start, (end, mask)) in places {
@@ -186,7 +191,7 @@ pub fn replace_text<M: AsRef<str>>(
     String::from_utf8_lossy(masked.as_deref().unwrap_or(text.as_bytes())).into_owned()
 }
 
-/// Removes what was sent to log in from the reason that a server gives for refusing it.
+/// Masks the credentials that were `sent` in the `reason` that a server gives for refusing a login.
 pub fn without_login(reason: &str, sent: impl IntoIterator<Item: AsRef<str>>) -> String {
     let forms = sent
         .into_iter()
@@ -194,7 +199,9 @@ pub fn without_login(reason: &str, sent: impl IntoIterator<Item: AsRef<str>>) ->
     replace_text(reason, forms, |_| "***")
 }
 
-/// Overwrites characters of a source file, by offset and value, so that no position shifts.
+/// Replaces the characters of a source file that pass `is_hidden` with asterisks, one for each
+/// byte, so that no position shifts. `is_hidden` gets the offset and the character. Line breaks are
+/// kept.
 pub fn blank(source: &str, is_hidden: impl Fn(usize, char) -> bool) -> String {
     let mut copy = String::with_capacity(source.len());
     for (offset, character) in source.char_indices() {

@@ -11,6 +11,7 @@ use crate::classifier::{Secrecy, secrecy_of};
 /// This much of a part is enough to recognise it.
 pub(crate) const LONGEST: usize = 256;
 
+/// A piece of a sensitive string, and how likely it is to be the secret.
 pub(crate) struct TextPart<'t> {
     /// The key that precedes it, which may be empty.
     pub(crate) key: &'t str,
@@ -40,6 +41,8 @@ pub(crate) fn parts(text: &str) -> Vec<TextPart<'_>> {
     found
 }
 
+/// Adds the parts of a text outside PEM blocks: the values of keys, the passwords in URLs, and
+/// words that look random.
 fn add_plain_parts<'t>(text: &'t str, found: &mut Vec<TextPart<'t>>) {
     for (at, separator) in text.match_indices([':', '=']) {
         let before = text.get(..at).unwrap_or_default();
@@ -61,6 +64,7 @@ fn add_plain_parts<'t>(text: &'t str, found: &mut Vec<TextPart<'t>>) {
     }));
 }
 
+/// The key at the end of `text`, without its quotes.
 fn key_before(text: &str) -> &str {
     let text = text.trim_end_matches(' ').trim_end_matches(is_quote);
     text.rsplit(|c: char| !c.is_alphanumeric() && !matches!(c, '_' | '-' | '.'))
@@ -68,7 +72,7 @@ fn key_before(text: &str) -> &str {
         .unwrap_or_default()
 }
 
-/// Adds a key, and the value at the start of `rest`.
+/// Adds `key`, and the value at the start of `rest`, which is the text after the separator.
 fn add_entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<TextPart<'t>>) {
     if key.is_empty() {
         return;
@@ -78,6 +82,7 @@ fn add_entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<TextPart<'t>>) {
         value: key,
         secrecy: Secrecy::Ordinary,
     });
+
     let rest = rest
         .get(..rest.floor_char_boundary(LONGEST))
         .unwrap_or_default()
@@ -90,6 +95,7 @@ fn add_entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<TextPart<'t>>) {
     if rest.starts_with(['{', '[']) {
         return;
     }
+
     let line = rest
         .trim_start_matches(is_quote)
         .lines()
@@ -100,6 +106,8 @@ fn add_entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<TextPart<'t>>) {
         .split([' ', ';', '&', ',', '"'])
         .next()
         .is_some_and(|first| first.contains("://"));
+
+    // The format is not known, so each character that could end the value produces a part.
     let ends: [&[char]; 6] = [&['"', '\''], &[' ', '\t'], &[';'], &['&'], &[',', '}'], &[]];
     for value in ends
         .iter()
@@ -117,7 +125,8 @@ fn add_entry<'t>(key: &'t str, rest: &'t str, found: &mut Vec<TextPart<'t>>) {
     }
 }
 
-/// The password in `scheme://user:password@host`, with or without a scheme.
+/// Adds the password in `scheme://user:password@host`, with or without a scheme. The user and the
+/// host are added as ordinary parts.
 fn add_user_information<'t>(word: &'t str, found: &mut Vec<TextPart<'t>>) {
     let authority = word.split_once("://").map_or(word, |(_, rest)| rest);
     // An `@` may also appear in the password or after the host.

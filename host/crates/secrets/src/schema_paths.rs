@@ -4,7 +4,7 @@ use pravo_model::contract::shape::{Shape, elements};
 use pravo_model::schema::{AttributeKind, Nesting};
 use pravo_model::{Path, PathStep, Value};
 
-/// The paths of those parts that are set.
+/// The paths of the sensitive and write-only attributes that are set in `value`.
 pub fn sensitive_paths(shape: Shape<'_>, value: &Value) -> Vec<Path> {
     let mut paths = Vec::new();
     collect_sensitive(shape, value, &Path::root(), &mut paths);
@@ -20,6 +20,8 @@ pub fn holds_secrets(shape: Shape<'_>, write_only: bool) -> bool {
     }) || shape.blocks().any(|(_, nested)| holds_secrets((&nested.block).into(), write_only))
 }
 
+/// Adds the paths of the sensitive and write-only attributes in the object `value`, which is at
+/// `path`.
 fn collect_sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut Vec<Path>) {
     let mut members = value.members();
     for (name, attribute) in shape.attributes() {
@@ -46,6 +48,7 @@ fn collect_sensitive(shape: Shape<'_>, value: &Value, path: &Path, paths: &mut V
     }
 }
 
+/// Calls [`collect_sensitive`] for each element of a nested block or attribute.
 fn collect_nested(
     nesting: Nesting,
     shape: Shape<'_>,

@@ -70,7 +70,7 @@ impl Secrets {
     }
 }
 
-/// Whether a short string, such as a tag, is a secret, contains one, or is part of one.
+/// Whether a short string, such as a tag, equals `secret`, contains it, or is part of it.
 pub fn overlap(text: &str, secret: &str) -> bool {
     quotes(secret, text) || secret.len() >= MIN_LENGTH && text.contains(secret)
 }

@@ -41,7 +41,8 @@ pub fn publish_credentials(file: &str) {
     named_values(file).for_each(|secret| publish(&secret.into()));
 }
 
-/// All attributes of an ephemeral count as secret, but masking a time would hide that of each entry.
+/// Whether a text looks like an RFC 3339 time. All attributes of an ephemeral count as secret, but
+/// masking a time would also hide the time of each log entry.
 fn is_timestamp(text: &str) -> bool {
     text.as_bytes().get(10) == Some(&b'T')
         && text.contains(':')
@@ -50,6 +51,7 @@ fn is_timestamp(text: &str) -> bool {
             .all(|byte| byte.is_ascii_digit() || b"-T:.Z+".contains(&byte))
 }
 
+/// Passes a secret to every subscription that has not seen it yet.
 pub(crate) fn publish(secret: &Arc<str>) {
     if is_timestamp(secret) {
         return;

@@ -1,5 +1,5 @@
-//! Explains failures that the confinement or the machine may have caused. The kernel reports a denial
-//! only to the process, so its message is the only evidence.
+//! Explains failures that the confinement or the machine may have caused. The kernel reports a
+//! denial only to the process, so its message is the only evidence.
 
 use pravo_model::capability::Allow;
 use pravo_model::front_end::provisioner::LOCAL_EXEC;
@@ -9,7 +9,7 @@ use super::{LandlockSupport, UNCONFINED, is_revoked, support};
 const NO_MOVES: &str = "Before Linux 5.19, a confined program cannot move or link a file into \
                         another directory, whatever its permissions are. Upgrade the kernel";
 
-/// Advice for an error of a provider.
+/// Advice for a provider's error message, if the confinement may have caused the error.
 pub(crate) fn hint(error: &str) -> Option<String> {
     if is_forbidden_move(error, support()) {
         return Some(format!(
@@ -34,7 +34,8 @@ pub(crate) fn hint(error: &str) -> Option<String> {
     ))
 }
 
-/// Adds a caution to advice that would fill a list which `$allow` has left empty on purpose.
+/// Adds a caution if `advice` tells the user to add an entry to `fs` or `env`, and `$allow` has
+/// that list empty. Any entry would bring back the defaults that the empty list removes.
 pub(crate) fn note_revocations(advice: &mut String, allow: &Allow) {
     for (field, defaults, is_empty) in [
         ("fs", "files", is_revoked(allow.fs.as_ref())),
@@ -66,12 +67,14 @@ pub(crate) fn command_help(output: &str, grants: &str) -> String {
     format!("pravo confines the command. {advice}")
 }
 
+/// Whether `text` reports a move between directories, on a kernel whose Landlock forbids those.
 fn is_forbidden_move(text: &str, support: LandlockSupport) -> bool {
     support == LandlockSupport::FilesWithoutMoves
         && text.to_lowercase().contains("cross-device link")
 }
 
-/// If a program was denied a directory that all processes share: why it lacks that, and the grant.
+/// Recognises from a program's output that it was denied `/dev/shm` or `/proc`. Returns a sentence
+/// that explains the risk of that directory, and the grant that would allow it.
 fn denied_shared_directory(text: &str) -> Option<(&'static str, &'static str)> {
     let is_denied = |path| {
         text.lines()
@@ -95,8 +98,8 @@ fn denied_shared_directory(text: &str) -> Option<(&'static str, &'static str)> {
     }
 }
 
-/// Whether a text has the wording of Go, a shell or Python for a denied file or port. A service's own
-/// "Permission denied on …" matches none of them.
+/// Whether a text has the wording of Go, a shell or Python for a denied file or port. A service's
+/// own "Permission denied on …" matches none of them.
 pub(crate) fn is_denial(text: &str) -> bool {
     text.contains(": permission denied")
         || text
@@ -105,7 +108,7 @@ pub(crate) fn is_denial(text: &str) -> bool {
         || text.contains("[Errno 13]")
 }
 
-/// Adds the way out to a reason that says that pravo has run out of descriptors.
+/// Adds advice on `ulimit` if `reason` says that pravo has run out of file descriptors.
 pub(crate) fn with_limit_advice(reason: &str) -> String {
     if reason.contains(&pravo_diag::reason(&rustix::io::Errno::MFILE.into())) {
         format!("{reason}; raise the limit with ulimit -n")

@@ -38,7 +38,7 @@ pub(super) const PROXY_VARIABLES: &str =
     "HTTP_PROXY HTTPS_PROXY ALL_PROXY http_proxy https_proxy all_proxy";
 pub(super) const CERTIFICATE_VARIABLES: &str = "SSL_CERT_FILE SSL_CERT_DIR REQUESTS_CA_BUNDLE";
 
-/// The words of one list in all default grants of a package.
+/// The entries of one list, such as `read`, in all default grants of the package `name`.
 pub(super) fn default_grant_words(
     name: &str,
     list: fn(&DefaultGrants) -> &'static str,
@@ -62,8 +62,8 @@ pub(crate) fn variable_prefix(name: &str) -> String {
     profile::last_part(name).to_uppercase().replace('-', "_")
 }
 
-/// The variables of a package: those of its profile, and those that begin with its name unless
-/// they are pravo's or Terraform's own.
+/// The patterns of the variables that a package gets by default: those of its profile, and its own
+/// prefix such as `ACME_*`, unless pravo or Terraform uses that prefix.
 pub(super) fn variables(name: &str) -> Vec<String> {
     let mut patterns: Vec<String> = default_grant_words(name, |grants| grants.variables)
         .map(str::to_owned)
@@ -78,13 +78,15 @@ pub(super) fn variables(name: &str) -> Vec<String> {
     patterns
 }
 
+/// Whether a variable's name equals `pattern`, or has the prefix before the pattern's final `*`.
 pub(super) fn matches(pattern: &str, variable: &str) -> bool {
     pattern
         .strip_suffix('*')
         .map_or(variable == pattern, |prefix| variable.starts_with(prefix))
 }
 
-/// Whether a variable belongs to a package's own service.
+/// Whether a variable belongs to the package's own service, rather than to a service through which
+/// the package only logs in.
 pub(crate) fn is_variable_of(name: &str, variable: &str) -> bool {
     let own_pattern = format!("{}_*", variable_prefix(name));
     profile::of(name)

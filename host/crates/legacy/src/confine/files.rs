@@ -38,26 +38,28 @@ const FILE_ENDINGS: [&str; 8] = [
     "KEYFILE_JSON",
 ];
 
-/// Collects grants without changing anything on disk. Read access includes permission to execute.
+/// Collects the paths that a process may use, without changing anything on disk. Read access
+/// includes permission to execute.
 pub(super) struct FileGrants<'a> {
     program: &'a ProviderProgram,
     pub(super) resolver: PathResolver,
     pub(super) grants: Vec<(PathBuf, Access)>,
-    /// Directories of which it may see the names, at any depth.
+    /// Directories in which the process may list the names, at any depth.
     pub(super) listable: Vec<PathBuf>,
     /// Paths that an apply may create or replace while the process runs.
     pub(super) watched: Vec<PathBuf>,
     /// Default directories to create before the process starts.
     pub(super) caches: Vec<PathBuf>,
+    /// Whether one of the helper programs is run through a version manager such as asdf.
     pub(super) has_shims: bool,
-    /// The grants that protected files have been taken out of, and the directories that were listed
-    /// for that.
+    /// The grants from which protected files have been taken out.
     pub(super) narrowed: Vec<NarrowedGrant>,
+    /// The directories that were replaced by their entries in order to narrow a grant.
     pub(super) listings: Vec<DirectorySnapshot>,
 }
 
 impl<'a> FileGrants<'a> {
-    /// What every binary without the gateway gets.
+    /// Starts with the files that every binary gets when it does not run behind the gateway.
     pub(super) fn new(program: &'a ProviderProgram) -> Self {
         let mut files = Self::of_system(program, SYSTEM_WRITE);
         files
@@ -70,7 +72,8 @@ impl<'a> FileGrants<'a> {
         files
     }
 
-    /// The system, of which the listed paths are writable, and the binary's own package.
+    /// Starts with read access to the system's files and the binary's own package, and write access
+    /// to the space-separated paths in `writable`.
     pub(super) fn of_system(program: &'a ProviderProgram, writable: &str) -> Self {
         let resolver = PathResolver::new(&program.root, &program.environment);
         let mut files = Self {
@@ -95,7 +98,9 @@ impl<'a> FileGrants<'a> {
         files
     }
 
-    /// Adds the default locations of the package's credentials, and the programs that fetch them.
+    /// Adds the default locations of the package's credentials, and the programs that fetch
+    /// credentials. `settings` is the text of the user's settings files, which may name more of
+    /// both.
     pub(super) fn add_credentials(&mut self, settings: &str) {
         let mut helpers = HelperPrograms::new(&self.program.environment);
         for (index, default_grants) in profile::of(&self.program.name).grants.iter().enumerate() {
@@ -110,6 +115,7 @@ impl<'a> FileGrants<'a> {
                     .skip(first_new)
                     .map(|(path, _)| path.clone()),
             );
+
             // The later entries are those of other services, which most users of the package do
             // not have.
             if index == 0 || self.is_in_use(default_grants) {
@@ -120,11 +126,13 @@ impl<'a> FileGrants<'a> {
                 self.caches
                     .extend(caches.filter_map(|path| self.resolver.resolve(path)));
             }
+
             for command in default_grants.helpers.split_whitespace() {
                 helpers.add(command);
             }
             self.add_script_tools(default_grants, &mut helpers);
         }
+
         helper_words(settings).for_each(|command| helpers.add(command));
         self.add_helpers(helpers);
         for file in credential_files(settings)
@@ -155,8 +163,8 @@ impl<'a> FileGrants<'a> {
         self.add_helpers(helpers);
     }
 
-    /// Adds the files with which a process behind the gateway logs in to a server by itself, and
-    /// verifies it.
+    /// Adds the credential files and certificate authorities for a process behind the gateway that
+    /// logs in to a server by itself. All of them are read-only.
     pub(super) fn add_own_logins(&mut self, variables: &Variables) {
         let first_new = self.grants.len();
         for default_grants in profile::of(&self.program.name).grants {
@@ -173,8 +181,8 @@ impl<'a> FileGrants<'a> {
             .for_each(drop);
     }
 
-    /// Adds the programs that a package's scripts may use, and their settings. A file that is
-    /// closed to other users may hold a secret, so it is left out.
+    /// Adds the programs on `PATH` and their system-wide settings, if the package runs scripts. A
+    /// settings file that is closed to other users may hold a secret, so it is left out.
     fn add_script_tools(
         &mut self,
         default_grants: &DefaultGrants,
@@ -197,6 +205,7 @@ impl<'a> FileGrants<'a> {
         );
     }
 
+    /// Grants read access to everything that the collected programs need.
     fn add_helpers(&mut self, helpers: HelperPrograms<'_>) {
         self.has_shims = helpers.has_shims;
         for path in helpers.into_paths(&self.program.root) {
@@ -204,7 +213,7 @@ impl<'a> FileGrants<'a> {
         }
     }
 
-    /// The files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`,
+    /// Adds the files, sockets and directories that variables name, such as `AWS_CONFIG_FILE`,
     /// `DOCKER_HOST` and `SSL_CERT_DIR`.
     pub(super) fn add_named_by(&mut self, variables: &Variables) {
         for (name, value) in variables {
@@ -233,7 +242,8 @@ impl<'a> FileGrants<'a> {
         }
     }
 
-    /// The paths in the value of a variable.
+    /// The absolute paths in the value of a variable, which may be a list with colons or a
+    /// `unix://` URL. Any other URL has none.
     pub(super) fn paths_in(&self, value: &str) -> Vec<PathBuf> {
         let list = value.trim_start_matches("unix://");
         if list.contains("://") {
@@ -245,8 +255,8 @@ impl<'a> FileGrants<'a> {
             .collect()
     }
 
-    /// Adds the inputs and outputs that `pravo init` proposed. A path that it would no longer
-    /// propose grants nothing.
+    /// Adds the approved inputs and outputs. A path that `pravo init` would no longer propose, for
+    /// example because it has become a link, grants nothing.
     pub(super) fn add_inputs(&mut self) {
         let directory = self.program.input_directory.as_ref();
         let opened = directory.map(InputDirectory::grants).unwrap_or_default();
@@ -280,7 +290,8 @@ impl<'a> FileGrants<'a> {
         }
     }
 
-    /// Adds a grant of `$allow`, and returns its real path.
+    /// Adds a grant of `$allow`, and returns its real path. Fails if the grant looks as if it were
+    /// inside the root directory, but a link leads out of it.
     pub(super) fn add_allowed(&mut self, grant: &FileGrant) -> Result<PathBuf> {
         let written = Path::new(grant.path.as_str());
         let path = self
@@ -306,6 +317,7 @@ impl<'a> FileGrants<'a> {
         Ok(real)
     }
 
+    /// Whether this machine has any of the files or helper programs of a service.
     fn is_in_use(&self, default_grants: &DefaultGrants) -> bool {
         default_grants
             .read
@@ -318,6 +330,7 @@ impl<'a> FileGrants<'a> {
                 .any(|command| !find_programs(&self.program.environment, command).is_empty())
     }
 
+    /// Grants `access` to each of the space-separated `paths`.
     fn add_path_list(&mut self, paths: &str, access: Access) {
         self.grants.extend(
             paths
@@ -341,6 +354,7 @@ pub(super) fn names_a_file(variable: &str) -> bool {
     FILE_ENDINGS.iter().any(|ending| variable.ends_with(ending))
 }
 
+/// The error for a grant of `$allow` that cannot be given.
 pub(super) fn refused(grant: &FileGrant, reason: &str) -> Error {
     Error::unavailable(format!("cannot be allowed {}: {reason}", grant.path))
 }

@@ -1,5 +1,5 @@
-//! The variables and files of a process behind the gateway. It gets no credentials, and nothing
-//! that leads to one.
+//! Selects the variables and files of a process behind the gateway. The process gets no
+//! credentials, and nothing that leads to a credential.
 
 use std::collections::HashSet;
 use std::io;
@@ -24,6 +24,8 @@ const AUTHORITY_VARIABLES: &str = "SSL_CERT_FILE AWS_CA_BUNDLE REQUESTS_CA_BUNDL
                                    GIT_SSL_CAINFO NODE_EXTRA_CA_CERTS \
                                    GRPC_DEFAULT_SSL_ROOTS_FILE_PATH";
 
+/// The environment of a process behind the gateway: the system's usual variables and the provider's
+/// own, with placeholders in place of credentials.
 pub(super) fn variables(
     program: &ProviderProgram,
     setup: &GatewaySetup,
@@ -94,6 +96,8 @@ pub(super) fn private_directories(private: &Path) -> [(&'static str, PathBuf); 4
     .map(|(variable, name)| (variable, private.join(name)))
 }
 
+/// The files that a process behind the gateway may use. Default grants and inputs are narrowed so
+/// that they reach no credentials, whereas a grant in `$allow` that reaches any is an error.
 pub(super) fn files<'a>(
     program: &'a ProviderProgram,
     options: &GatewayOptions,
@@ -102,10 +106,13 @@ pub(super) fn files<'a>(
     secrets: &CredentialSources,
 ) -> Result<FileGrants<'a>> {
     let mut files = FileGrants::of_system(program, NULL_DEVICE);
+
+    // The system's files cannot be narrowed, so they are checked now and added back at the end.
     let system = std::mem::take(&mut files.grants);
     for (path, _) in &system {
         check_system(&resolve_links(path), program, options, secrets)?;
     }
+
     if !is_revoked(allow.fs.as_ref()) {
         files.add_workspace();
         files.add_inputs();
@@ -120,11 +127,14 @@ pub(super) fn files<'a>(
         files.narrowed = remainder.narrowed;
         files.listings = remainder.listings;
     }
+
     for grant in allow.fs.iter().flatten() {
         let real_path = files.add_allowed(grant)?;
         check_allowed_path(grant, &real_path, secrets, &files.resolver)?;
     }
     drop_within_writable(&mut files.grants);
+
+    // Unreviewed code writes only to the scratch copy, and never reads Git's files.
     if !options.is_reviewed {
         files
             .grants
@@ -140,11 +150,13 @@ pub(super) fn files<'a>(
         ]
         .concat();
     }
+
     files.grants.extend(system);
     Ok(files)
 }
 
-/// Checks a real path that no provider can do without.
+/// Fails if a system path, which every provider needs, contains credentials or the checkout of
+/// unreviewed code.
 fn check_system(
     granted: &Path,
     program: &ProviderProgram,
@@ -180,6 +192,8 @@ fn drop_within_writable(grants: &mut Vec<(PathBuf, Access)>) {
     });
 }
 
+/// Fails if `path`, the real path of a grant in `$allow`, overlaps with a protected file or is a
+/// Unix socket.
 fn check_allowed_path(
     grant: &FileGrant,
     path: &Path,

@@ -51,7 +51,7 @@ impl<'a> HelperPrograms<'a> {
         }
     }
 
-    /// Adds a program or script by name or path.
+    /// Adds a program or script, by name or path, with everything that it needs to run.
     pub(super) fn add(&mut self, command: &str) {
         if self.seen.len() >= MAX_COMMANDS || !self.seen.insert(command.to_owned()) {
             return;
@@ -97,6 +97,8 @@ impl<'a> HelperPrograms<'a> {
         }
     }
 
+    /// Returns the collected paths. If a version manager is in use, they include its settings, and
+    /// the files in and above `root` that select a version.
     pub(super) fn into_paths(mut self, root: &Path) -> BTreeSet<PathBuf> {
         if self.has_shims {
             let home = expand_tilde(self.environment, "~/");
@@ -120,6 +122,7 @@ impl<'a> HelperPrograms<'a> {
         self.paths
     }
 
+    /// Adds a real path. For a program, also adds its installation and its interpreter.
     fn add_file(&mut self, file: PathBuf) {
         if is_program(&file) {
             if let Some(directory) = file.parent() {
@@ -132,6 +135,7 @@ impl<'a> HelperPrograms<'a> {
         self.paths.insert(file);
     }
 
+    /// Adds a directory of programs and, if it is named `bin`, the libraries next to it.
     fn add_directory(&mut self, directory: &Path) {
         self.paths.insert(directory.to_owned());
         if directory.ends_with("bin") {
@@ -140,8 +144,8 @@ impl<'a> HelperPrograms<'a> {
         }
     }
 
-    /// If the directory holds a version manager's shims, adds the manager and all that it has
-    /// installed.
+    /// If `directory` holds a version manager's shims, adds the manager with all that it has
+    /// installed, and returns `true`.
     fn add_manager(&mut self, directory: &Path) -> bool {
         let has_shims = directory.ends_with("shims") || directory.ends_with(".volta/bin");
         if !has_shims {
@@ -160,6 +164,7 @@ impl<'a> HelperPrograms<'a> {
     }
 }
 
+/// Whether a variable configures a version manager, as `PYENV_ROOT` does.
 pub(super) fn is_manager_variable(name: &str) -> bool {
     MANAGER_PREFIXES
         .iter()

@@ -1,7 +1,8 @@
 //! Keeps a withheld variable from changing who a provider logs in as.
 //!
-//! The SDKs of the clouds try one login after another, and end with the machine's own identity. A provider
-//! that misses the operator's variables would silently use that, so it is turned off.
+//! The SDKs of the clouds try one login after another, and end with the machine's own identity. A
+//! provider that misses the operator's variables would silently use that identity, so this module
+//! turns the fallback off.
 
 use std::collections::BTreeSet;
 
@@ -10,12 +11,13 @@ use pravo_files::Environment;
 use super::defaults::matches;
 use super::variables::Variables;
 
+/// The variables with which one cloud's SDK chooses a login.
 struct CloudLogin {
     /// The variables that choose a login. A name that ends in `*` is a prefix.
     logins: &'static str,
     /// The variables that such a login needs too.
     companions: &'static str,
-    /// The variable and the value that rule out the machine's identity.
+    /// Setting this variable to `guard_value` keeps the SDK from using the machine's identity.
     guard_variable: &'static str,
     guard_value: &'static str,
 }
@@ -46,13 +48,15 @@ const CLOUDS: [CloudLogin; 3] = [
     },
 ];
 
+/// Whether the name of a variable matches one of the space-separated `patterns`.
 fn is_among(name: &str, patterns: &str) -> bool {
     patterns
         .split_whitespace()
         .any(|pattern| matches(pattern, name))
 }
 
-/// The variables to add for a process that does not get `withheld`.
+/// The variables that keep a process from falling back to the machine's identity, for each cloud
+/// whose login variables are among the `withheld` ones.
 pub(super) fn identity_guards(environment: &Environment, withheld: &BTreeSet<String>) -> Variables {
     let is_set = |name: &&String| environment.text(name).is_some();
     let is_hidden = |cloud: &&CloudLogin| {
@@ -76,7 +80,7 @@ pub(super) fn identity_guards(environment: &Environment, withheld: &BTreeSet<Str
         .collect()
 }
 
-/// Those of the withheld variables that belong to a login.
+/// The withheld variables that belong to the login of a cloud.
 pub(crate) fn withheld_logins(withheld: &BTreeSet<String>) -> Vec<&str> {
     let is_login = |name: &&str| {
         CLOUDS

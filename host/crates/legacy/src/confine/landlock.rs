@@ -21,6 +21,7 @@ pub(super) fn support() -> LandlockSupport {
     *SUPPORT
 }
 
+/// Finds the newest Landlock feature that the kernel supports.
 fn probe() -> LandlockSupport {
     let probe = || Ruleset::default().set_compatibility(CompatLevel::HardRequirement);
     if probe().handle_access(AccessFs::ResolveUnix).is_ok() {
@@ -49,6 +50,7 @@ pub(super) fn restrict_thread(
     if ports.is_some() {
         ruleset = ruleset.handle_access(AccessNet::ConnectTcp)?;
     }
+
     let paths = |wanted| {
         policy
             .files
@@ -56,6 +58,7 @@ pub(super) fn restrict_thread(
             .filter(move |(_, access)| **access == wanted)
             .map(|(path, _)| path.as_path())
     };
+
     // A device node would open the whole disk to root.
     let write = AccessFs::from_all(KNOWN) & !(AccessFs::MakeBlock | AccessFs::MakeChar);
     let mut granted_write = write;
@@ -69,6 +72,7 @@ pub(super) fn restrict_thread(
         granted_write
             .remove(AccessFs::MakeSym | AccessFs::Refer | AccessFs::MakeFifo | AccessFs::MakeSock);
     }
+
     ruleset
         .create()?
         .add_rules(path_beneath_rules(

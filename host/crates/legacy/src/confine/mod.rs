@@ -118,11 +118,13 @@ pub fn confinement_in(environment: &Environment) -> String {
     )
 }
 
-/// An empty list in `$allow` removes the package's defaults of that kind.
+/// Whether a list in `$allow` is present but empty, which removes the package's defaults of that
+/// kind.
 pub(crate) fn is_revoked<T>(list: Option<&BTreeSet<T>>) -> bool {
     list.is_some_and(BTreeSet::is_empty)
 }
 
+/// Whether `PRAVO_UNCONFINED` exempts a package from confinement.
 pub(crate) fn is_unconfined(environment: &Environment, package: &str) -> bool {
     environment.text(UNCONFINED).is_some_and(|names| {
         names

@@ -34,6 +34,7 @@ impl NarrowedGrant {
         self.access >= access && real.starts_with(&self.directory)
     }
 
+    /// One line that says what the provider cannot do in the directory, and because of which file.
     pub(super) fn summary(&self, resolver: &PathResolver) -> String {
         let lost = match (self.access, self.cause.is_readable()) {
             _ if self.is_within_cause() && self.cause.is_readable() => "write to",
@@ -49,7 +50,7 @@ impl NarrowedGrant {
         )
     }
 
-    /// The cause and the remedy.
+    /// Explains why the grant was narrowed, and what the user can do about that.
     pub(super) fn explain(&self, resolver: &PathResolver) -> String {
         let rule = self.cause.rule(resolver);
         let directory = resolver.describe(&self.directory);
@@ -64,6 +65,7 @@ impl NarrowedGrant {
         )
     }
 
+    /// Whether the whole directory is protected, rather than only something in it.
     fn is_within_cause(&self) -> bool {
         self.directory.starts_with(&self.cause.path)
     }
@@ -79,7 +81,8 @@ pub(super) struct RemainingGrants {
 }
 
 impl RemainingGrants {
-    /// Adds all that may be granted of a real path.
+    /// Adds as much of the real `path` as can be granted without exposing a protected file, and
+    /// records a [`NarrowedGrant`] if that is only a part of a directory.
     pub(super) fn add(&mut self, path: &Path, access: Access, secrets: &CredentialSources) {
         let is_new = !self
             .narrowed
@@ -94,7 +97,8 @@ impl RemainingGrants {
         self.add_around(path, access, secrets);
     }
 
-    /// This only descends along the paths of protected files, which bounds its depth.
+    /// Grants `path` if it exposes nothing, and otherwise descends into its entries. The recursion
+    /// only follows the paths of protected files, which bounds its depth.
     fn add_around(&mut self, path: &Path, access: Access, secrets: &CredentialSources) {
         let Some(protected) = secrets.exposed_by(path, access) else {
             return self.grants.push((path.to_owned(), access));

@@ -4,13 +4,15 @@ use std::path::{Component, Path, PathBuf};
 
 use pravo_files::Environment;
 
-/// The root and the home directory, which paths can be relative to.
+/// Converts between absolute paths and the paths in grants, which may be relative to the root or
+/// the home directory.
 #[derive(Clone)]
 pub(crate) struct PathResolver {
     root: BaseDirectory,
     home: Option<BaseDirectory>,
 }
 
+/// A directory, both as it was given and with its links resolved.
 #[derive(Clone)]
 struct BaseDirectory {
     written: PathBuf,
@@ -54,8 +56,8 @@ impl PathResolver {
         self.bases().any(|base| path.starts_with(&base.real))
     }
 
-    /// Whether a real path is in the Git repository of the root. A repository that includes the
-    /// home directory, as for dotfiles, does not make that part of the project.
+    /// Whether a real path is in the root directory or its Git repository. If the repository
+    /// includes the home directory, as for dotfiles, the files in the home directory do not count.
     pub(crate) fn is_in_repository(&self, real: &Path) -> bool {
         let top = self
             .root
@@ -70,6 +72,7 @@ impl PathResolver {
         self.is_in_root(real) || top.is_some_and(|top| real.starts_with(top) && !is_personal(top))
     }
 
+    /// Whether a real path is the home directory or lies above it.
     pub(crate) fn includes_home(&self, real: &Path) -> bool {
         self.home
             .as_ref()
@@ -81,9 +84,11 @@ impl PathResolver {
         self.bases().any(|base| base.real.starts_with(real))
     }
 
-    /// Writes a real path for a grant, so that it means the same on other machines. `written` is
-    /// the string that it was resolved from.
+    /// Writes a real path for a grant, so that it means the same on other machines: relative to the
+    /// root directory, or else below `~`, or else as an absolute path. `written` is the string that
+    /// the path was resolved from.
     pub(crate) fn portable_path(&self, real: &Path, written: &str) -> String {
+        // Outside the repository, the result may only go up as far as the user's own string does.
         let levels = if self.is_in_repository(real) {
             usize::MAX
         } else {
@@ -96,6 +101,7 @@ impl PathResolver {
         let relative = above.find_map(|(up, base)| {
             Some(Path::new(&"../".repeat(up)).join(real.strip_prefix(base).ok()?))
         });
+
         let in_home =
             || Some(Path::new("~").join(real.strip_prefix(&self.home.as_ref()?.real).ok()?));
         let spelled: PathBuf = relative

@@ -1,4 +1,4 @@
-//! What one process may do.
+//! Decides which variables, files and ports one process may use.
 
 use std::collections::{BTreeSet, HashMap};
 use std::fs::DirBuilder;
@@ -31,6 +31,7 @@ use crate::program::ProviderProgram;
 
 const DNS: u16 = 53;
 
+/// The variables, files and ports of one process, and the means to start the process with them.
 pub(crate) struct ProcessPolicy {
     pub(crate) variables: Variables,
     /// The operator's variables that the process does not get.
@@ -42,15 +43,18 @@ pub(crate) struct ProcessPolicy {
     scope: Scope,
     /// The granted files and directories, by real path.
     pub(super) files: HashMap<PathBuf, Access>,
-    /// The directories of which it may see the names, at any depth.
+    /// The directories in which the process may list the names, at any depth.
     pub(super) listable: Vec<PathBuf>,
     /// The TCP ports that the process may connect to, or `None` for all.
     pub(super) ports: Option<BTreeSet<u16>>,
+    /// Paths that may be created or replaced later. [`Self::prepared`] moves them into `watch`.
     watched: Vec<PathBuf>,
     listings: Vec<DirectorySnapshot>,
     watch: FileWatch,
     replaceable: ReplaceableFiles,
+    /// Default directories to create before the process starts.
     caches: Vec<PathBuf>,
+    /// Whether `PRAVO_UNCONFINED` turns the confinement off.
     is_exempt: bool,
     /// Set if the process runs behind the gateway.
     pub(crate) gateway: Option<GatewaySetup>,
@@ -79,6 +83,7 @@ impl ProcessPolicy {
         policy.prepared(program, allow)
     }
 
+    /// Computes the policy of a process behind the gateway, without creating its directories.
     fn behind_gateway(
         program: &ProviderProgram,
         options: &GatewayOptions,
@@ -108,7 +113,8 @@ impl ProcessPolicy {
         })
     }
 
-    /// Computes a policy without changing anything on disk.
+    /// Computes the policy of a process that does not run behind the gateway, without changing
+    /// anything on disk.
     pub(crate) fn unprepared(
         program: &ProviderProgram,
         allow: &Allow,
@@ -122,6 +128,7 @@ impl ProcessPolicy {
                 ..Self::from_grants(environment, select(environment, |_| true), files)
             });
         }
+
         let mut variables = granted(environment, &program.name, allow);
         let proxies = matching(environment, defaults::PROXY_VARIABLES);
 
@@ -136,6 +143,7 @@ impl ProcessPolicy {
         }
         let named_by_variables = named_files(&variables, &files);
 
+        // `$allow: net` replaces the default ports and those that the settings name.
         let mut ports: Option<BTreeSet<u16>> = match &allow.net {
             Some(hosts) => hosts.iter().map(|host| host.port()).collect(),
             None => defaults::ports(&program.name).map(|usual| {
@@ -163,6 +171,7 @@ impl ProcessPolicy {
         if files.has_shims {
             variables.extend(select(environment, is_manager_variable));
         }
+
         tracing::debug!(provider = program.name, variables = ?variables.keys(), ?ports, files = ?files.grants, "confining a provider");
         let mut policy = Self {
             ports,
@@ -175,6 +184,7 @@ impl ProcessPolicy {
         Ok(policy)
     }
 
+    /// A policy with these variables and files, which leaves all ports open and has no gateway.
     fn from_grants(environment: &Environment, variables: Variables, files: FileGrants<'_>) -> Self {
         let FileGrants {
             resolver,
@@ -215,11 +225,14 @@ impl ProcessPolicy {
         }
     }
 
+    /// Creates the directories that the process may write to, and notes which files the granted
+    /// paths lead to now, so that later replacements are noticed.
     pub(super) fn prepared(mut self, program: &ProviderProgram, allow: &Allow) -> Result<Self> {
         if !self.confines_files() {
             self.watched.clear();
             self.caches.clear();
         }
+
         for grant in allow.fs.iter().flatten() {
             if grant.access != Access::Write || self.is_exempt {
                 continue;
@@ -236,12 +249,14 @@ impl ProcessPolicy {
                     .map_err(|error| refused(grant, &pravo_diag::reason(&error)))?;
             }
         }
+
         for cache in &self.caches {
             // If pravo cannot create it, an unconfined provider could not either.
             if let Err(error) = DirBuilder::new().recursive(true).mode(0o700).create(cache) {
                 tracing::debug!(cache = %cache.display(), %error, "cannot create a provider's cache");
             }
         }
+
         let watched = std::mem::take(&mut self.watched);
         let listings = std::mem::take(&mut self.listings);
         let watched: Vec<_> = watched
@@ -249,6 +264,7 @@ impl ProcessPolicy {
             .map(|path| self.path_seen_by_process(path))
             .filter(|path| !self.is_within_granted_directory(&resolve_links(path)))
             .collect();
+
         // A script may leave a daemon behind, which must not depend on pravo to open files.
         if self.gateway.is_none() && !crate::profile::runs_scripts(&program.name) {
             self.replaceable =
@@ -258,7 +274,7 @@ impl ProcessPolicy {
         Ok(self)
     }
 
-    /// An absolute path, or its counterpart in the scratch copy.
+    /// The counterpart of an absolute path in the scratch copy, or the path itself if it has none.
     fn path_seen_by_process(&self, path: PathBuf) -> PathBuf {
         match self.scope.scratch_copy() {
             Some(_) => self.scope.current(&resolve_links(&path)),
@@ -304,7 +320,8 @@ impl ProcessPolicy {
         self.permits_in_place(&self.scope.current(real), access)
     }
 
-    /// Like [`ProcessPolicy::permits`], for the path itself and not its counterpart in a scratch copy.
+    /// Like [`ProcessPolicy::permits`], for the path itself and not its counterpart in a scratch
+    /// copy.
     pub(crate) fn permits_in_place(&self, real: &Path, access: Access) -> bool {
         self.is_exempt
             || real.ancestors().any(|above| {
@@ -314,13 +331,14 @@ impl ProcessPolicy {
             })
     }
 
-    /// Whether a directory was granted without its private files.
+    /// Whether the process may list a real path, because a directory at or above it was granted
+    /// without its private files.
     pub(crate) fn lists(&self, real: &Path) -> bool {
         let current = self.scope.current(real);
         self.listable.iter().any(|above| current.starts_with(above))
     }
 
-    /// Why the gateway withholds this access to a real path, and what to do, if it does.
+    /// If the gateway's rules withhold this access to a real path, explains why and what to do.
     pub(crate) fn why_withheld(&self, real: &Path, access: Access) -> Option<String> {
         let protected = self.secrets.exposed_by(real, access);
         if let Some(protected) = protected
@@ -366,13 +384,14 @@ impl ProcessPolicy {
         !self.is_exempt && support() != LandlockSupport::None
     }
 
-    /// Whether a process that started now could use a granted file that this one cannot.
+    /// Whether a granted file has been created or replaced since the process started, so that only
+    /// a new process could use the file.
     pub(crate) fn is_outdated(&self) -> bool {
         self.watch.has_changed()
     }
 
-    /// Starts a confined process that may write to `private`. The inner error is that of its
-    /// program.
+    /// Starts a confined process that may write to the directory `private`. The outer error says
+    /// that the confinement has failed, and the inner error that the program could not be run.
     pub(crate) fn spawn(
         &self,
         mut command: Command,
@@ -394,6 +413,7 @@ impl ProcessPolicy {
                     .map(|(child, link)| (child, Some(link))),
             );
         }
+
         let runtime = tokio::runtime::Handle::current();
         let opener =
             (!self.replaceable.is_empty()).then(|| FileOpener::start(self.replaceable.clone()));
@@ -466,6 +486,7 @@ fn federation_source(variables: &Variables, files: &FileGrants<'_>) -> Option<St
     Some(format!("tokenFile: {token}\n"))
 }
 
+/// The existing files that variables such as `AWS_CONFIG_FILE` name, each with its variable.
 fn named_files(variables: &Variables, files: &FileGrants<'_>) -> Vec<(String, PathBuf)> {
     let named = variables.iter().filter(|(name, _)| names_a_file(name));
     let paths = named.flat_map(|(name, value)| {
@@ -477,6 +498,7 @@ fn named_files(variables: &Variables, files: &FileGrants<'_>) -> Vec<(String, Pa
     paths.filter(|(_, path)| path.is_file()).collect()
 }
 
+/// The TCP ports in the values of these variables.
 fn named_ports(variables: &Variables) -> impl Iterator<Item = u16> {
     variables
         .iter()

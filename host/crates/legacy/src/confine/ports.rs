@@ -14,8 +14,8 @@ pub(super) fn in_text(text: &str) -> impl Iterator<Item = u16> {
     })
 }
 
-/// The ports in a variable or an attribute. If its name ends in `port`, the whole value counts as
-/// one.
+/// The ports in the value `text` of a variable or an attribute. If `name` ends in `port`, the value
+/// may also be a plain number.
 pub(super) fn in_setting(name: &str, text: &str) -> Vec<u16> {
     let mut ports: Vec<u16> = in_text(text).collect();
     if let Ok(port) = text.parse()
@@ -26,6 +26,7 @@ pub(super) fn in_setting(name: &str, text: &str) -> Vec<u16> {
     ports
 }
 
+/// The ports anywhere in a value of a configuration. `name` is the attribute that holds the value.
 pub(super) fn in_value(name: &str, value: &Value) -> Vec<u16> {
     match value {
         Value::String(text) => in_setting(name, text),

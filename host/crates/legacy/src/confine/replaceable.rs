@@ -1,4 +1,5 @@
-//! The granted files that may be replaced while a process runs, such as `/etc/resolv.conf` or a token.
+//! The granted files that may be replaced while a process runs, such as `/etc/resolv.conf` or a
+//! token.
 //!
 //! Landlock's rule stays with the old file, and a rule for the directory would open its other files
 //! too. So pravo opens these files for the process. This module decides which ones.
@@ -13,16 +14,16 @@ use std::path::{Path, PathBuf};
 #[derive(Clone, Default)]
 pub(super) struct ReplaceableFiles(HashMap<OsString, Vec<GrantedFile>>);
 
-/// Both paths are real, as of the start of the process.
+/// A granted file as it was at the start of the process. Both paths are real.
 #[derive(Clone)]
 struct GrantedFile {
     directory: PathBuf,
-    /// Elsewhere, if the granted path is a link.
+    /// The file itself. It is outside `directory` if the granted path is a link.
     target: PathBuf,
 }
 
 impl ReplaceableFiles {
-    /// Those of the absolute `paths` that lead to a regular file whose real path is granted.
+    /// Selects the absolute `paths` that lead to a regular file whose real path is granted.
     pub(super) fn new(paths: &[PathBuf], is_granted: impl Fn(&Path) -> bool) -> Self {
         let mut files = Self::default();
         for path in paths {
@@ -36,6 +37,7 @@ impl ReplaceableFiles {
         files
     }
 
+    /// Registers a file under both its granted `path` and its real path `target`.
     fn add(&mut self, path: &Path, target: &Path) {
         for path in [path, target] {
             if let (Some(name), Some(directory)) = (path.file_name(), directory_of(path)) {
@@ -52,10 +54,11 @@ impl ReplaceableFiles {
         self.0.is_empty()
     }
 
-    /// The real path of the file that the process gets for an absolute path, if that is one of these.
+    /// If the process may open the absolute `path` as one of these files, returns the real path to
+    /// open.
     ///
-    /// A link must not lead to a file that nobody has granted. It may only move from one
-    /// subdirectory to another and keep its name, which is how Kubernetes renews a token.
+    /// A link must not lead to a file that nobody has granted. The link's target may only move from
+    /// one subdirectory to another and keep its name, which is how Kubernetes renews a token.
     pub(super) fn resolve(&self, path: &Path) -> Option<PathBuf> {
         let name = path.file_name()?;
         let candidates = self.0.get(name)?;

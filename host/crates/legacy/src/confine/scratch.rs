@@ -12,8 +12,8 @@ use crate::error::{Error, Result};
 use crate::program::ProviderProgram;
 use crate::supervisor::temporary_directory;
 
-/// The counterparts of grants for real paths. The first grant that reaches the checkout has it
-/// copied.
+/// Translates the grants that reach the checkout into grants for its scratch copy. The copy is made
+/// when it is first needed.
 pub(super) fn grants_in_copy(
     program: &ProviderProgram,
     grants: &[(PathBuf, Access)],
@@ -47,8 +47,8 @@ fn in_copy(program: &ProviderProgram, real: &Path) -> Result<PathBuf> {
     }
 }
 
-/// Where pravo may create a real path for a provider to write to. For a pull request, that is only
-/// ever in the copy.
+/// Returns where pravo may create the path `real` for a provider to write to. For a pull request,
+/// that is the path's counterpart in the scratch copy, or `None` outside the checkout.
 pub(crate) fn writable(program: &ProviderProgram, real: &Path) -> Result<Option<PathBuf>> {
     if program
         .gateway

@@ -20,8 +20,8 @@ pub(super) fn restrict_thread() -> Result<(), seccompiler::Error> {
     seccompiler::apply_filter(&compile(implicit_connections()?, libc::EOPNOTSUPP)?)
 }
 
-/// All sockets but Unix, netlink, TCP and datagrams. MPTCP and SMC reach plain TCP servers, and raw
-/// sockets can imitate TCP.
+/// Rules for all sockets except Unix, netlink, TCP and datagram sockets. MPTCP and SMC reach plain
+/// TCP servers, and raw sockets can imitate TCP.
 pub(super) fn other_sockets() -> Result<Rules, BackendError> {
     let families = [
         libc::AF_UNIX,
@@ -56,6 +56,8 @@ pub(super) fn other_sockets() -> Result<Rules, BackendError> {
     Ok(vec![(libc::SYS_socket, rules)])
 }
 
+/// Rules for the calls that would get around Landlock's check of `connect`.
+///
 /// TCP Fast Open connects without `connect`, and `io_uring` opens sockets without `socket`.
 pub(super) fn implicit_connections() -> Result<Rules, BackendError> {
     let is_set = SeccompCmpOp::MaskedEq(libc::MSG_FASTOPEN.unsigned_abs().into());
@@ -79,6 +81,7 @@ pub(super) fn implicit_connections() -> Result<Rules, BackendError> {
     Ok(rules)
 }
 
+/// A condition that compares the low 32 bits of a system call's argument `index` with `value`.
 pub(super) fn argument(
     index: u8,
     operator: SeccompCmpOp,

@@ -20,6 +20,8 @@ pub(super) const NULL_DEVICE: &str = "/dev/null";
 /// A shorter value may occur in another variable by chance.
 const MIN_COPIED: usize = 16;
 
+/// The files and variables that credentials come from.
+///
 /// Each path is listed as it is written and with its links resolved, because replacing a link is as
 /// good as replacing its target.
 #[derive(Default)]
@@ -48,12 +50,13 @@ enum ProtectionKind {
 }
 
 impl ProtectedPath {
-    /// Whether it only has to stay unchanged.
+    /// Whether the process may read the path, and only must not change it.
     pub(super) fn is_readable(&self) -> bool {
         self.kind != ProtectionKind::Credentials
     }
 
-    /// Continues a sentence about the provider.
+    /// Says what the provider must not do and why, to continue a sentence such as "Behind the
+    /// gateway it …".
     pub(super) fn rule(&self, resolver: &PathResolver) -> String {
         let path = resolver.portable_path(&self.path, "");
         match self.kind {
@@ -71,8 +74,9 @@ impl ProtectedPath {
 }
 
 impl CredentialSources {
-    /// The approvals count too, because they include the credentials of the provider's other
-    /// instances, and because a process that is not configured has no grants.
+    /// Collects the sources of this instance's credentials, and of all credentials that the lock
+    /// file approves. The approvals count because they include the provider's other instances, and
+    /// because a process that is not configured has no grants.
     pub(super) fn of(
         program: &ProviderProgram,
         options: &GatewayOptions,
@@ -80,6 +84,7 @@ impl CredentialSources {
     ) -> Self {
         let mut secrets = Self::default();
         let resolver = PathResolver::new(&program.root, &program.environment);
+
         if !setup.keeps_credentials {
             let default_locations = defaults::credential_locations(&program.name)
                 .filter_map(|path| resolver.resolve(path));
@@ -91,6 +96,7 @@ impl CredentialSources {
             secrets.stores.extend(path_aliases(program.root.join(file)));
         }
         secrets.add_files(&setup.login_files);
+
         secrets.add(&options.approved, program);
         // An approval stays after its grant is gone, so it gives way if the code now asks for the
         // variable.
@@ -99,6 +105,8 @@ impl CredentialSources {
                 secrets.variables.remove(name.as_str());
             }
         }
+
+        // `others` may list this provider's own approval too, which has been added above.
         let mut others: Vec<_> = options.others.iter().collect();
         if let Some(own) = others.iter().position(|other| **other == options.approved) {
             others.remove(own);
@@ -124,6 +132,7 @@ impl CredentialSources {
             .extend(files.authorities.iter().cloned().flat_map(path_aliases));
     }
 
+    /// Adds the files and variables from which the credentials in `grants` are read.
     fn add(&mut self, grants: &Grants, program: &ProviderProgram) {
         self.add_files(&CredentialFiles::of(
             grants,
@@ -143,7 +152,7 @@ impl CredentialSources {
         }
     }
 
-    /// Replaces the values of the variables that hold credentials, or a copy of one.
+    /// Puts a placeholder into each variable that holds a credential, or a copy of one.
     pub(super) fn redact(&self, variables: &mut Variables, environment: &Environment) {
         let values: Vec<_> = self
             .variables
@@ -171,8 +180,9 @@ impl CredentialSources {
             .find(|store| store.starts_with(real))
     }
 
-    /// What a grant must not reach, but would. Credentials come first, so if the result is
-    /// readable, so is all of the grant.
+    /// Returns a protected path that this access to `granted` would expose, if there is any.
+    /// Credentials are looked for first, so if the result is readable, all of `granted` is
+    /// readable.
     pub(super) fn exposed_by(&self, granted: &Path, access: Access) -> Option<ProtectedPath> {
         let granted = resolve_links(granted);
         let overlaps = |path: &&PathBuf| path.starts_with(&granted) || granted.starts_with(path);
@@ -214,6 +224,8 @@ impl CredentialSources {
     }
 }
 
+/// The forms in which a path is protected: with all links resolved, with none, and with all but the
+/// last.
 fn path_aliases(path: PathBuf) -> [PathBuf; 3] {
     let link = path
         .parent()

@@ -40,6 +40,7 @@ pub(super) fn read_only_without_git(
         .collect())
 }
 
+/// A search for the largest subtrees that contain none of Git's files.
 struct GitFreeSearch {
     scope: Scope,
     directories: usize,
@@ -47,8 +48,8 @@ struct GitFreeSearch {
 }
 
 impl GitFreeSearch {
-    /// Adds what can be read of a real path, and returns whether that is all of it. Returns `None`
-    /// at a limit.
+    /// Adds the readable parts of a real path, and returns whether the whole path is readable.
+    /// Returns `None` if the search has reached a limit.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
         if path
             .file_name()
@@ -60,6 +61,8 @@ impl GitFreeSearch {
         if (is_directory || depth == 0) && self.scope.check(path).is_err() {
             return Some(false);
         }
+
+        // If everything below a directory is readable, one grant replaces those for its entries.
         let first = self.readable.len();
         if is_directory && !self.add_entries(path, depth)? {
             return Some(false);
@@ -69,6 +72,8 @@ impl GitFreeSearch {
         Some(true)
     }
 
+    /// Calls [`Self::add`] for the entries of a directory, and returns whether all of them are
+    /// wholly readable.
     fn add_entries(&mut self, directory: &Path, depth: usize) -> Option<bool> {
         self.directories += 1;
         if self.directories > MAX_DIRECTORIES || depth > MAX_DEPTH {

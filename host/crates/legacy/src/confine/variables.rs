@@ -54,8 +54,9 @@ pub(crate) fn granted(environment: &Environment, package: &str, allow: &Allow) -
     matching(environment, &patterns.join(" "))
 }
 
-/// The granted variables that a provider's schema may depend on. The usual ones of a well-known
-/// provider choose its account, and count only if they are switches, as for a beta feature.
+/// The granted variables that a provider's schema may depend on. The default variables of a
+/// well-known provider choose its account, so they count only if their value is a switch, as for a
+/// beta feature.
 pub fn schema_variables(
     environment: &Environment,
     package: &str,

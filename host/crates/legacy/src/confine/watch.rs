@@ -1,7 +1,7 @@
 //! Detects that a granted file has been created or replaced.
 //!
-//! The kernel attaches a rule to the file that a path points to when the process starts. So the next
-//! call gets a new process. A call that is already running relies on `replaceable`.
+//! The kernel attaches a rule to the file that a path points to when the process starts. So the
+//! next call gets a new process. A call that is already running relies on `replaceable`.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
@@ -43,6 +43,8 @@ impl FileWatch {
         }
     }
 
+    /// Whether a watched path now leads to a new file, or a listed directory has been modified. A
+    /// file that has only been removed does not count.
     pub(super) fn has_changed(&self) -> bool {
         self.files
             .iter()

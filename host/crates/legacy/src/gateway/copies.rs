@@ -11,8 +11,8 @@ use pravo_secrets::spellings;
 use super::placeholder::{MARK, each_text};
 use crate::location::ProviderSettings;
 
-/// The credentials that are known without running a command or sending a request, each in all its
-/// spellings and with where it comes from.
+/// The credentials that pravo knows without running a command or sending a request, each in all its
+/// spellings.
 pub(super) struct KnownCredentials(Vec<KnownSecret>);
 
 struct KnownSecret {
@@ -22,6 +22,7 @@ struct KnownSecret {
 }
 
 impl KnownCredentials {
+    /// Collects the credentials of `login` and of the hosts in `grants`.
     pub(super) fn of(
         grants: &Grants,
         login: &Login,
@@ -33,6 +34,7 @@ impl KnownCredentials {
             .iter()
             .flat_map(|host| secret_sources(host.terms()))
             .collect();
+
         let mut credentials = Self(Vec::new());
         match &login.secret {
             Secret::Bearer(source) => sources.push(source),
@@ -52,6 +54,7 @@ impl KnownCredentials {
             },
             Secret::None | Secret::Aws(_) | Secret::GithubApp(_) | Secret::Cluster(_) => {}
         }
+
         for source in sources {
             match source {
                 SecretSource::Env(name) => credentials.add(
@@ -70,7 +73,9 @@ impl KnownCredentials {
         credentials
     }
 
-    /// The value of a header may start with a scheme such as `Bearer`.
+    /// Adds a credential, unless it is a placeholder or too short to recognise. The value of a
+    /// header may start with a scheme such as `Bearer`, so the part after the first space is added
+    /// too.
     pub(super) fn add(&mut self, value: &str, origin: &str) {
         let value = value.trim();
         let secrets = [
@@ -86,6 +91,7 @@ impl KnownCredentials {
             }));
     }
 
+    /// If `text` contains one of the credentials, says where that credential comes from.
     fn origin_in(&self, text: &str) -> Option<&str> {
         self.0
             .iter()
@@ -93,8 +99,8 @@ impl KnownCredentials {
             .map(|secret| secret.origin.as_str())
     }
 
-    /// Takes the copies out of a configuration, which can then still be validated. Returns why it
-    /// must not be used, if there were any.
+    /// Replaces the credentials in a configuration with placeholders, so that it can still be
+    /// validated. If there were any, returns an error message that forbids using the configuration.
     pub(super) fn remove_from(&self, config: &mut Value) -> Option<String> {
         let (name, origin) = config.as_map()?.iter().find_map(|(name, value)| {
             let mut origin = None;
@@ -111,6 +117,7 @@ impl KnownCredentials {
         ))
     }
 
+    /// A copy of `value` with a placeholder for each credential in its strings and keys.
     fn concealed(&self, value: &Value) -> Value {
         let conceal =
             |text: &str| replace_text(text, self.0.iter().map(|secret| &secret.spelling), |_| MARK);

@@ -35,6 +35,8 @@ pub(crate) struct DisclosureTracker {
 }
 
 impl DisclosureTracker {
+    /// Notes a value that pravo sends to the provider. The gateway stops masking its texts, except
+    /// for those that the provider has come up with itself.
     pub(crate) fn note_sent(&self, value: &Value, gate: &Gate) {
         each_text(value, &mut |text| {
             if self.first_sender(text, Sender::Pravo) == Some(Sender::Pravo) {
@@ -43,6 +45,8 @@ impl DisclosureTracker {
         });
     }
 
+    /// Notes a configuration that pravo will send later. [`Self::catch_up`] passes its texts to a
+    /// gate.
     pub(crate) fn announce(&self, config: &Value) {
         each_text(config, &mut |text| {
             if self.first_sender(text, Sender::Pravo) == Some(Sender::Pravo) {
@@ -51,7 +55,8 @@ impl DisclosureTracker {
         });
     }
 
-    /// Tells a gate of the announced texts beyond those that it knows.
+    /// Tells a gate of the announced texts that are new to it. `known` counts the texts that it has
+    /// been told of so far.
     pub(crate) fn catch_up(&self, known: &mut usize, gate: &Gate) {
         let announced = lock(&self.announced);
         announced
@@ -61,13 +66,15 @@ impl DisclosureTracker {
         *known = announced.len();
     }
 
+    /// Notes a value that the provider has returned.
     pub(crate) fn note_received(&self, value: &Value) {
         each_text(value, &mut |text| {
             self.first_sender(text, Sender::Provider);
         });
     }
 
-    /// `None` if the text is too short to matter.
+    /// Returns who was the first to send `text`, which is `sender` if the text is new. Returns
+    /// `None` if the text is too short to be masked.
     fn first_sender(&self, text: &str, sender: Sender) -> Option<Sender> {
         (text.len() >= MIN_HIDDEN).then(|| {
             *lock(&self.first_senders)
@@ -76,8 +83,8 @@ impl DisclosureTracker {
         })
     }
 
-    /// The warning that the provider has been given a credential, the first time that this is
-    /// known.
+    /// Returns a warning, once, if pravo has given the provider the credential that it logs in
+    /// with.
     pub(crate) fn warning(&self, provider: &str, gate: &Gate) -> Option<ProviderDiagnostic> {
         if !gate.has_disclosed_credential() || self.has_warned.swap(true, Ordering::Relaxed) {
             return None;

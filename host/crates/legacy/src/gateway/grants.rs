@@ -11,7 +11,8 @@ use super::services::host_settings::can_follow_setting;
 use crate::confine::is_revoked;
 use crate::location::settings::text;
 
-/// What an instance needs to have approved, given what its provider needs by itself.
+/// What an instance needs to have approved: the `service_needs` of its provider, combined with its
+/// `$allow` and with the hosts that its configuration selects.
 pub(super) fn needs(
     service_needs: Needs,
     allow: &Allow,
@@ -27,6 +28,7 @@ pub(super) fn needs(
             .collect(),
         ..service_needs
     };
+
     let mut needs = combine(service_needs.clone(), allow);
     let pins = needs.pins_for(config, &|name| environment.text(name).map(str::to_owned));
     for pin in pins.map_err(|error| error.to_string())? {
@@ -37,6 +39,7 @@ pub(super) fn needs(
         );
         needs.net.insert(pin);
     }
+
     // Most settings do not matter here, and some, such as ephemeral tokens, are never known to
     // `init`.
     if !config.is_wholly_known()
@@ -47,8 +50,9 @@ pub(super) fn needs(
     Ok(needs)
 }
 
-/// Without its usual variables or files, a provider falls back to other credentials of the
-/// operator, so that is approved with the login.
+/// Records in the login of a host that `$allow` has an empty `env` or `fs`. Without its usual
+/// variables or files, a provider falls back to other credentials of the operator, so the empty
+/// list needs approval too.
 fn with_revocations(host: &Host, allow: &Allow) -> Host {
     let mut terms = host.terms().clone();
     if let Some(ExtendedCredential::Provider(login)) = &mut terms.extended {
@@ -66,8 +70,8 @@ fn with_revocations(host: &Host, allow: &Allow) -> Host {
     host.with_terms(terms)
 }
 
-/// A well-known provider's own hosts count as its manifest. Any other provider has none, so its
-/// `$allow` may name any wildcard.
+/// Fails if `$allow` has a wildcard that is wider than a well-known provider's own hosts. Those
+/// hosts count as its manifest. Any other provider has none, so its `$allow` may name any wildcard.
 fn check_wildcards(service_needs: &Needs, allow: &Allow) -> Result<(), String> {
     if service_needs.is_empty() {
         return Ok(());
@@ -89,8 +93,8 @@ fn check_wildcards(service_needs: &Needs, allow: &Allow) -> Result<(), String> {
     }
 }
 
-/// As for a component, `net` replaces the provider's own hosts. Reads add to its own, which it
-/// cannot work without.
+/// Merges `$allow` into the needs of a provider. As for a component, `net` replaces the provider's
+/// own hosts. `reads` adds to the provider's own, which it cannot work without.
 fn combine(service_needs: Needs, allow: &Allow) -> Needs {
     let asked = allow.asked();
     let net = match &allow.net {
@@ -111,15 +115,18 @@ fn combine(service_needs: Needs, allow: &Allow) -> Needs {
     }
 }
 
+/// The well-known service whose login pravo adds to the requests for a host.
 fn service_of(host: &Host) -> Option<Service> {
     host.terms().provider_login().map(|login| login.service)
 }
 
-/// Whether it has a well-known provider's login, which a host from a setting gets like any other.
+/// Whether a grant has a well-known provider's login, of a kind that a host from a setting can get
+/// too.
 fn is_login_for_setting(host: &Host) -> bool {
     service_of(host).is_some() && can_follow_setting(host)
 }
 
+/// The provider's Kubernetes cluster, unless one of `hosts` already includes it for HTTP.
 fn unlisted_cluster(hosts: &BTreeSet<Host>, service_needs: &Needs) -> Option<Host> {
     let is_listed = |cluster: &Host| {
         hosts
@@ -133,8 +140,9 @@ fn unlisted_cluster(hosts: &BTreeSet<Host>, service_needs: &Needs) -> Option<Hos
         .cloned()
 }
 
-/// Where `$allow` has a credential of its own for a well-known service, that service's rules for
-/// reads and its TLS settings still apply.
+/// For each well-known server for which `grants` has a credential, adds a grant with the service's
+/// own terms. The service's rules for reads and its TLS settings then apply even if `$allow`
+/// replaces the login. AWS's hosts are left out.
 pub(super) fn with_services(mut grants: Grants, service_needs: &Needs) -> Grants {
     for server in service_needs
         .net
@@ -156,8 +164,8 @@ pub(super) fn with_services(mut grants: Grants, service_needs: &Needs) -> Grants
     grants
 }
 
-/// The grants for a host in `$allow`. Where it overlaps with the provider's own hosts, and has no
-/// credential, it gets their terms.
+/// The grants for one `host` in `$allow`. If the host has no credential, it inherits the login and
+/// the other terms of the provider's own hosts wherever it overlaps with them.
 fn grants_with_login(host: &Host, service_needs: &Needs) -> Vec<Host> {
     if host.terms().has_credential() || host.terms().tcp || host.is_template() {
         return vec![host.clone()];
@@ -222,6 +230,7 @@ pub(super) fn approved(
     Ok(configured)
 }
 
+/// Fails, with advice, unless the lock file approves all of `needs`.
 pub(super) fn require_approval(needs: &Needs, options: &GatewayOptions) -> Result<(), String> {
     let beyond = needs.beyond(&options.approved);
     if beyond.is_empty() {

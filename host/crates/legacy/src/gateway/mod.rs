@@ -54,7 +54,7 @@ pub struct GatewayOptions {
     pub is_reviewed: bool,
 }
 
-/// What one process gets, and what stands in for its network.
+/// The gateway of one process, and the settings that the process gets in place of the real ones.
 pub(crate) struct GatewaySetup {
     pub(crate) redacted: RedactedSettings,
     pub(crate) gateway: Arc<Gateway>,
@@ -74,6 +74,11 @@ const NOT_APPROVED: &str = "is installed only for validation, so a test has to m
                             commit a pravo.lock that approves it, or set PRAVO_INIT_APPROVE=true for init";
 
 impl GatewaySetup {
+    /// Finds the login of an instance, takes the credentials out of its settings, and creates its
+    /// gateway.
+    ///
+    /// A missing approval or login is no error here, because the process is still needed for
+    /// validation. It is stored in `obstacle` instead.
     pub(crate) fn new(
         program: &ProviderProgram,
         options: &GatewayOptions,
@@ -86,6 +91,8 @@ impl GatewaySetup {
         let service = profile::of(&program.name).gateway;
         let asked = allow.asked();
         let instance = provider_instance(program, allow, &asked, schema, config);
+
+        // A process without a complete configuration gets a gateway that lets nothing through.
         let access = if config.is_null() || !config.is_wholly_known() {
             Ok(Default::default())
         } else if program.validates_only {
@@ -93,6 +100,7 @@ impl GatewaySetup {
         } else {
             approved_access(program, options, allow, &instance)
         };
+
         let mut redacted = service.redact(
             &instance,
             granted(&program.environment, &program.name, allow),
@@ -111,6 +119,8 @@ impl GatewaySetup {
         redacted
             .variables
             .extend(variables.map(|(name, value)| (name, value.into())));
+
+        // Other settings and variables may contain copies of the credentials.
         let mut credentials = KnownCredentials::of(
             trusted,
             access.as_ref().map_or(&anonymous, |(_, login)| login),
@@ -128,12 +138,14 @@ impl GatewaySetup {
             Some(reason) if access.is_ok() => Err(reason),
             _ => access,
         };
+
         let obstacle = access.as_ref().err().map(|reason| match reason.as_str() {
             NOT_APPROVED => Error::unavailable(reason),
             _ => Error::gateway_refuses(reason),
         });
         let (grants, login) = access.unwrap_or_default();
         let login_files = CredentialFiles::of_login(&login, &program.root, &program.environment);
+
         let egress = Egress::new(
             Arc::clone(&options.network),
             &program.name,
@@ -193,6 +205,7 @@ pub(crate) fn needs(
     grants::needs(service_needs, allow, config, &program.environment)
 }
 
+/// The settings with sensitive values that the provider gets as they are, without a placeholder.
 pub(crate) fn exposed_settings(
     program: &ProviderProgram,
     allow: &Allow,
@@ -204,7 +217,8 @@ pub(crate) fn exposed_settings(
     service.exposed_settings(&provider_instance(program, allow, &asked, schema, config))
 }
 
-/// The grant that gives an instance behind the gateway a placeholder for a variable.
+/// The `$allow` that would give an instance a placeholder for the variable `name`, as advice for
+/// the user. Returns `None` if the provider does not run behind the gateway.
 pub(crate) fn grant_for_variable(
     program: &ProviderProgram,
     allow: &Allow,
@@ -323,7 +337,8 @@ fn provider_instance<'a>(
     }
 }
 
-/// No credential is read before the hosts that it goes to are known to be approved.
+/// Returns the grants and the login of an instance, if the lock file approves what it needs. No
+/// credential is read before the hosts that it goes to are known to be approved.
 fn approved_access(
     program: &ProviderProgram,
     options: &GatewayOptions,

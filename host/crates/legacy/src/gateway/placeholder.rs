@@ -29,6 +29,7 @@ pub(super) fn each_text(value: &Value, visit: &mut impl FnMut(&str)) {
     }
 }
 
+/// Finds a placeholder or a masked credential in the strings and keys of a value.
 fn mark_in(value: &Value) -> Option<Mark> {
     let mut found = None;
     each_text(value, &mut |text| {
@@ -37,7 +38,8 @@ fn mark_in(value: &Value) -> Option<Mark> {
     found
 }
 
-/// The error for an object that has a mark in its attributes.
+/// If the attributes of an object contain a placeholder or a masked credential, returns an error
+/// that names those attributes.
 pub(crate) fn error_in(object: &Value) -> Option<Error> {
     let marks: Vec<_> = object
         .as_map()?
@@ -83,8 +85,9 @@ pub(crate) fn refuse_masks(config: &Value) -> Result<(), Error> {
     }
 }
 
-/// A value in which each part that has a mark is replaced by that part of the first fallback that
-/// has one to offer, or by null.
+/// Removes the placeholders and masked credentials from a value. Each part that contains one is
+/// replaced by the same part of the first usable fallback, or else by null. A list without a
+/// fallback loses those elements.
 pub(crate) fn without_marks(value: &Value, fallbacks: &[&Value]) -> Value {
     if mark_in(value).is_none() {
         return value.clone();

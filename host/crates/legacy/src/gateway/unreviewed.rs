@@ -13,9 +13,10 @@ use super::grants::require_approval;
 use crate::inputs::Inputs;
 use crate::program::ProviderProgram;
 
-/// Checks that the variables and files that an instance names are approved. pravo reads them to
-/// find the provider's hosts and location, which a plan shows. The error does not quote a path,
-/// because a variable in it may have been expanded.
+/// For unreviewed code, checks that the variables and files that an instance names are approved.
+///
+/// pravo reads them to find the provider's hosts and location, which a plan shows. The error does
+/// not quote a path, because a variable in the path may have been expanded.
 pub(crate) fn check_settings(
     program: &ProviderProgram,
     allow: &Allow,
@@ -30,6 +31,7 @@ pub(crate) fn check_settings(
         return Ok(());
     };
     require_approval(&allow.asked(), options)?;
+
     let root = &program.root;
     let environment = &program.environment;
     let inputs = Inputs::new(
@@ -41,6 +43,7 @@ pub(crate) fn check_settings(
         }),
         environment,
     );
+
     let of_logins: Vec<PathBuf> = CredentialFiles::of(&options.approved, root, environment)
         .all()
         .cloned()
@@ -64,8 +67,9 @@ pub(crate) fn check_settings(
         })
 }
 
-/// Checks that the change controls no command that a login runs, and no file that it reads. The
-/// files in an approval are exempt, because they have been compared with the target branch's.
+/// For unreviewed code, fails if the login runs a command or reads a file in the checkout, which
+/// the pull request may have edited. The files in an approval are exempt, because they have been
+/// compared with the target branch's.
 pub(super) fn check_login(
     program: &ProviderProgram,
     options: &GatewayOptions,

@@ -13,8 +13,8 @@ use crate::confine::ProcessPolicy;
 use crate::confine::path_resolver::resolve_links;
 
 impl Inputs {
-    /// Points the paths that a data source names at the copy. Other strings may only look like
-    /// paths, so they are left alone.
+    /// Rewrites the absolute paths that a data source's configuration has in the checkout, so that
+    /// they lead into the scratch copy. Strings that may only look like paths are left alone.
     pub(crate) fn point_at_copy(&self, owner: ConfigOwner<'_>, config: &mut Value) {
         let Some(copy) = self.scope.scratch_copy() else {
             return;
@@ -48,8 +48,10 @@ impl Inputs {
         }
     }
 
-    /// Whether an input keeps its path in the checkout, where the provider does not find what the
-    /// copy has: a file has been written since, or a directory holds `.git` and cannot be listed.
+    /// Whether the provider would see outdated contents at an input's absolute path, because that
+    /// path leads to the checkout and not to the scratch copy. That is so if the file has since
+    /// been written in the copy, or if the directory holds `.git` and cannot be listed in the
+    /// checkout.
     pub(super) fn bypasses_copy(
         &self,
         owner: ConfigOwner<'_>,
@@ -84,6 +86,7 @@ fn member_mut<'v>(value: &'v mut Value, step: &PathStep) -> Option<&'v mut Value
     }
 }
 
+/// Removes every occurrence of `prefix` from the strings and keys in a value.
 fn remove_from_strings(prefix: &str, value: &mut Value) {
     match value {
         Value::String(text) => *text = text.replace(prefix, ""),

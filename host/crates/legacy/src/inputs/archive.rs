@@ -14,8 +14,8 @@ pub(super) const OWN_FILES: [&str; 2] = ["**/.pravo", "**/pravo.state*"];
 pub(super) const EXCLUDES: &str = "excludes";
 
 impl Inputs {
-    /// The configuration to send instead, if this one would pack pravo's files. The result must go
-    /// through [`restore_excludes`].
+    /// If an `archive_file` would pack pravo's own files, returns a configuration that excludes
+    /// them. The provider's result must then go through [`restore_excludes`].
     pub(crate) fn excluding_own_files(&self, type_name: &str, config: &Value) -> Option<Value> {
         let missing = self.missing_excludes(type_name, config);
         if missing.is_empty() {
@@ -29,7 +29,8 @@ impl Inputs {
         Some(Value::Map(attributes))
     }
 
-    /// The patterns for pravo's files that an archive does not list yet.
+    /// The patterns that an `archive_file` has to add to `excludes` in order to leave out pravo's
+    /// own files. Other types need none.
     pub(super) fn missing_excludes(&self, type_name: &str, config: &Value) -> Vec<String> {
         if type_name != TYPE {
             return Vec::new();
@@ -38,6 +39,7 @@ impl Inputs {
         let Some(top) = source.map(|source| resolve_links(&self.root.join(source))) else {
             return Vec::new();
         };
+
         let root = resolve_links(&self.root);
         let is_own = |entry: &DirEntry| {
             let name = reserved::fold(entry.file_name());
@@ -45,6 +47,7 @@ impl Inputs {
                 || name.starts_with(reserved::STATE_PREFIX)
                 || entry.path().parent() == Some(&root) && contents::is_pravos(entry.path())
         };
+
         let mut missing = Vec::new();
         let mut entries = WalkDir::new(&top)
             .min_depth(1)
@@ -60,6 +63,7 @@ impl Inputs {
             let relative = entry.path().strip_prefix(&top).unwrap_or(entry.path());
             missing.push(literal_glob(&relative.to_string_lossy()));
         }
+
         missing.retain(|own| excludes(config).all(|listed| listed.as_str() != Some(own)));
         missing
     }

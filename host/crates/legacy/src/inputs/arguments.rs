@@ -14,7 +14,8 @@ use crate::confine::ProcessPolicy;
 /// The attribute of `external` with the arguments of its program. They are often JSON.
 pub(super) const QUERY: &str = "query";
 
-/// The real paths. One without `..` is within the root, or may be meant for another machine.
+/// The real paths in a script's arguments that exist, but that the process may not read. Only
+/// arguments with `..` count: any other is within the root, or may be meant for another machine.
 pub(super) fn unreadable(config: &Value, policy: &ProcessPolicy) -> BTreeSet<PathBuf> {
     if !policy.confines_files() {
         return BTreeSet::new();
@@ -43,6 +44,7 @@ pub(super) fn unreadable(config: &Value, policy: &ProcessPolicy) -> BTreeSet<Pat
         .collect()
 }
 
+/// All strings in a JSON value, without the keys.
 fn strings(json: Json) -> Vec<String> {
     match json {
         Json::String(text) => vec![text],

@@ -17,8 +17,10 @@ use crate::confine::variables::read_settings;
 use crate::error::{MAX_DETAIL, MAX_SUMMARY};
 use crate::reply::MAX_DIAGNOSTICS;
 
-/// Errors for the files that are not granted, and warnings for what may only look like one and for
-/// variables that a script loses.
+/// Checks that the process can use the files and variables that a configuration needs.
+///
+/// Returns errors for the files that are not granted, and warnings for strings that may only look
+/// like such a file and for the variables that a script will not get.
 pub(crate) fn check(
     inputs: &Inputs,
     owner: ConfigOwner<'_>,
@@ -40,6 +42,7 @@ pub(crate) fn check(
         }
         found.extend(kubeconfig::referenced(inputs, config, readable));
     }
+
     for named in found
         .iter()
         .filter(|named| named.certainty != Certainty::Missing)
@@ -103,11 +106,14 @@ pub(crate) fn check(
             Path::attribute(name.clone()),
         ));
     }
+
     if let ConfigOwner::Body(Kind::Resource, type_name) = owner {
         diagnostics.extend(packed_own_files(
             &inputs.missing_excludes(type_name, config),
         ));
     }
+
+    // Warnings about the confinement itself are given once, with the provider's settings.
     if let (ConfigOwner::Provider, Some(isolation)) = (owner, &policy.isolation) {
         diagnostics.extend(
             isolation
@@ -120,6 +126,7 @@ pub(crate) fn check(
                 .map(|(summary, detail)| diagnostic(false, &summary, &detail, Path::root())),
         );
     }
+
     diagnostics.truncate(MAX_DIAGNOSTICS);
     diagnostics
 }
@@ -139,7 +146,8 @@ fn unreadable_argument(real: &std::path::Path, policy: &ProcessPolicy) -> Provid
     )
 }
 
-/// The record of a resource has its configuration, so pravo cannot add to it as for a data source.
+/// The warning for an archive resource whose `excludes` lacks the `missing` patterns. pravo cannot
+/// add them as it does for a data source, because a resource's record holds its configuration.
 fn packed_own_files(missing: &[String]) -> Option<ProviderDiagnostic> {
     let detail = format!(
         "They may hold secrets. Add {missing:?} to excludes, or use the data source, which leaves \
@@ -192,6 +200,8 @@ pub(crate) fn check_variables(policy: &ProcessPolicy) -> Vec<ProviderDiagnostic>
     errors
 }
 
+/// The diagnostic for a path that the provider may not use. It is an error only if the string is
+/// certainly a local path.
 fn explain_missing_grant(
     named: &NamedPath,
     missing_grant: &MissingGrant,
@@ -215,6 +225,7 @@ fn explain_missing_grant(
                 .portable_path(&normalize_lexically(&missing_grant.path), &named.text)
         ),
     };
+
     let reason = match (missing_grant.is_sure, named.role) {
         (false, _) => "That matters only if the provider opens it on this machine.",
         _ if missing_grant.part == MissingPart::Entry => {
@@ -239,6 +250,7 @@ fn explain_missing_grant(
     )
 }
 
+/// Tells the user how to grant `access` to `path`.
 fn grant_advice(path: &str, access: Access) -> String {
     format!(
         "write $allow: fs: [{{path: {}, access: \"{access}\"}}] on the provider's instance (for \
@@ -247,6 +259,8 @@ fn grant_advice(path: &str, access: Access) -> String {
     )
 }
 
+/// The diagnostic for the withheld variables in `names`, if there are any. `user` names what uses
+/// them, such as "the program".
 fn lost_variables(
     error: bool,
     user: &str,

@@ -24,7 +24,7 @@ const MAX_BYTES: u64 = 1 << 30;
 const FINE_TICK: Duration = Duration::from_millis(20);
 const COARSE_TICK: Duration = Duration::from_secs(2);
 
-/// Changes whenever a file does.
+/// The metadata of a file that changes whenever its contents do.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
 struct FileStamp {
     file: (u64, u64),
@@ -43,7 +43,8 @@ impl FileStamp {
         }
     }
 
-    /// Whether any later write would produce a different stamp.
+    /// Whether the last change is at least one tick of the file system's clock ago, so that any
+    /// later write would produce a different stamp.
     fn is_settled(&self) -> bool {
         let (seconds, nanoseconds) = self.changed;
         let changed = Duration::from_secs(seconds.unsigned_abs())
@@ -61,7 +62,7 @@ impl FileStamp {
 
 /// The hashes of the files that this run has read.
 pub(super) struct FileHashes {
-    /// `None` for pravo's own files.
+    /// The hash of each file's contents, or `None` for one of pravo's own files.
     contents: Mutex<HashMap<FileStamp, Option<Hash>>>,
     /// The hash of a tree that is too large. It differs on every run, so the tree always counts as
     /// changed.
@@ -78,6 +79,8 @@ impl Default for FileHashes {
 }
 
 impl FileHashes {
+    /// One hash of all inputs among `named`, or `None` if there are none. Outputs and credentials
+    /// within an input directory do not count.
     pub(super) fn digest(&self, named: &[NamedPath]) -> Option<[u8; 32]> {
         let is_input = |file: &&NamedPath| {
             matches!(file.role, PathRole::Input | PathRole::Command)
@@ -102,8 +105,11 @@ impl FileHashes {
         Some(hasher.finalize().into())
     }
 
-    /// Directories themselves do not count, since Git does not keep empty ones; nor does what
-    /// cannot be read as a file.
+    /// Hashes the names, executable bits and contents of the files at or below `top`. `budget` is
+    /// the number of bytes that may still be read.
+    ///
+    /// Directories themselves do not count, since Git does not keep empty ones. Nor does anything
+    /// that cannot be read as a file.
     fn of_tree(&self, top: &Path, left_out: &[&Path], budget: &mut u64) -> Hash {
         let mut hasher = Hasher::new();
         for (index, entry) in tree::walk(top).enumerate() {
@@ -133,6 +139,8 @@ impl FileHashes {
         hasher.finalize()
     }
 
+    /// Hashes the contents of a file, or only its size and time if it exceeds the remaining
+    /// `budget`. Returns `None` for pravo's own files and for unreadable ones.
     fn of_file(&self, path: &Path, stamp: FileStamp, budget: &mut u64) -> Option<Hash> {
         let Some(left) = budget.checked_sub(stamp.size) else {
             if contents::is_pravos(path) {

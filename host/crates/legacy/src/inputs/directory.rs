@@ -1,9 +1,10 @@
 //! The directory that the lock file approves for a provider's inputs.
 //!
-//! A process gets nothing of it until a configuration names a file there. The next process then gets the
-//! surroundings of that file too, so that a site with many pages costs one restart. Landlock has no
-//! exceptions, so a directory with a [private](super::private) file is replaced by its other entries.
-//! If the configuration names that directory, the process may also list it, which shows only names.
+//! A process gets nothing of it until a configuration names a file there. The next process then
+//! gets the surroundings of that file too, so that a site with many pages costs one restart.
+//! Landlock has no exceptions, so a directory with a [private](super::private) file is replaced by
+//! its other entries. If the configuration names that directory, the process may also list it,
+//! which shows only names.
 //!
 //! An approved input of the form `DIRECTORY/*` is treated in the same way.
 
@@ -22,8 +23,8 @@ use crate::lock;
 const MAX_SURROUNDINGS: usize = 10_000;
 const MAX_DEPTH: usize = 256;
 
-/// The states, keys and files of variables of a root, whose names need not give them away. Clones share
-/// the list, which is complete only once the root's settings have been evaluated.
+/// The states, keys and files of variables of a root, whose names need not give them away. Clones
+/// share the list, which is complete only once the root's settings have been evaluated.
 #[doc(hidden)]
 #[derive(Clone, Default)]
 pub struct PrivateFiles(Arc<Mutex<BTreeSet<PathBuf>>>);
@@ -34,7 +35,7 @@ impl PrivateFiles {
         lock(&self.0).extend(paths.into_iter().map(|path| resolve_links(&path)));
     }
 
-    /// Whether a real path is one of them, or is above or below one.
+    /// Whether a real path is one of the private files, or is above or below one.
     pub(super) fn overlap(&self, real: &Path) -> bool {
         lock(&self.0)
             .iter()
@@ -42,13 +43,14 @@ impl PrivateFiles {
     }
 }
 
-/// The directory of an approval that covers only its ordinary files.
+/// For an approval of the form `DIRECTORY/*`, which covers only the files that are not private,
+/// returns the directory.
 pub(crate) fn contents_of(approval: &GrantPath) -> Option<&str> {
     let text = approval.as_str();
     text.strip_suffix("/*").or((text == "*").then_some("."))
 }
 
-/// What a process gets of the directory.
+/// The paths that a process gets within the approved directories.
 #[derive(Default)]
 pub(crate) struct OpenedInputs {
     pub(crate) readable: BTreeSet<PathBuf>,
@@ -56,6 +58,7 @@ pub(crate) struct OpenedInputs {
     pub(crate) listable: Vec<PathBuf>,
 }
 
+/// The directories in which a provider may read the inputs that its configurations name.
 #[derive(Clone)]
 pub(crate) struct InputDirectory {
     /// The real paths of the approved directories.
@@ -69,6 +72,7 @@ pub(crate) struct InputDirectory {
 }
 
 impl InputDirectory {
+    /// Combines the `approved` directory with those `inputs` that have the form `DIRECTORY/*`.
     pub(crate) fn new(
         approved: Option<&GrantPath>,
         inputs: &BTreeSet<GrantPath>,
@@ -105,7 +109,8 @@ impl InputDirectory {
         }
     }
 
-    /// What an approval of the directory at a real path would cover.
+    /// A copy for which only the real path `top` is approved, to find out what that approval would
+    /// cover.
     pub(super) fn at(&self, top: &Path) -> Self {
         Self {
             tops: vec![top.to_owned()],
@@ -140,7 +145,8 @@ impl InputDirectory {
             .collect()
     }
 
-    /// What a process gets for the paths that were named. It is checked again for each process.
+    /// The paths to grant to a new process for the inputs in `named`. The file system is searched
+    /// again for each process.
     pub(crate) fn grants(&self) -> OpenedInputs {
         let mut readable = BTreeSet::new();
         let mut listable = Vec::new();
@@ -167,8 +173,9 @@ impl InputDirectory {
         OpenedInputs { readable, listable }
     }
 
-    /// The widest directory around a path that includes neither the root nor too many entries, or else the
-    /// files next to it.
+    /// The paths to grant along with `path`, so that its neighbours cost no further restart. They
+    /// are the grantable parts of the widest directory around it that includes neither the root nor
+    /// too many entries, or else the files next to it.
     fn surroundings(&self, path: &Path) -> Vec<PathBuf> {
         let above: Vec<_> = path
             .ancestors()
@@ -193,8 +200,8 @@ impl InputDirectory {
         })
     }
 
-    /// Whether a real path is in the directory, and not private by its name. An approval that has come to
-    /// include the home directory counts only within the root.
+    /// Whether a real path is in an approved directory, and is not private by its name. An approval
+    /// that has come to include the home directory counts only within the root.
     pub(super) fn includes(&self, real: &Path) -> bool {
         let is_ordinary = |below: &Path| !below.iter().any(private::has_private_name);
         self.tops.iter().any(|top| {
@@ -203,19 +210,25 @@ impl InputDirectory {
         })
     }
 
+    /// Like [`Self::includes`], but the path must not contain the root or the home directory.
     fn may_enter(&self, real: &Path) -> bool {
         self.includes(real) && !self.resolver.contains_root_or_home(real)
     }
 
+    /// Whether a real path overlaps with a file that is known to be private, whatever its name and
+    /// contents are.
     fn has_listed_file(&self, real: &Path) -> bool {
         self.private.overlap(real) || self.logins.iter().any(|file| file.starts_with(real))
     }
 
-    /// All that may be granted at or below a real path, or `None` if it has more than `limit` entries.
+    /// All that may be granted at or below a real path, or `None` if it has more than `limit`
+    /// entries.
     fn grantable_paths(&self, real: &Path, limit: usize) -> Option<Vec<PathBuf>> {
         self.search(real, limit).map(|search| search.parts)
     }
 
+    /// Sorts everything at or below a real path into grantable and private paths. Returns `None` if
+    /// there are more than `limit` entries.
     fn search(&self, real: &Path, limit: usize) -> Option<GrantableSearch<'_>> {
         let mut search = GrantableSearch {
             directory: self,
@@ -227,6 +240,7 @@ impl InputDirectory {
     }
 }
 
+/// A search for the largest subtrees that contain no private file.
 struct GrantableSearch<'a> {
     directory: &'a InputDirectory,
     remaining: usize,
@@ -235,7 +249,8 @@ struct GrantableSearch<'a> {
 }
 
 impl GrantableSearch<'_> {
-    /// Adds what may be granted of a path, and returns whether that is all of it. Returns `None` at a limit.
+    /// Adds the grantable parts of a path, and returns whether the whole path is grantable. Returns
+    /// `None` if the search has reached a limit.
     fn add(&mut self, path: &Path, depth: usize) -> Option<bool> {
         if depth > MAX_DEPTH {
             return None;
@@ -247,6 +262,7 @@ impl GrantableSearch<'_> {
             }
             return Some(false);
         }
+
         let first = self.parts.len();
         let has_ordinary_contents = match path.symlink_metadata().map(|found| found.file_type()) {
             // The kernel judges a link by its target, which a grant for the link would open.
@@ -256,6 +272,8 @@ impl GrantableSearch<'_> {
             Err(_) => true,
         };
         let is_whole = has_ordinary_contents && !self.directory.has_listed_file(path);
+
+        // One grant for a wholly grantable path replaces those for its entries.
         if is_whole {
             self.parts.truncate(first);
             self.parts.push(path.to_owned());
@@ -265,6 +283,8 @@ impl GrantableSearch<'_> {
         Some(is_whole)
     }
 
+    /// Calls [`Self::add`] for the entries of a directory, and returns whether all of them are
+    /// wholly grantable.
     fn add_entries(&mut self, directory: &Path, depth: usize) -> Option<bool> {
         let Ok(mut entries) = directory.read_dir() else {
             return Some(false);

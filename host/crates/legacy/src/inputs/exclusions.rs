@@ -1,6 +1,7 @@
 //! The files in an input directory that the provider is told to leave out. They need no approval.
 //!
-//! This never grants anything. If a provider reads a pattern differently, it fails to open the file.
+//! This never grants anything. If a provider reads a pattern differently, it fails to open the
+//! file.
 
 use std::path::Path;
 
@@ -22,6 +23,8 @@ struct ExclusionRule {
 }
 
 impl Exclusions {
+    /// The exclusions for the directory `named`: from the ignore file of a Helm chart or a Docker
+    /// context, or else from the attribute `excludes`.
     pub(super) fn of(owner: ConfigOwner<'_>, named: &NamedPath, config: &Value) -> Self {
         let ignore_file = |name| contents::text(&named.real.join(name)).unwrap_or_default();
         let attribute = match named.attribute.steps().last() {
@@ -35,6 +38,7 @@ impl Exclusions {
         }
     }
 
+    /// The rules in the attribute `excludes`. While that is unknown, everything counts as excluded.
     fn configured(owner: ConfigOwner<'_>, excludes: &Value) -> Self {
         let listed = excludes.as_list().into_iter().flatten();
         let mut patterns: Vec<_> = listed.filter_map(Value::as_str).collect();
@@ -57,7 +61,8 @@ impl Exclusions {
         )
     }
 
-    /// A pattern without a slash gets `name_prefix`: Helm matches it at any depth, and Docker does not.
+    /// Parses an ignore file. A pattern without a slash gets `name_prefix`, because Helm matches
+    /// such a pattern at any depth, and Docker does not.
     fn parse(text: &str, name_prefix: &str) -> Self {
         let rule = |line: &str| {
             let pattern = line.trim_start_matches('!').trim_end_matches('/');

@@ -39,6 +39,8 @@ const SAYS_WRITTEN: [&str; 6] = [
 ];
 const SAYS_REMOTE: &str = "container remote repository bucket volume guest server instance node vm";
 
+/// Decides whether an attribute may hold a path, what the path is for, and how to confirm the
+/// guess.
 type Judge = fn(&StringAttribute<'_>) -> Option<(PathRole, PathEvidence)>;
 
 /// What a schema says about a string attribute.
@@ -66,19 +68,24 @@ impl StringAttribute<'_> {
     }
 }
 
+/// Guesses which attributes of a resource, data source, ephemeral or action hold local paths.
 pub(super) fn of_body(block: &Block) -> Vec<PathRule> {
     SchemaWalk::run(block, judge_in_body)
 }
 
+/// Guesses which of a provider's own settings hold local paths.
 pub(super) fn of_provider(block: &Block) -> Vec<PathRule> {
     SchemaWalk::run(block, judge_in_provider)
 }
 
+/// The [`Judge`] for an attribute of a resource or another body. Such a path may be on another
+/// machine, so most guesses need further evidence.
 fn judge_in_body(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvidence)> {
     let is_path = attribute.ends_in(DIRECTORY) || attribute.ends_in("path paths");
     let is_named_so =
         attribute.ends_in(FILE) || (is_path && attribute.has_word("file source src local"));
     let says_local = attribute.says(&SAYS_LOCAL);
+
     if attribute.has_word(REMOTE) {
         return None;
     }
@@ -90,6 +97,7 @@ fn judge_in_body(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvide
     {
         return Some((PathRole::Output, PathEvidence::Weak));
     }
+
     let says_remote = attribute
         .text
         .split(|c: char| !c.is_alphanumeric())
@@ -110,7 +118,8 @@ fn judge_in_body(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvide
     Some((role, evidence))
 }
 
-/// A provider's own settings are about this machine, so an existing file is enough.
+/// The [`Judge`] for a provider's own settings. They are about this machine, so an existing file is
+/// evidence enough.
 fn judge_in_provider(attribute: &StringAttribute<'_>) -> Option<(PathRole, PathEvidence)> {
     let may_be_file = attribute.ends_in(FILE)
         || attribute.ends_in("path paths")
@@ -149,6 +158,7 @@ impl SchemaWalk {
         walk.rules
     }
 
+    /// Calls `visit` with `name` appended to the current path. A map also gets a step for its keys.
     fn descend(&mut self, name: &Name, nesting: Nesting, visit: impl FnOnce(&mut Self)) {
         let depth = self.steps.len();
         self.steps.push(name.clone());
@@ -185,6 +195,7 @@ impl SchemaWalk {
         }
     }
 
+    /// Judges the strings in a value of the type `kind`, which belongs to the attribute `name`.
     fn visit_type(&mut self, name: &str, description: &str, kind: &Type) {
         match kind {
             Type::String => {

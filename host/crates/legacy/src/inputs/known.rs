@@ -3,7 +3,8 @@
 use super::named::PathRule;
 use crate::profile::{self, PathAttributes, TypePaths};
 
-/// A type is recognised by its own name, which stays the same in a renamed fork of its provider.
+/// The tables of paths of all profiles. A type is looked up by its own name, which stays the same
+/// in a renamed fork of its provider.
 fn all_types() -> impl Iterator<Item = TypePaths> {
     profile::ALL.iter().map(|profile| profile.types)
 }
@@ -19,7 +20,8 @@ pub(super) fn of_type(name: &str) -> Option<Vec<PathRule>> {
         .then(Vec::new)
 }
 
-/// The data sources that read what a resource of the same name writes.
+/// The rules of a data source that differs from the resource of the same name, because it reads
+/// what the resource writes.
 pub(super) fn of_data_source(name: &str) -> Option<Vec<PathRule>> {
     all_types()
         .find_map(|types| profile::entry(types.data_source_paths, name))

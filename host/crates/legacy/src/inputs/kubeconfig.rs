@@ -18,6 +18,7 @@ pub(super) fn referenced<'n>(
     let candidates: Vec<_> = named
         .filter(|file| file.role == PathRole::Credential && file.real.is_file())
         .collect();
+
     // The context is set in the same block as the path.
     let setting = |name: &str, variable: &str| {
         let configured = candidates.iter().find_map(|file| {
@@ -38,6 +39,7 @@ pub(super) fn referenced<'n>(
         cluster: setting("config_context_cluster", "KUBE_CTX_CLUSTER"),
         user: setting("config_context_auth_info", "KUBE_CTX_AUTH_INFO"),
     };
+
     let texts: Vec<_> = candidates
         .iter()
         .map(|file| read_settings(&file.real))

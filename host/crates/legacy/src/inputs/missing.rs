@@ -21,6 +21,7 @@ pub(super) struct MissingGrant {
     /// What has to be granted.
     pub(super) real: PathBuf,
     pub(super) access: Access,
+    /// Whether the provider certainly opens the path on this machine.
     pub(super) is_sure: bool,
     pub(super) part: MissingPart,
     /// Whether it is a directory that may be granted without its private files.
@@ -49,7 +50,7 @@ impl MissingGrant {
         }
     }
 
-    /// Whether a directory of inputs would grant it.
+    /// Whether the approval of a directory of inputs covers the path.
     pub(super) fn is_within(&self, directory: &InputDirectory) -> bool {
         if self.is_divisible {
             directory.opens(&self.real)
@@ -82,6 +83,7 @@ impl<'a> PathNeed<'a> {
         }
     }
 
+    /// The grants that the process lacks in order to use the path.
     pub(super) fn missing(&self) -> Vec<MissingGrant> {
         let Self { named, policy, .. } = self;
         let to_write = |real| vec![MissingGrant::of(named, real, Access::Write)];
@@ -99,7 +101,8 @@ impl<'a> PathNeed<'a> {
         needed
     }
 
-    /// The named path, and wherever the links in it lead.
+    /// The paths that are needed to read the named path: the path itself, and wherever the links in
+    /// it lead. Some of them may be granted already.
     fn needed_to_read(&self) -> Vec<MissingGrant> {
         let resolver = &self.policy.resolver;
         let mut needed = Vec::new();
@@ -110,7 +113,8 @@ impl<'a> PathNeed<'a> {
                 continue;
             }
             let is_permitted = self.policy.permits(&candidate.real, Access::Read);
-            // A directory with the root in it always has private files, which only exclusions can avoid.
+            // A directory with the root in it always has private files, which only exclusions can
+            // avoid.
             let is_too_wide = resolver.includes_home(&candidate.real)
                 || (resolver.contains_root_or_home(&candidate.real) && self.exclusions.is_empty());
             if candidate.real.is_dir() && (is_permitted || !is_too_wide) {
@@ -130,6 +134,8 @@ impl<'a> PathNeed<'a> {
         needed
     }
 
+    /// The targets of the links that lead out of `directory`, unless the configuration excludes
+    /// those links.
     fn link_targets(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
         let follow = |(link, real): (PathBuf, PathBuf)| {
             Some(MissingGrant {
@@ -146,7 +152,8 @@ impl<'a> PathNeed<'a> {
             .collect()
     }
 
-    /// The need for a real path inside a directory, unless the configuration leaves it out.
+    /// The grant that is needed for a real path inside `directory`, unless the configuration
+    /// excludes the path.
     fn entry(&self, directory: &MissingGrant, real: &Path) -> Option<MissingGrant> {
         let path = directory
             .path
@@ -163,7 +170,7 @@ impl<'a> PathNeed<'a> {
         })
     }
 
-    /// Like [`Self::entry`], and the process cannot read it.
+    /// Like [`Self::entry`], but also `None` if the process can already read the path.
     pub(super) fn missing_entry(
         &self,
         directory: &MissingGrant,
@@ -177,8 +184,8 @@ impl<'a> PathNeed<'a> {
         }
     }
 
-    /// The private files in a directory that was granted without them, and the files that are newer than
-    /// the process.
+    /// The entries that the process cannot read in a directory that it may list. They are either
+    /// private, or newer than the process.
     fn unreadable_entries(&self, directory: &MissingGrant) -> Vec<MissingGrant> {
         let mut missing = Vec::new();
         let mut entries = WalkDir::new(&directory.real)
@@ -202,8 +209,8 @@ impl<'a> PathNeed<'a> {
     }
 }
 
-/// The real paths of the inputs that a configuration names, that a process cannot read, and that a new
-/// process would get from the directory of inputs.
+/// The real paths of the inputs that a configuration names, that a process cannot read, and that a
+/// new process would get from the directory of inputs.
 pub(crate) fn unopened_inputs(
     inputs: &Inputs,
     owner: ConfigOwner<'_>,

@@ -2,8 +2,8 @@
 //!
 //! Schemas do not say which strings are paths. pravo uses profiles for well-known types, and the
 //! names and descriptions of attributes for all others. The same classification is used to open the
-//! approved directory of inputs to a process, to propose other grants in `pravo init`, to reject files that
-//! are not granted, and to compute the fingerprints of resources.
+//! approved directory of inputs to a process, to propose other grants in `pravo init`, to reject
+//! files that are not granted, and to compute the fingerprints of resources.
 
 mod absolute;
 mod archive;
@@ -66,7 +66,8 @@ impl ConfigOwner<'_> {
         matches!(self, Self::Body(_, archive::TYPE))
     }
 
-    /// Whether a grant for the file that it writes will do. Deleting a file takes one for its directory.
+    /// Whether the owner only ever writes its output file, so that a grant for the file is enough.
+    /// Deleting a file takes a grant for its directory.
     fn never_deletes(self) -> bool {
         self.is_archive() || matches!(self, Self::Body(Kind::Data, _))
     }
@@ -107,7 +108,7 @@ impl Inputs {
         }
     }
 
-    /// Looks at the scratch copy of a pull request's checkout, once there is one.
+    /// Makes the finder look at the scratch copy of a pull request's checkout, once there is one.
     #[must_use]
     pub fn within(self, scope: Scope) -> Self {
         Self { scope, ..self }
@@ -120,8 +121,8 @@ impl Inputs {
             .digest(&self.find(ConfigOwner::Body(Kind::Resource, type_name), config))
     }
 
-    /// Like [`Inputs::digest`], but `None` unless each file is below one of the `granted` paths or
-    /// passes the test.
+    /// Like [`Inputs::digest`], but `None` unless each file that is read is below one of the
+    /// `granted` paths or passes `may_read`.
     pub fn digest_within(
         &self,
         type_name: &str,
@@ -150,8 +151,8 @@ impl Inputs {
         })
     }
 
-    /// The attributes of a provider's configuration that name a file other than these, and not
-    /// below a `granted` path.
+    /// The attributes of a provider's configuration that name a file to read which is neither among
+    /// `files` nor below a `granted` path.
     pub(crate) fn naming_others(
         &self,
         config: &Value,
@@ -181,6 +182,7 @@ impl Inputs {
             .any(|grant| path.starts_with(resolve_links(&grant)))
     }
 
+    /// The local files and directories that a configuration names.
     fn find(&self, owner: ConfigOwner<'_>, config: &Value) -> Vec<NamedPath> {
         self.rules(owner)
             .iter()
@@ -188,6 +190,8 @@ impl Inputs {
             .collect()
     }
 
+    /// The attributes that may hold paths in the configurations of `owner`. Profiles take
+    /// precedence over guesses from the schema.
     fn rules(&self, owner: ConfigOwner<'_>) -> Arc<[PathRule]> {
         let of_type = |name, block: Option<&Block>| {
             known::of_type(name)
@@ -195,6 +199,7 @@ impl Inputs {
                 .unwrap_or_default()
                 .into()
         };
+
         match owner {
             ConfigOwner::Provider => {
                 let mut rules = known::of_provider(&self.package);

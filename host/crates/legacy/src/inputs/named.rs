@@ -86,7 +86,7 @@ pub(super) struct NamedPath {
 }
 
 impl NamedPath {
-    /// Whether it is read, and not to log in.
+    /// Whether the provider reads the file for its contents, rather than to log in.
     pub(super) fn is_input(&self) -> bool {
         matches!(self.role, PathRole::Input | PathRole::Command)
     }
@@ -97,6 +97,7 @@ impl NamedPath {
 }
 
 impl PathRule {
+    /// The files that the attribute of this rule names in a configuration.
     pub(super) fn find(&self, config: &Value, inputs: &Inputs) -> Vec<NamedPath> {
         let mut texts = Vec::new();
         self.collect_strings(&self.steps, config, &Path::root(), &mut texts);
@@ -132,6 +133,7 @@ impl PathRule {
         {
             return None;
         }
+
         let (text, evidence) = match self.role {
             PathRole::Credential => (expand_variables(text, inputs), self.evidence),
             // After the interpreter and its script come arguments, which may mean anything.
@@ -153,6 +155,7 @@ impl PathRule {
             ),
             _ => (text.to_owned(), self.evidence),
         };
+
         let path = inputs.resolver.resolve(&text)?;
         let certainty = evidence.certainty(&text, &path, inputs)?;
         Some(NamedPath {
@@ -165,6 +168,8 @@ impl PathRule {
         })
     }
 
+    /// Follows `steps` from `value`, through any lists, and adds the strings at the end to `texts`.
+    /// `at` is the path of `value`.
     fn collect_strings<'v>(
         &self,
         steps: &[Name],
@@ -200,7 +205,8 @@ impl PathRule {
         }
     }
 
-    /// If the content is given too, a `filename` is where that content is written.
+    /// Whether the attribute `name` of `object` is a destination rather than an input. If the
+    /// content is given too, a `filename` is where that content is written.
     fn names_destination(&self, name: &str, object: &Value) -> bool {
         self.evidence != PathEvidence::Always
             && ["file", "filename", "file_name", "file_path", "path"].contains(&name)
@@ -215,7 +221,9 @@ fn is_dotted(text: &str) -> bool {
 }
 
 impl PathEvidence {
-    /// The path, or the directory that a glob searches; `None` if the spelling rules both out.
+    /// The part of `text` without wildcards: the whole path, or the directory that a glob searches.
+    /// Returns `None` unless the attribute is known to hold globs or the text is written like a
+    /// path.
     fn fixed_part(self, text: &str) -> Option<&str> {
         let directory = text.split_once(['*', '?', '[']).map(|(fixed, _)| {
             fixed
@@ -231,6 +239,8 @@ impl PathEvidence {
         }
     }
 
+    /// Judges whether `text`, which resolves to `path`, is a local path. Returns `None` if it is
+    /// not.
     fn certainty(self, text: &str, path: &FilePath, inputs: &Inputs) -> Option<Certainty> {
         let is_dotted = is_dotted(text);
         let is_near =
@@ -260,7 +270,8 @@ pub(super) fn working_directory(config: &Value) -> Option<&str> {
     config.attribute(WORKING_DIRECTORY).as_str()
 }
 
-/// Providers expand `$NAME` and `${NAME}` in the paths of their credentials.
+/// Expands `$NAME` and `${NAME}`, as providers do in the paths of their credentials. A variable
+/// that is not set stays as it is.
 fn expand_variables(text: &str, inputs: &Inputs) -> String {
     let mut parts = text.split('$');
     let mut expanded = parts.next().unwrap_or_default().to_owned();
@@ -274,7 +285,7 @@ fn expand_variables(text: &str, inputs: &Inputs) -> String {
     expanded
 }
 
-/// The name at the start of what follows a `$`, and the rest.
+/// Splits the text after a `$` into the name of the variable and the rest.
 pub(super) fn split_variable(text: &str) -> (&str, &str) {
     let braced = text
         .strip_prefix('{')

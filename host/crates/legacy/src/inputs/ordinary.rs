@@ -18,8 +18,8 @@ pub(crate) fn is_safe_grant(resolver: &PathResolver, path: &Path) -> bool {
         && !tree::may_expose_own_files(&real)
 }
 
-/// Like [`is_safe_grant`], and it exposes no state, plan or variable file of Terraform either. Inputs
-/// that are approved already are not held to this.
+/// Like [`is_safe_grant`], and it exposes no state, plan or variable file of Terraform either.
+/// Inputs that are approved already are not held to this.
 pub(crate) fn is_ordinary(resolver: &PathResolver, path: &Path) -> bool {
     is_safe_grant(resolver, path) && !tree::may_expose_secrets(&normalize_lexically(path))
 }

@@ -19,7 +19,9 @@ use crate::program::ProviderProgram;
 pub(crate) struct ReservedOutputs(Vec<PathBuf>);
 
 impl ReservedOutputs {
-    /// Creates the approved files and directories that a configuration writes to.
+    /// Creates the approved outputs that a configuration writes to, if they do not exist yet. An
+    /// approval for the output itself becomes an empty file, and one for a path above it a
+    /// directory.
     pub(crate) fn new(
         inputs: &Inputs,
         owner: ConfigOwner<'_>,
@@ -56,6 +58,7 @@ impl ReservedOutputs {
         Ok(reserved)
     }
 
+    /// Creates an empty file with its parent directories, and remembers it for the cleanup.
     fn create(&mut self, file: &Path) -> io::Result<()> {
         if let Some(directory) = file.parent() {
             std::fs::create_dir_all(directory)?;

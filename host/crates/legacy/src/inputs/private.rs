@@ -1,5 +1,5 @@
-//! The files that a directory of inputs never covers: Git's, pravo's, states, saved plans, variable files
-//! and credentials. They are recognised by their contents where that is possible.
+//! The files that a directory of inputs never covers: Git's, pravo's, states, saved plans, variable
+//! files and credentials. They are recognised by their contents where that is possible.
 
 use std::ffi::OsStr;
 use std::path::Path;
@@ -26,14 +26,15 @@ const CREDENTIAL_ENDINGS: [&str; 7] = [
 /// Words in the names of the environment variables that point to credentials.
 const LOGIN_WORDS: [&str; 6] = ["CONFIG", "CREDENTIAL", "KEY", "PASS", "SECRET", "TOKEN"];
 
-/// Whether an environment variable may name a file with credentials. What the code is given as a value is
-/// meant for it.
+/// Whether an environment variable may name a file with credentials. The variables that pass a
+/// value to the code do not count, because the code is meant to use them.
 pub(super) fn names_login_file(variable: &str) -> bool {
     !variable.starts_with("TF_VAR_")
         && !variable.starts_with("PRAVO_TAG_")
         && LOGIN_WORDS.iter().any(|word| variable.contains(word))
 }
 
+/// Whether a file or directory is private according to its name alone.
 pub(super) fn has_private_name(name: &OsStr) -> bool {
     let folded = reserved::fold(name);
     tree::is_own_name(name)
@@ -43,6 +44,7 @@ pub(super) fn has_private_name(name: &OsStr) -> bool {
         || folded.starts_with(".env.")
 }
 
+/// Whether the first bytes of a file show a state, a plan or a credential.
 pub(super) fn has_private_contents(file: &Path) -> bool {
     let start = contents::start(file);
     contents::kind(file, &start).is_some_and(Kind::is_secret)

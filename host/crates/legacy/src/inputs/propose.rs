@@ -24,7 +24,8 @@ use crate::error::MAX_SUMMARY;
 use crate::gateway::keeps_credentials;
 use crate::program::ProviderProgram;
 
-/// If more files than this are named in one directory outside that of the inputs, it is proposed instead.
+/// If more files than this are named in one directory outside that of the inputs, it is proposed
+/// instead.
 const MAX_FILES: usize = 16;
 
 /// A file, a directory or a host that a provider needs.
@@ -39,7 +40,8 @@ pub struct Proposal {
     pub named_by: String,
     /// Whether a plan stops without it.
     pub is_required: bool,
-    /// Whether the grant is for a directory of inputs, which covers only the files that the code names.
+    /// Whether the grant is for a directory of inputs, which covers only the files that the code
+    /// names.
     pub is_input_directory: bool,
 }
 
@@ -101,7 +103,7 @@ pub struct Proposals {
     hosts: BTreeMap<(String, Host), String>,
 }
 
-/// A provider instance.
+/// The files and hosts that a provider instance can use already.
 struct InstanceAccess {
     inputs: Arc<Inputs>,
     files: FileAccess,
@@ -121,6 +123,8 @@ enum FileAccess {
 }
 
 impl FileAccess {
+    /// The grants that the instance lacks in order to use the path `named`. `directory` is a
+    /// binary's directory of inputs.
     fn missing_grants(
         &self,
         owner: ConfigOwner<'_>,
@@ -136,12 +140,14 @@ impl FileAccess {
         let covers = |(path, granted): &(PathBuf, Access)| {
             *granted >= access && named.real.starts_with(path)
         };
+
         match self {
             Self::Binary(policy) => {
                 let need = PathNeed::new(owner, named, config, policy);
                 let mut missing = Vec::new();
                 for missing_grant in need.missing() {
-                    // A directory is granted without its private files, so each needs its own grant.
+                    // A directory is granted without its private files, so each needs its own
+                    // grant.
                     if missing_grant.is_divisible
                         && let Some(directory) = directory
                     {
@@ -163,6 +169,7 @@ impl FileAccess {
 }
 
 impl WantedPath {
+    /// A proposal to grant `path`, which is not required until the caller says so.
     fn proposal(&self, path: GrantPath) -> Proposal {
         Proposal {
             package: self.inputs.package.clone(),
@@ -204,6 +211,7 @@ impl Proposals {
         instance: &Instance,
     ) {
         self.add_directories(&inputs, approved);
+
         let program = ProviderProgram {
             name: inputs.package.clone(),
             version: String::new(),
@@ -217,6 +225,7 @@ impl Proposals {
             sensitive_settings: Vec::new(),
             gateway: None,
         };
+
         // The plan reports an `$allow` that cannot be granted.
         let allow = InstanceAllow::parse(&instance.binding.allow).ok();
         let is_behind_gateway = allow.as_ref().is_some_and(|allow| {
@@ -238,6 +247,7 @@ impl Proposals {
                 is_behind_gateway,
             },
         );
+
         let hidden = [&instance.sensitive[..], &instance.ephemeral].concat();
         self.add(
             instance.id,
@@ -248,6 +258,8 @@ impl Proposals {
         );
     }
 
+    /// Records the approved and the proposed directory of inputs of a binary, and the approvals
+    /// that cover a directory with its private files.
     fn add_directories(&mut self, inputs: &Inputs, approved: &ApprovedFiles<'_>) {
         let Inputs {
             package,
@@ -276,6 +288,7 @@ impl Proposals {
             self.unapproved
                 .insert(package.clone(), (path.clone(), new(Some(path))));
         }
+
         for grant in approved.inputs {
             // Within the directory of inputs, only a private file can have led to such an approval.
             if let Some(path) = resolver
@@ -291,8 +304,8 @@ impl Proposals {
         self.directories.insert(package.clone(), directory);
     }
 
-    /// Adds an instance of a bundled component, with what its manifest needs and what is approved
-    /// by name already.
+    /// Adds an instance of a bundled component. `needs` comes from its manifest, and `named` has
+    /// the files and hosts that are already approved for it by name.
     pub fn add_bundled(
         &mut self,
         inputs: Arc<Inputs>,
@@ -305,6 +318,7 @@ impl Proposals {
         else {
             return self.add_component(inputs, instance);
         };
+
         let resolve = |grant: &FileGrant| {
             Some((
                 normalize_lexically(&inputs.resolver.resolve(grant.path.as_str())?),
@@ -328,6 +342,7 @@ impl Proposals {
                     .collect(),
             )
         };
+
         let hosts = allow.net.is_none().then(|| named.net.clone());
         self.instances.insert(
             instance.id,
@@ -388,6 +403,11 @@ impl Proposals {
         );
     }
 
+    /// Records the paths in one configuration that its instance cannot use yet, and returns the
+    /// real paths of the files that the configuration writes.
+    ///
+    /// `address` names the configuration in messages. `hidden` lists its sensitive attributes, for
+    /// which nothing is proposed.
     fn add(
         &mut self,
         instance: InstanceId,
@@ -400,6 +420,7 @@ impl Proposals {
             return Vec::new();
         };
         let is_binary = matches!(subject.files, FileAccess::Binary(_));
+
         let mut found = subject.inputs.find(owner, config);
         let written: Vec<PathBuf> = found
             .iter()
@@ -411,6 +432,7 @@ impl Proposals {
             .filter(|named| named.role == PathRole::Credential);
         self.credentials
             .extend(logins.map(|named| named.real.clone()));
+
         let directory = self.directories.get(&subject.inputs.package);
         found.retain(|named| {
             is_shown(&named.attribute, hidden)
@@ -423,6 +445,7 @@ impl Proposals {
                 found.iter(),
             ));
         }
+
         for named in found.iter().filter(|named| named.role != PathRole::Cache) {
             for missing_grant in subject
                 .files
@@ -441,12 +464,15 @@ impl Proposals {
                 });
             }
         }
+
         self.written.extend(written.iter().cloned());
         written
     }
 
-    /// The grants to propose, and a line for each file or host that is needed and not among them.
+    /// Returns the grants to propose, and notes for the user, such as on each file or host that is
+    /// needed but cannot be proposed.
     pub fn finish(self) -> (Vec<Proposal>, Vec<String>) {
+        // A directory of inputs covers most paths. The others need individual grants.
         let mut of_directories = BTreeMap::new();
         let mut individual = Vec::new();
         let is_needed = |wanted: &&WantedPath| {
@@ -471,6 +497,8 @@ impl Proposals {
                 _ => individual.push(wanted),
             }
         }
+
+        // If many files in one directory are wanted, the directory may be proposed in their place.
         let mut siblings: HashMap<_, HashSet<_>> = HashMap::new();
         for wanted in &individual {
             siblings
@@ -478,6 +506,7 @@ impl Proposals {
                 .or_default()
                 .insert(&wanted.missing_grant.real);
         }
+
         let mut chooser = GrantChooser::new(&self.protected);
         let mut proposals = BTreeMap::new();
         let mut notes = self.notes_on_wide_grants();
@@ -519,6 +548,7 @@ impl Proposals {
                 Err(_) => {}
             }
         }
+
         let mut proposals: Vec<_> = of_directories
             .into_values()
             .chain(proposals.into_values())
@@ -543,6 +573,8 @@ impl Proposals {
         (proposals, notes.into_iter().collect())
     }
 
+    /// A note for each approved directory that includes its private files, unless a setting names
+    /// the directory for a login.
     fn notes_on_wide_grants(&self) -> BTreeSet<String> {
         let note = |((package, _), grant): (&(String, PathBuf), &GrantPath)| {
             format!(
@@ -558,7 +590,8 @@ impl Proposals {
     }
 }
 
-/// A sensitive value must not end up in the lock file.
+/// Whether an attribute is outside all `hidden` paths. A sensitive value must not end up in the
+/// lock file.
 fn is_shown(attribute: &Path, hidden: &[Path]) -> bool {
     !hidden.iter().any(|mark| mark.contains(attribute))
 }

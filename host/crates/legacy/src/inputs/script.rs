@@ -25,7 +25,7 @@ const EXTENSIONS: &str = "sh bash zsh py rb js mjs cjs ts pl pm php lua ps1 awk 
 /// Variables that a shell sets by itself, or that pravo replaces.
 const REPLACED: &str = "_ PWD OLDPWD SHLVL SHELL HOSTNAME IFS PS1 TERM TMPDIR";
 
-/// Searches a command in a provider's configuration.
+/// The withheld variables that `command`, a list of words in `config`, seems to use.
 pub(super) fn lost_variables<'p>(
     command: &Value,
     config: &Value,
@@ -40,8 +40,8 @@ pub(super) fn lost_variables<'p>(
     lost_by_words(&words, working_directory(config).unwrap_or("."), policy)
 }
 
-/// Searches the words of a command, the scripts that they name, and those that the scripts name in
-/// turn.
+/// The withheld variables that a command seems to use when it runs in `directory`. This searches
+/// the command's `words`, the scripts that they name, and the scripts that those name in turn.
 pub(crate) fn lost_by_words<'p>(
     words: &[&str],
     directory: &str,
@@ -86,8 +86,8 @@ pub(crate) fn lost_by_words<'p>(
     lost.into_iter().collect()
 }
 
-/// The user's own command of this name. Those of the system and the shims of version managers are
-/// not searched.
+/// Finds a command on the process's `PATH`, if it is the user's own. The system's programs and the
+/// shims of version managers are not worth searching.
 fn on_search_path(command: &str, policy: &ProcessPolicy) -> Option<PathBuf> {
     policy.find_program(command).filter(|file| {
         !file.starts_with("/usr")
@@ -115,7 +115,7 @@ fn code_of(script: &Path) -> Option<String> {
     })
 }
 
-/// The files that a script may run, source or import.
+/// The existing files in `directories` that the script `text` may run, source or import.
 fn scripts_in(text: &str, directories: &[&Path]) -> Vec<PathBuf> {
     let mut names = BTreeSet::new();
     for line in text.lines() {
@@ -152,6 +152,8 @@ fn scripts_in(text: &str, directories: &[&Path]) -> Vec<PathBuf> {
         .collect()
 }
 
+/// The withheld variables that `text` reads, or that belong to a tool which it mentions, such as
+/// `aws`.
 fn mentioned_variables<'p>(text: &str, policy: &'p ProcessPolicy) -> impl Iterator<Item = &'p str> {
     let words: BTreeSet<&str> = text
         .split(|c: char| !is_name_character(c) && !"-/".contains(c))
@@ -177,8 +179,8 @@ fn mentioned_variables<'p>(text: &str, policy: &'p ProcessPolicy) -> impl Iterat
     })
 }
 
-/// Whether a line has the name after a `$`, in quotes, or together with a word such as `environ`,
-/// `getenv` or `process.env`.
+/// Whether a line seems to read the variable `name`: it has the name after a `$`, in quotes, or
+/// together with a word such as `environ`, `getenv` or `process.env`.
 fn reads_variable(line: &str, name: &str) -> bool {
     line.match_indices(name).any(|(start, _)| {
         let before = line.get(..start).unwrap_or_default();

@@ -56,7 +56,8 @@ pub(super) fn may_expose_own_files(real: &Path) -> bool {
     real.iter().any(is_own_name) || may_contain(real, is_own)
 }
 
-/// Whether a grant for a real path might expose a state, a saved plan or a variable file of any tool.
+/// Whether a grant for a real path might expose a state, a saved plan or a variable file of any
+/// tool.
 pub(super) fn may_expose_secrets(real: &Path) -> bool {
     let has_secret_name = |name: &OsStr| names::kind(name).is_some_and(Kind::is_secret);
     let has_secret_contents =
@@ -68,6 +69,7 @@ pub(super) fn may_expose_secrets(real: &Path) -> bool {
         })
 }
 
+/// Whether a tree has an entry that passes `is_sought`, or is too large to tell.
 fn may_contain(real: &Path, is_sought: impl Fn(&walkdir::DirEntry) -> bool) -> bool {
     WalkDir::new(real)
         .into_iter()

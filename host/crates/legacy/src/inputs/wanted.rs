@@ -17,18 +17,22 @@ pub(super) type GrantChoice = Result<GrantPath, &'static str>;
 pub(super) struct WantedPath {
     pub(super) inputs: Arc<Inputs>,
     pub(super) named_by: String,
+    /// The path as the configuration has it.
     pub(super) text: String,
     pub(super) missing_grant: MissingGrant,
+    /// Whether the path does not exist yet.
     pub(super) is_missing: bool,
     pub(super) is_input: bool,
-    /// Only what binaries read, such as credentials, and archives may be outside the repository.
+    /// Whether the grant may be outside the repository. That holds only for archives, and for what
+    /// binaries read, such as credentials.
     pub(super) may_be_anywhere: bool,
     /// Whether an output can do without a grant for its directory.
     pub(super) may_be_single: bool,
 }
 
 impl WantedPath {
-    /// What it shares with the others that one grant for their directory could replace.
+    /// The package, the parent directory and the access. One grant for the directory could replace
+    /// those for all paths that agree in these.
     pub(super) fn neighbourhood(&self) -> (&str, Option<&Path>, Access) {
         (
             &self.inputs.package,
@@ -37,6 +41,8 @@ impl WantedPath {
         )
     }
 
+    /// Writes a real path as the path of a grant. Fails if the result would not lead back to the
+    /// same file.
     fn grant_path(&self, real: &Path) -> GrantChoice {
         let resolver = &self.inputs.resolver;
         let spelled = resolver.portable_path(real, &self.text);
@@ -50,7 +56,7 @@ impl WantedPath {
     }
 }
 
-/// Remembers its searches, because many files share a directory.
+/// Chooses the paths of grants. It caches its searches, because many files share a directory.
 pub(super) struct GrantChooser<'a> {
     protected: &'a PrivateFiles,
     is_ordinary: HashMap<PathBuf, bool>,
@@ -66,8 +72,10 @@ impl<'a> GrantChooser<'a> {
         }
     }
 
-    /// `directory` is a binary's directory of inputs, and `is_crowded` says that many files next to this
-    /// one are wanted too.
+    /// Chooses the path to propose for `wanted`: the file itself, its directory, or `DIRECTORY/*`.
+    ///
+    /// `directory` is the directory of inputs, which only a binary has. `is_crowded` says that many
+    /// files next to this one are wanted too.
     pub(super) fn choose(
         &mut self,
         wanted: &WantedPath,
@@ -81,6 +89,7 @@ impl<'a> GrantChooser<'a> {
         if is_outside && normalize_lexically(&missing_grant.path) != file {
             return Err("a link leads out of the root directory and its Git repository");
         }
+
         let crowded_directory = if is_crowded {
             missing_grant.real.parent()
         } else {
@@ -102,6 +111,8 @@ impl<'a> GrantChooser<'a> {
                 None => self.grant_whole(&file, wanted),
             };
         }
+
+        // What remains are outputs, and the inputs of components.
         let single = self.grant_whole(&file, wanted)?;
         if is_outside && looks_like_settings_file(&file) {
             return Err("programs keep their settings or credentials there");
@@ -121,6 +132,7 @@ impl<'a> GrantChooser<'a> {
         }
     }
 
+    /// Whether `top/*` can be granted, which covers the directory without its private files.
     fn can_grant_in_part(&mut self, top: &Path, directory: &InputDirectory) -> bool {
         let search = || !top.iter().any(tree::is_own_name) && directory.at(top).opens(top);
         *self
@@ -149,6 +161,7 @@ impl<'a> GrantChooser<'a> {
     }
 }
 
+/// Whether a file is hidden, or lies in a directory in which programs keep their credentials.
 fn looks_like_settings_file(file: &Path) -> bool {
     file.iter().any(private::has_private_name)
         || file
@@ -156,7 +169,8 @@ fn looks_like_settings_file(file: &Path) -> bool {
             .is_some_and(|name| name.as_encoded_bytes().starts_with(b"."))
 }
 
-/// Whether the directory of an output holds more than outputs of its kind, unlike one for builds.
+/// Whether the directory of `output` has files with another extension. A directory for builds
+/// usually has none.
 fn has_other_files(output: &Path) -> bool {
     let entries = output.parent().and_then(|parent| parent.read_dir().ok());
     let is_placeholder = |path: &Path| path.ends_with(".gitignore") || path.ends_with(".gitkeep");

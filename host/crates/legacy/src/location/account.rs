@@ -42,13 +42,15 @@ impl AccountProbe {
         }
     }
 
+    /// Whether an error only means that a valid login is not allowed to ask for the account.
     fn is_refusal(&self, error: &str) -> bool {
         let has_any = |phrases: &[&str]| phrases.iter().any(|phrase| error.contains(phrase));
         has_any(self.refusals) && !has_any(self.login_failures)
     }
 }
 
-/// Returns `None` if the provider has no way to ask, or its login is not allowed to.
+/// Asks a configured provider for its account or cluster, by reading one of its data sources. The
+/// value is `None` if the provider has no such data source, or its login is not allowed to read it.
 pub(crate) async fn account(
     provider: &dyn Provider,
     program: &ProviderProgram,
@@ -70,6 +72,7 @@ pub(crate) async fn account(
     let Some(data_source) = probe.data_sources.iter().copied().find(is_offered) else {
         return Ok(Reply::of(None));
     };
+
     let read = provider.read_data(data_source, &probe.config);
     let reply = match &program.gateway {
         Some(gateway) => {
@@ -86,6 +89,7 @@ pub(crate) async fn account(
             PROBE_TIMEOUT.as_secs()
         )));
     };
+
     let Reply {
         value,
         mut diagnostics,
@@ -100,6 +104,7 @@ pub(crate) async fn account(
             diagnostics,
         });
     }
+
     let answer = value.as_ref().and_then(|value| {
         probe
             .answer
@@ -114,6 +119,7 @@ pub(crate) async fn account(
     ))
 }
 
+/// Whether a text can be the ID of an account: short, and printable ASCII without spaces.
 fn is_plausible(account: &str) -> bool {
     (1..=128).contains(&account.len()) && account.bytes().all(|byte| byte.is_ascii_graphic())
 }

@@ -11,6 +11,7 @@ use super::{location_from, server};
 /// The key for all services that have no endpoint of their own.
 pub(crate) const ANY_SERVICE: &str = "";
 
+/// The region and the overridden endpoints, with the account or the profile as the login.
 pub(crate) fn location(settings: &ProviderSettings<'_>) -> Location {
     let files = SharedFiles::read(settings);
     // It does not matter which service uses which server, so adding another override for the same
@@ -26,7 +27,8 @@ pub(crate) fn location(settings: &ProviderSettings<'_>) -> Location {
     location
 }
 
-/// Unlike the location, this tells which service uses which endpoint.
+/// The overridden endpoints by service, as normalised URLs. Unlike the location, this tells which
+/// service uses which endpoint.
 pub(crate) fn endpoints(settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
     let endpoints = SharedFiles::read(settings).endpoints(settings).into_iter();
     endpoints
@@ -111,6 +113,7 @@ impl SharedFiles {
     pub(crate) fn endpoints(&self, settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
         let service = |name: &str| name.replace('_', "").to_lowercase();
         let mut found = BTreeMap::new();
+
         let ignored = settings
             .variable(&["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"])
             .or_else(|| self.profile.get("ignore_configured_endpoint_urls").cloned());
@@ -133,6 +136,8 @@ impl SharedFiles {
             };
             found.extend(settings.variable_names().filter_map(own));
         }
+
+        // Four services also have older variables of their own.
         for name in ["DYNAMODB", "IAM", "S3", "STS"] {
             let current = format!("AWS_ENDPOINT_URL_{name}");
             let deprecated = [
@@ -145,6 +150,7 @@ impl SharedFiles {
                 found.insert(service(name), url);
             }
         }
+
         let configured = blocks(settings.config.attribute("endpoints"))
             .iter()
             .filter_map(|block| block.as_map())
@@ -158,8 +164,8 @@ fn profile_name(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.get("profile", &PROFILE_VARIABLES)
 }
 
-/// The account if the settings name one, or else the profile that has the credentials. Access keys
-/// do not reveal the account.
+/// Identifies the login as a name and a value: the `account` if the settings reveal it, or else the
+/// `profile` that has the credentials. Access keys reveal neither.
 fn login(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Option<(&'static str, String)> {
     let account = |arn: &str| Some(("account", arn.split(':').nth(4)?.to_owned()));
     // The last role of a chain is the one that acts.
@@ -172,6 +178,8 @@ fn login(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Option<(&'stat
     if let Some(arn) = assumed("assume_role").or_else(|| assumed("assume_role_with_web_identity")) {
         return account(&arn);
     }
+
+    // A profile in the configuration takes precedence over the credentials in variables.
     let uses_variables = settings.get("profile", &[]).is_none();
     let key_variables: &[&str] = if uses_variables {
         &["AWS_ACCESS_KEY_ID"]

@@ -6,6 +6,7 @@ use serde_json::Value as Json;
 use super::settings::ProviderSettings;
 use super::{location_from, server};
 
+/// The project, the region and the custom endpoints of Google's providers.
 pub(crate) fn google(settings: &ProviderSettings<'_>) -> Location {
     let attributes = settings
         .config
@@ -20,6 +21,7 @@ pub(crate) fn google(settings: &ProviderSettings<'_>) -> Location {
         .filter(|name| name.ends_with("_custom_endpoint"));
     let endpoints = overrides
         .filter_map(|name| settings.get(&name, &[&format!("GOOGLE_{}", name.to_uppercase())]));
+
     let project = settings.get(
         "project",
         &[
@@ -44,7 +46,8 @@ pub(crate) fn google(settings: &ProviderSettings<'_>) -> Location {
     ])
 }
 
-/// A subscription belongs to one tenant, so the tenant adds nothing.
+/// The subscription of Azure's providers. A subscription belongs to one tenant, so the tenant would
+/// add nothing.
 pub(crate) fn azure(settings: &ProviderSettings<'_>) -> Location {
     let subscription = settings
         .get("subscription_id", &["ARM_SUBSCRIPTION_ID"])
@@ -52,6 +55,7 @@ pub(crate) fn azure(settings: &ProviderSettings<'_>) -> Location {
     in_azure(settings, "subscription", subscription)
 }
 
+/// The tenant of the provider for Entra ID.
 pub(crate) fn entra(settings: &ProviderSettings<'_>) -> Location {
     let tenant = settings
         .get("tenant_id", &["ARM_TENANT_ID"])
@@ -59,6 +63,7 @@ pub(crate) fn entra(settings: &ProviderSettings<'_>) -> Location {
     in_azure(settings, "tenant", tenant)
 }
 
+/// A location with `id` under the name `key`, and with the cloud if that is not the public one.
 fn in_azure(settings: &ProviderSettings<'_>, key: &str, id: Option<String>) -> Location {
     let environment = settings
         .get("environment", &["ARM_ENVIRONMENT"])

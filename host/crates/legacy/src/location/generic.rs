@@ -42,6 +42,8 @@ struct Selector {
     values: Vec<String>,
 }
 
+/// Guesses the location of an unfamiliar provider from the names of its settings and variables.
+/// Returns `None` if its schema has no setting that could select a location.
 pub(super) fn location(
     package: &str,
     schema: &Block,
@@ -66,11 +68,13 @@ pub(super) fn location(
             &mut selectors,
         );
     }
+
     let cluster = cluster(schema, settings);
     if cluster.is_none() && selectors.is_empty() {
         return None;
     }
     add_variables(package, settings, &mut selectors);
+
     let mut location = cluster.unwrap_or_default();
     for (key, selector) in selectors
         .into_iter()
@@ -88,8 +92,8 @@ pub(super) fn location(
     Some(location)
 }
 
-/// Many providers have copied the settings of `hashicorp/kubernetes`, at the top or as a block of
-/// that name.
+/// The Kubernetes cluster, if the schema has the settings of `hashicorp/kubernetes`. Many providers
+/// have copied those, at the top level or as a block named `kubernetes`.
 fn cluster(schema: &Block, settings: &ProviderSettings<'_>) -> Option<Location> {
     let nested = match schema
         .attributes
@@ -114,6 +118,8 @@ fn is_kubernetes(attributes: &BTreeMap<Name, Attribute>) -> bool {
     attributes.contains_key("config_path") && attributes.contains_key("config_context")
 }
 
+/// Calls [`collect_selectors`] for a block and for all blocks nested in it. `objects` are the
+/// block's values, and `name` is its path with dots.
 fn collect_block(
     name: &str,
     block: &Block,
@@ -131,6 +137,8 @@ fn collect_block(
     }
 }
 
+/// Adds the `attributes` that select a location to `found`, with their values in all `objects`.
+/// `prefix` is the path of the objects, with a final dot unless it is empty.
 fn collect_selectors(
     prefix: &str,
     attributes: &BTreeMap<Name, Attribute>,
@@ -169,8 +177,8 @@ fn collect_selectors(
     }
 }
 
-/// A header such as `X-Tenant` or `X-Scope-OrgID` selects a part of the service. Headers are not
-/// shown.
+/// Adds the headers that select a part of the service, such as `X-Tenant` or `X-Scope-OrgID`. Their
+/// values are treated as sensitive.
 fn add_headers(maps: &[Value], found: &mut BTreeMap<String, Selector>) {
     for (name, value) in maps
         .iter()
@@ -204,6 +212,7 @@ fn members(objects: &[Value], name: &str) -> Vec<Value> {
         .collect()
 }
 
+/// Adds the primitive values in `value` to `found`, except under keys that suggest a secret.
 fn collect_texts(value: &Value, found: &mut Vec<String>) {
     match value {
         Value::List(elements) => elements
@@ -217,6 +226,8 @@ fn collect_texts(value: &Value, found: &mut Vec<String>) {
     }
 }
 
+/// Adds the values of the provider's variables to `selectors`.
+///
 /// A variable supplies the attribute that its name ends in, unless that attribute is set. For
 /// example, `ACME_ORG` and `AC_ME_ORG` supply `organization`. A variable that has the provider's
 /// prefix but matches no attribute counts under its own name.
@@ -259,6 +270,7 @@ pub(crate) fn is_server_setting(name: &str) -> bool {
     role_of(name) == Some(SelectorRole::Server)
 }
 
+/// Which part of a location a setting selects, judging by the words in its name.
 fn role_of(name: &str) -> Option<SelectorRole> {
     let last = name
         .rsplit(['_', '.'])
@@ -280,7 +292,8 @@ fn role_of(name: &str) -> Option<SelectorRole> {
     }
 }
 
-/// One name for the usual abbreviations, and for a nested attribute and its variable.
+/// Normalises the name of a setting, so that the usual abbreviations compare equal, as do a nested
+/// attribute and its variable.
 pub(super) fn canonical(name: &str) -> String {
     let word = |word| match word {
         "addr" => "address",
@@ -296,6 +309,7 @@ pub(super) fn canonical(name: &str) -> String {
         .join("_")
 }
 
+/// Whether a value is the path of a file or a socket, which differs between machines.
 fn is_local(value: &str) -> bool {
     ["/", "~/", "unix://", "file://", "npipe://"]
         .iter()
@@ -303,6 +317,7 @@ fn is_local(value: &str) -> bool {
 }
 
 impl Selector {
+    /// The distinct, normalised values in one string, or its hash if they are sensitive.
     fn into_text(self) -> String {
         let mut values: Vec<String> = self
             .values
@@ -319,6 +334,7 @@ impl Selector {
     }
 }
 
+/// Removes credentials and differences in spelling from a URL, a host or a connection string.
 fn normalised(role: SelectorRole, value: &str) -> String {
     let is_pairs = value.split_once('=').is_some_and(|(key, _)| {
         key.chars()

@@ -32,6 +32,7 @@ pub fn with_servers(
     if hosts.is_empty() && needs.net.is_empty() {
         return location;
     }
+
     let mut location = location.unwrap_or_default();
     // The manifest says which settings select the server even if `$allow` replaces its grants.
     let declared: Vec<&HostSetting> = needs
@@ -44,6 +45,9 @@ pub fn with_servers(
         settings: BTreeMap::new(),
         granted: granted_hosts(hosts, schema, config, variables),
     };
+
+    // A setting counts if a grant refers to it or it names a granted host, unless it has its
+    // default value.
     let mut values = BTreeMap::new();
     flatten("", config, &mut values);
     for (path, texts) in values
@@ -72,6 +76,8 @@ pub fn with_servers(
             servers.settings.insert(path, value);
         }
     }
+
+    // The variables that stand in for such settings count in the same way.
     for setting in declared {
         let Some((name, value)) = setting.variable_in_use(config, variables) else {
             continue;
@@ -90,12 +96,13 @@ pub fn with_servers(
             servers.settings.insert(name.to_owned(), value);
         }
     }
+
     location.servers = Some(servers);
     Some(location)
 }
 
-/// The hosts that are listed or configured. A setting that is not valid is reported when the
-/// provider starts.
+/// The hosts that the grants list or take from settings, without their terms. Hosts from sensitive
+/// settings are left out. A setting that is not valid is reported when the provider starts.
 fn granted_hosts(
     hosts: &BTreeSet<Host>,
     schema: &Block,
@@ -165,7 +172,7 @@ fn names_one_of(text: &str, hosts: &BTreeSet<Host>) -> bool {
     hosts.iter().any(has_name)
 }
 
-/// URLs, hosts or ports, without credentials or differences in spelling.
+/// Joins URLs, hosts or ports into one sorted list, without credentials or differences in spelling.
 fn normalised(texts: &[String]) -> String {
     let normalise = |text: &String| {
         // A URL parser would take a port for an IP address.
@@ -192,6 +199,8 @@ fn is_sensitive(schema: &Block, path: &str) -> bool {
     }
 }
 
+/// Whether the schema marks the attribute at a path with dots as sensitive, or one that contains
+/// it.
 fn is_declared_sensitive(attributes: &BTreeMap<Name, Attribute>, path: &str) -> bool {
     let (first, rest) = path.split_once('.').unwrap_or((path, ""));
     attributes

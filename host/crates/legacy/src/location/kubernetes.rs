@@ -18,7 +18,7 @@ pub(crate) enum KubernetesClient {
 }
 
 impl KubernetesClient {
-    /// The settings of the cluster, among those of the provider.
+    /// The settings that select the cluster, within the provider's whole configuration `outer`.
     pub(crate) fn settings<'a>(self, outer: &ProviderSettings<'a>) -> ProviderSettings<'a> {
         if self == Self::Helm {
             outer.within("kubernetes")
@@ -61,6 +61,7 @@ impl KubernetesClient {
         }
     }
 
+    /// The provider's API server and, for Helm, its storage driver unless that is the default.
     pub(crate) fn location(self, outer: &ProviderSettings<'_>) -> Location {
         let mut location = cluster(&self.settings(outer), &self.kubeconfigs(outer));
         if self == Self::Helm {
@@ -84,6 +85,8 @@ fn paths_variable(settings: &ProviderSettings<'_>) -> Option<Vec<String>> {
         .map(|list| list.split(':').map(str::to_owned).collect())
 }
 
+/// A location with the API server: the configured host, or else the server in the kubeconfigs, or
+/// else the cluster that pravo itself runs in.
 fn cluster(settings: &ProviderSettings<'_>, kubeconfigs: &[String]) -> Location {
     let mut location = Location::default();
     let server = settings.get("host", &["KUBE_HOST"]).or_else(|| {

@@ -50,7 +50,8 @@ pub fn location(
     )
 }
 
-/// How such an instance reaches its service.
+/// Describes how an instance of a binary reaches its service. The arguments are those of
+/// [`location`].
 pub fn connection(
     name: &str,
     allow: &Allow,
@@ -92,6 +93,8 @@ pub fn component_location(
     )
 }
 
+/// The location according to the provider's profile, or else according to the names of its
+/// settings.
 fn locate(name: &str, schema: &Block, settings: &ProviderSettings<'_>) -> Option<Location> {
     let profile = profile::of(name);
     let mut location = match profile.location {
@@ -102,7 +105,7 @@ fn locate(name: &str, schema: &Block, settings: &ProviderSettings<'_>) -> Option
     Some(location)
 }
 
-/// A location with those parts of an address that have a value.
+/// A location whose address has those `parts` that are set and not empty.
 fn location_from<const N: usize>(parts: [(&str, Option<String>); N]) -> Location {
     let mut location = Location::default();
     location

@@ -30,6 +30,8 @@ struct Auth {
     project_name: Option<String>,
 }
 
+/// The project, the region and the identity service, from the selected cloud or else from the
+/// settings.
 pub(crate) fn details(settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
     let mut region = settings.get("region", &["OS_REGION_NAME"]);
     let auth = match settings.get("cloud", &["OS_CLOUD"]) {

@@ -39,6 +39,7 @@ pub(super) fn url(text: &str, default_scheme: &str) -> String {
     )
 }
 
+/// Normalises a host name: in lower case, without a final dot, and with `localhost` as its address.
 pub(super) fn host(name: &str) -> String {
     let name = name.trim().trim_end_matches('.').to_lowercase();
     if name == "localhost" {

@@ -34,7 +34,8 @@ pub(crate) fn vault(settings: &ProviderSettings<'_>) -> Location {
     )
 }
 
-/// Vault's client prefers an agent even to a configured address.
+/// The address that Vault's client connects to. The client prefers an agent even to a configured
+/// address.
 pub(crate) fn vault_address(settings: &ProviderSettings<'_>) -> Option<String> {
     settings
         .variable(&["VAULT_AGENT_ADDR"])
@@ -80,7 +81,8 @@ pub(crate) fn nomad(settings: &ProviderSettings<'_>) -> Location {
     )
 }
 
-/// The database counts because some objects, such as foreign servers, do not record theirs.
+/// The server and the database. The database counts because some objects, such as foreign servers,
+/// do not record theirs.
 pub(crate) fn postgresql(settings: &ProviderSettings<'_>) -> Location {
     let (host, port) = postgresql_server(settings);
     let database = settings
@@ -110,6 +112,8 @@ pub(crate) fn postgresql_server(settings: &ProviderSettings<'_>) -> (String, Str
     )
 }
 
+/// The daemon of the selected context, or else the configured host. If the context cannot be read,
+/// only its name is recorded, as the login.
 pub(crate) fn docker(settings: &ProviderSettings<'_>) -> Location {
     let Some(context) = settings
         .get("context", &["DOCKER_CONTEXT"])
@@ -164,6 +168,7 @@ pub(crate) fn github(settings: &ProviderSettings<'_>) -> Location {
     ])
 }
 
+/// Adds `address` to a location as its `server`.
 fn with_server(mut location: Location, address: &str, default_scheme: &str) -> Location {
     server::add(&mut location, "server", address, default_scheme);
     location

@@ -16,6 +16,8 @@ use crate::plugin::is_reattached_in;
 /// its place.
 const UNKNOWN: &str = "(unknown)";
 
+/// The configuration of a provider instance, with the variables and files from which the provider
+/// would take further settings.
 #[derive(Clone)]
 pub(crate) struct ProviderSettings<'a> {
     pub(crate) config: &'a Value,
@@ -30,6 +32,8 @@ pub(crate) struct ProviderSettings<'a> {
 }
 
 impl<'a> ProviderSettings<'a> {
+    /// The settings of an instance of the binary `name` that runs in `root`. It sees only the
+    /// variables that it is granted, unless it is not confined.
     pub(crate) fn of_binary(
         environment: &Environment,
         name: &str,
@@ -54,6 +58,7 @@ impl<'a> ProviderSettings<'a> {
         }
     }
 
+    /// The settings of a component, for which pravo looks at no files.
     pub(crate) fn without_files(variables: Variables, config: &'a Value) -> Self {
         Self {
             config,
@@ -108,11 +113,14 @@ impl<'a> ProviderSettings<'a> {
         if list.is_empty() { None } else { Some(list) }
     }
 
-    /// A path that the provider reads by default, unless `$allow` has removed its access.
+    /// Returns `path`, a file that the provider reads by default, unless `$allow` has removed its
+    /// default files.
     pub(crate) fn usual(&self, path: &str) -> Option<String> {
         self.has_usual_files.then(|| path.to_owned())
     }
 
+    /// Resolves a path as the provider would. Returns `None` if it reads no files, or if the path
+    /// needs `HOME` and that is not set.
     pub(crate) fn path(&self, path: &str) -> Option<PathBuf> {
         Some(self.root?.join(expand_tilde(&self.variables, path)?))
     }
@@ -124,13 +132,13 @@ impl<'a> ProviderSettings<'a> {
             .unwrap_or_default()
     }
 
-    /// Like [`ProviderSettings::path`], for a path that is needed.
+    /// Like [`ProviderSettings::path`], but with an error message in place of `None`.
     pub(crate) fn locate(&self, path: &str) -> Result<PathBuf, String> {
         self.path(path)
             .ok_or_else(|| format!("cannot find {path:?}, because HOME is not set"))
     }
 
-    /// The contents of a file that is needed.
+    /// The contents of a file, or an error message if it cannot be read.
     pub(crate) fn read_file(&self, path: &str) -> Result<String, String> {
         pravo_files::read_text(&self.locate(path)?, MAX_SETTINGS)
             .map_err(|error| format!("cannot read {path:?}: {}", pravo_diag::reason(&error)))
@@ -161,6 +169,7 @@ impl<'a> ProviderSettings<'a> {
     }
 }
 
+/// Whether a text is one of Go's spellings of `true`.
 pub(crate) fn is_true(text: &str) -> bool {
     ["1", "t", "true"]
         .iter()

@@ -10,7 +10,8 @@ use super::LoginDelegation;
 use crate::confine::variables::read_settings;
 use crate::location::aws::SharedFiles;
 
-/// For the providers `aws` and `awscc`.
+/// Makes pravo run the `credential_process` for the providers `aws` and `awscc`, unless their
+/// configuration has an access key.
 pub(crate) fn delegate(delegation: &mut LoginDelegation<'_>) -> Result<(), String> {
     if delegation.settings.get("access_key", &[]).is_some() {
         return Ok(());
@@ -19,8 +20,11 @@ pub(crate) fn delegate(delegation: &mut LoginDelegation<'_>) -> Result<(), Strin
     delegate_profile(delegation, profile)
 }
 
-/// Without a name, the variables select the profile. Whatever cannot be read is left to the provider, which
-/// has its own errors for that.
+/// Makes pravo run the `credential_process` of the profile `name`. The provider gets copies of the
+/// shared files, in which that command only reads a pipe.
+///
+/// Without a name, the variables select the profile. A file that cannot be read is left to the
+/// provider, which has its own errors for that.
 pub(super) fn delegate_profile(
     delegation: &mut LoginDelegation<'_>,
     name: Option<String>,
@@ -35,6 +39,7 @@ pub(super) fn delegate_profile(
     let Some((profile, command)) = selected_process(delegation, &paths, name) else {
         return Ok(());
     };
+
     let mut is_served = false;
     for ((variable, usual), files) in [CONFIG_FILE, CREDENTIALS_FILE].into_iter().zip(paths) {
         for (index, file) in files.iter().enumerate() {
@@ -46,11 +51,13 @@ pub(super) fn delegate_profile(
             {
                 continue;
             }
+
             let pipe = delegation.path("aws")?;
             if !is_served {
                 is_served = true;
                 serve(delegation, &pipe, &profile, command.clone())?;
             }
+
             let quoted = pipe.display().to_string().replace('\'', r"'\''");
             let reading = format!("credential_process = {} '{quoted}'", delegation.reader());
             let lines = text.lines().map(|line| {
@@ -73,7 +80,8 @@ pub(super) fn delegate_profile(
     Ok(())
 }
 
-/// The profile at the start of the chain of roles, and its command.
+/// If the login starts with a `credential_process`, possibly followed by roles, returns the name of
+/// its profile and its command.
 fn selected_process(
     delegation: &LoginDelegation<'_>,
     [configs, credentials]: &[Vec<PathBuf>; 2],
@@ -103,6 +111,7 @@ fn sets_credential_process(line: &str, command: &str) -> bool {
     })
 }
 
+/// Creates a `pipe` whose readers get the output of the shell command `command`.
 fn serve(
     delegation: &mut LoginDelegation<'_>,
     pipe: &std::path::Path,

@@ -26,8 +26,8 @@ const NO_LOGIN: [&str; 7] = [
 const WHERE: &str =
     "on its instance (for .tf files, in $terraform: $allow: PROVIDER) and run pravo init";
 
-/// Adds what was withheld, and how to grant it, to the errors that are about a login. `denials` are the
-/// lines in which the provider's own programs have reported a denied file.
+/// Adds what was withheld, and how to grant it, to the errors that are about a login. `denials` are
+/// the lines in which the provider's own programs have reported a denied file.
 pub(crate) fn explain<T>(
     reply: &mut Reply<T>,
     policy: &ProcessPolicy,
@@ -41,6 +41,7 @@ pub(crate) fn explain<T>(
     {
         let text = format!("{} {}", error.summary, error.detail).to_lowercase();
         let mentions = |phrases: &[&str]| phrases.iter().any(|phrase| text.contains(phrase));
+
         let mut advice: Vec<_> = logins.into_iter().flat_map(Logins::failures).collect();
         if mentions(&PROGRAM_FAILED) {
             if advice.is_empty() && policy.confines_files() {
@@ -56,6 +57,7 @@ pub(crate) fn explain<T>(
         } else if !mentions(&NO_LOGIN) {
             continue;
         }
+
         let withheld = withheld_logins(&policy.withheld);
         if !withheld.is_empty() {
             advice.push(format!(
@@ -64,14 +66,16 @@ pub(crate) fn explain<T>(
                 serde_json::json!(withheld)
             ));
         }
+
         let mut lines = vec![std::mem::take(&mut error.detail)];
         lines.extend(advice);
         error.detail = lines.join("\n").trim().to_owned();
     }
 }
 
-/// After a failed configuration, points out the withheld variables that are named almost like the
-/// provider's own, such as `RANCHER_URL` for `rancher2`. `binding` gives the grant with a placeholder for one.
+/// If the configuration of a provider has failed, points out the withheld variables that are named
+/// almost like its own, such as `RANCHER_URL` for `rancher2`. `binding` returns the grant that
+/// would give a variable a placeholder.
 pub(crate) fn suggest_variables<T>(
     reply: &mut Reply<T>,
     policy: &ProcessPolicy,

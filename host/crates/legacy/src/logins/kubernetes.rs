@@ -16,7 +16,9 @@ const VARIABLES: [&str; 4] = [
     "KUBE_CONFIG_PATHS",
 ];
 
-/// Whatever cannot be read is left to the provider, which has its own errors for that.
+/// Makes pravo run the exec plugin of the selected kubeconfig user, or the `credential_process`
+/// behind an AWS plugin. A kubeconfig that cannot be read is left to the provider, which has its
+/// own errors for that.
 pub(crate) fn delegate(
     delegation: &mut LoginDelegation<'_>,
     client: KubernetesClient,
@@ -40,15 +42,17 @@ fn program_name(plugin: &ExecPlugin) -> &str {
     plugin.command.rsplit('/').next().unwrap_or_default()
 }
 
-/// These have their files in the confinement. They stay there, because the provider may write to some of
-/// those files, and could make them run its own code.
+/// Whether a plugin is one of the provider's default helpers, whose files it is granted. Those stay
+/// confined, because the provider may write to some of their files, and could make them run its own
+/// code.
 fn is_usual_helper(delegation: &LoginDelegation<'_>, plugin: &ExecPlugin) -> bool {
     let grants = profile::of(&delegation.program.name).grants.iter();
     let mut helpers = grants.flat_map(|grants| grants.helpers.split_whitespace());
     helpers.any(|helper| helper == program_name(plugin))
 }
 
-/// AWS's plugins stay confined, but their profile may have a program of its own.
+/// If `plugin` is one of AWS's, makes pravo run the `credential_process` of the profile that it
+/// uses. The plugin itself stays confined.
 fn delegate_aws_profile(
     delegation: &mut LoginDelegation<'_>,
     plugin: &ExecPlugin,
@@ -68,6 +72,8 @@ fn delegate_aws_profile(
     aws::delegate_profile(delegation, profile.map(str::to_owned))
 }
 
+/// Makes pravo run the exec plugin of `context`, if the operator's own kubeconfig names it. The
+/// provider gets a copy of that kubeconfig, in which the plugin only reads a pipe.
 fn delegate_plugin(
     delegation: &mut LoginDelegation<'_>,
     client: KubernetesClient,
@@ -87,6 +93,7 @@ fn delegate_plugin(
     else {
         return Ok(());
     };
+
     let pipe = delegation.path("kubernetes")?;
     let text = context
         .with_other_plugin(file, &delegation.reader(), &[&pipe.to_string_lossy()])
@@ -99,6 +106,7 @@ fn delegate_plugin(
             .variables
             .insert("KUBE_CONFIG".to_owned(), copy.into());
     }
+
     let environment = delegation.program.environment.clone();
     let root = delegation.program.root.clone();
     delegation.serve(&pipe, format!("the exec plugin {command:?}"), move || {

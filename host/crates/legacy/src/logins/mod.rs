@@ -1,13 +1,13 @@
 //! Runs the operator's login programs for a confined provider, outside of its confinement.
 //!
-//! Such a program needs its own keyring, plugins or terminal, which the provider must not get. So the
-//! provider is given a copy of its settings file, in which the command only reads a named pipe. Whenever
-//! it does, pravo runs the real program and writes the output there. The provider's SDK does that again
-//! when the credentials expire.
+//! Such a program needs its own keyring, plugins or terminal, which the provider must not get. So
+//! the provider is given a copy of its settings file, in which the command only reads a named pipe.
+//! Whenever it does, pravo runs the real program and writes the output there. The provider's SDK
+//! does that again when the credentials expire.
 //!
-//! Only the command that the configuration selects is served, and only if the operator wrote it: its file
-//! is a default one or named by a variable, lies outside the repository, and cannot be written by the
-//! provider. A command in the project's code stays confined.
+//! Only the command that the configuration selects is served, and only if the operator wrote it:
+//! its file is a default one or named by a variable, lies outside the repository, and cannot be
+//! written by the provider. A command in the project's code stays confined.
 
 pub(crate) mod aws;
 pub(crate) mod failures;
@@ -56,7 +56,8 @@ impl Drop for LoginDirectory {
 }
 
 impl Logins {
-    /// Adds what the process needs to its policy. Returns `None` if it has no such program.
+    /// Sets up the login programs that pravo runs for a process, and adds the copied files and
+    /// their variables to its `policy`. Returns `None` if there is no such program.
     pub(crate) fn delegate(
         program: &ProviderProgram,
         allow: &Allow,
@@ -94,7 +95,9 @@ pub(crate) struct LoginDelegation<'a> {
 }
 
 impl LoginDelegation<'_> {
-    /// Whether a file is the operator's own. `usual` is its default path, and `variables` may name others.
+    /// Whether a settings file is the operator's own, so that its commands can be trusted. It must
+    /// be at the default path `usual` or be named by one of `variables`, lie outside the
+    /// repository, and be read-only for the provider.
     fn is_operators_file(&self, file: &Path, usual: &str, variables: &[&str]) -> bool {
         let environment = &self.program.environment;
         let named = variables.iter().filter_map(|name| environment.text(name));
@@ -106,6 +109,7 @@ impl LoginDelegation<'_> {
             && !self.policy.permits(&file, Access::Write)
     }
 
+    /// Whether the path `written` in a setting or variable leads to `real_file`.
     fn is_same(&self, written: &str, real_file: &Path) -> bool {
         !written.is_empty()
             && self
@@ -114,6 +118,7 @@ impl LoginDelegation<'_> {
                 .is_some_and(|path| resolve_links(&path) == real_file)
     }
 
+    /// Returns the [`Logins`]. The first call creates their directory and lets the process read it.
     fn logins(&mut self) -> Result<&mut Logins, String> {
         let logins = match self.logins.take() {
             Some(logins) => logins,
@@ -151,7 +156,8 @@ impl LoginDelegation<'_> {
         found.unwrap_or_else(|| "cat".into()).display().to_string()
     }
 
-    /// Creates a pipe at `path`. `what` names the program in messages.
+    /// Creates a pipe at `path`, whose readers each get the result of a call to `run`. `what` names
+    /// the program in messages.
     fn serve<F>(
         &mut self,
         path: &Path,
@@ -166,8 +172,8 @@ impl LoginDelegation<'_> {
         Ok(())
     }
 
-    /// Gives the process `text` in the place of a file, wherever its configuration or one of `variables`
-    /// names that. Returns the path of the copy.
+    /// Writes `text` to a copy called `name`, and makes the configuration and the `variables` of
+    /// the process refer to the copy wherever they name `file`. Returns the path of the copy.
     fn replace(
         &mut self,
         file: &Path,
@@ -178,6 +184,7 @@ impl LoginDelegation<'_> {
         let file = resolve_links(file);
         let copy = self.path(name)?;
         pravo_files::create_new_private(&copy, text.as_bytes()).map_err(cannot_write(&copy))?;
+
         let shown = copy.display().to_string();
         for name in variables {
             let Some(list) = self
@@ -200,6 +207,7 @@ impl LoginDelegation<'_> {
                 .variables
                 .insert((*name).to_owned(), list.into());
         }
+
         let mut config = std::mem::take(&mut self.logins()?.config);
         replace_paths(
             &mut config,
@@ -220,6 +228,8 @@ const PATH_SETTINGS: [&str; 4] = [
     "shared_credentials_files",
 ];
 
+/// Sets the paths that pass `is_replaced` to `copy`, in all [`PATH_SETTINGS`] within `value`.
+/// `is_path` says whether `value` itself belongs to such a setting.
 fn replace_paths(value: &mut Value, is_path: bool, is_replaced: &dyn Fn(&str) -> bool, copy: &str) {
     match value {
         Value::String(path) if is_path && is_replaced(path) => copy.clone_into(path),

@@ -20,7 +20,10 @@ struct PipeState {
 }
 
 impl LoginPipe {
-    /// Must be called within a Tokio runtime. `what` names the program in messages.
+    /// Creates the pipe, and starts a thread that calls `run` for each reader and writes the
+    /// result. `what` names the program in messages.
+    ///
+    /// Must be called within a Tokio runtime.
     pub(super) fn serve<F>(
         path: &Path,
         what: String,
@@ -60,7 +63,8 @@ impl LoginPipe {
 }
 
 impl PipeState {
-    /// Waits for a reader, and leaves a new pipe for the next one.
+    /// Waits for a reader, and returns the end to write to. Puts a new pipe in place for the next
+    /// reader. Returns `None` once the pipe is closed.
     fn next_reader(&self) -> Option<File> {
         let reader = File::options().write(true).open(&self.path).ok()?;
         if self.is_closed.load(Ordering::Relaxed) {
@@ -81,7 +85,7 @@ impl Drop for LoginPipe {
     }
 }
 
-/// Replaces the pipe atomically.
+/// Creates a named pipe at `path`, and atomically replaces any previous one.
 fn create(path: &Path) -> io::Result<()> {
     let new = path.with_extension("new");
     make_fifo(&new)?;

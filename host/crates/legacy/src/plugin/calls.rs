@@ -24,11 +24,13 @@ pub(crate) struct EventStream<'a, A> {
 }
 
 impl<A> EventStream<'_, A> {
+    /// The next response, or `None` at the end. Fails as soon as the gateway refuses a request.
     pub(crate) async fn next(&mut self) -> Result<Option<A>> {
         let plugin = self.plugin;
         plugin.unless_refused(self.next_even_if_refused()).await
     }
 
+    /// Like [`Self::next`], for a call that must not be abandoned.
     pub(crate) async fn next_even_if_refused(&mut self) -> Result<Option<A>> {
         match self.stream.message().await {
             Ok(event) => Ok(event),
@@ -69,6 +71,8 @@ impl Plugin {
             .ok_or_else(|| Error::invalid(format!("does not implement {name}")))
     }
 
+    /// Sends one request and waits for its response. Returns `None` if the plugin does not
+    /// implement the method.
     async fn exchange<Q: Message + 'static, A: Message + Default + 'static>(
         &self,
         method: Method<Q, A>,
@@ -90,6 +94,7 @@ impl Plugin {
         }
     }
 
+    /// Starts a call that has several responses.
     pub(crate) async fn stream<Q: Message + 'static, A: Message + Default + 'static>(
         &self,
         method: Method<Q, A>,
@@ -123,6 +128,8 @@ impl Plugin {
         Ok(client)
     }
 
+    /// Converts the status of a failed call to an error. If the connection broke, this waits
+    /// briefly for the process to end, so that a crash is reported with its output.
     async fn failure(&self, method: &str, status: Status) -> Error {
         if status.code() == Code::OutOfRange {
             let message = format!(

@@ -20,6 +20,7 @@ pub(super) enum PluginAddress {
 }
 
 impl PluginAddress {
+    /// Parses the address of a plugin, which must be a Unix socket or a loopback address.
     pub(super) fn parse(network: &str, address: &str) -> Result<Self, String> {
         match (network, address.parse::<SocketAddr>()) {
             ("unix", _) => Ok(Self::Unix(address.into())),
@@ -65,6 +66,7 @@ impl Handshake {
     }
 }
 
+/// The protocol for the `version` and the `transport` in a handshake, if pravo speaks it.
 pub(super) fn protocol(version: &str, transport: &str) -> Result<Protocol, String> {
     match (version, transport) {
         ("5", "grpc") => Ok(Protocol::V5),

@@ -57,6 +57,7 @@ pub async fn shutdown() {
     futures::future::join_all(running.iter().map(|plugin| plugin.shutdown())).await;
 }
 
+/// A gRPC connection to a provider's process.
 pub(crate) struct Plugin {
     pub(crate) protocol: Protocol,
     channel: Channel,
@@ -69,6 +70,8 @@ pub(crate) struct Plugin {
 }
 
 impl Plugin {
+    /// Starts the provider's process with this `policy` and connects to it. If
+    /// `TF_REATTACH_PROVIDERS` names the provider, connects to that process instead.
     pub(crate) async fn start(
         program: &ProviderProgram,
         policy: &ProcessPolicy,
@@ -103,17 +106,21 @@ impl Plugin {
                 None => Self::launch(program, policy).await?,
             },
         );
+
         tokio::spawn(drain_stdio(
             plugin.channel.clone(),
             program.name.clone(),
             Arc::clone(&plugin.denials),
         ));
+
         let mut started = lock(&STARTED);
         started.retain(|plugin| plugin.strong_count() > 0);
         started.push(Arc::downgrade(&plugin));
         Ok(plugin)
     }
 
+    /// Starts a process and completes the handshake. If that fails, the process is killed, and the
+    /// error has its output.
     async fn launch(program: &ProviderProgram, policy: &ProcessPolicy) -> Result<Self> {
         let wants_tls = program
             .environment
@@ -168,6 +175,7 @@ impl Plugin {
         tracing::debug!(?answer, "asked a provider to stop");
     }
 
+    /// Asks the process to exit, and kills it if it has not done so after a grace period.
     pub(crate) async fn shutdown(&self) {
         let Some(process) = self.process.as_ref().filter(|process| !process.has_ended()) else {
             return;
@@ -206,6 +214,8 @@ pub(crate) async fn while_starting<T>(
     timeout(limit, step).await.map_err(late)
 }
 
+/// Waits for the handshake in the first line of the process's output, and connects to the address
+/// in it. With an `identity`, the connection uses mutual TLS.
 async fn connect(
     process: &PluginProcess,
     first_line: oneshot::Receiver<String>,
@@ -241,7 +251,8 @@ async fn connect(
     ))
 }
 
-/// After the handshake a plugin's standard streams come through this call, and it blocks if nobody
+/// Logs the standard streams of a plugin, and keeps the first lines that report a denied file in
+/// `denials`. After the handshake those streams come through gRPC, and the plugin blocks if nobody
 /// reads them.
 async fn drain_stdio(channel: Channel, provider: String, denials: Arc<Mutex<Vec<String>>>) {
     let Ok(response) = GrpcStdioClient::new(channel).stream_stdio(()).await else {

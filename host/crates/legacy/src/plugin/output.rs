@@ -21,8 +21,8 @@ pub(super) struct PluginOutput {
     kept: Mutex<CrashReport>,
 }
 
-/// The first lines of a panic, else the last lines that are not part of the log. The log may hold
-/// secrets.
+/// The output that is shown if a plugin crashes: the first lines of a panic, or else the last lines
+/// that are not part of its log. The log may hold secrets.
 #[derive(Default)]
 struct CrashReport {
     lines: VecDeque<String>,
@@ -39,6 +39,7 @@ impl PluginOutput {
         }
     }
 
+    /// Reads a pipe to its end. Only the first [`MAX_LINE`] bytes of each line are used.
     pub(super) async fn drain(&self, mut pipe: impl AsyncBufRead + Unpin) {
         let mut at_start = true;
         while let Some(line) = read_line(&mut pipe).await {
@@ -49,10 +50,13 @@ impl PluginOutput {
         }
     }
 
+    /// The lines for a crash report.
     pub(super) fn kept(&self) -> String {
         lock(&self.kept).lines.make_contiguous().join("\n")
     }
 
+    /// Logs one line of output. Unless it is a log entry in JSON, it is also offered to the crash
+    /// report.
     fn handle_line(&self, line: &str) {
         if line.starts_with("{\"@") {
             lock(&self.kept).in_entry = false;
@@ -73,6 +77,8 @@ impl PluginOutput {
 }
 
 impl CrashReport {
+    /// Keeps a line if it belongs in the report. `is_entry` says that the line starts a plain log
+    /// entry.
     fn add(&mut self, line: &str, is_entry: bool) {
         if !self.has_panicked && (line.starts_with("panic: ") || line.starts_with("fatal error: "))
         {

@@ -12,6 +12,8 @@ const NOEXEC: &str = "its file system is mounted noexec; set PRAVO_CACHE_DIR to 
                       programs can run, and run pravo init. If the file is in a mirror or in \
                       TF_PLUGIN_CACHE_DIR, move that instead";
 
+/// Explains why running `executable` has failed with `error`, such as because it is built for
+/// another platform.
 pub(super) fn explain(executable: &Path, error: &io::Error) -> String {
     let mut head = Vec::new();
     if let Err(error) = File::open(executable).and_then(|file| file.take(20).read_to_end(&mut head))

@@ -119,6 +119,8 @@ impl Drop for PluginProcess {
     }
 }
 
+/// The command that starts a plugin, with the variables of its `policy` and those of the plugin
+/// protocol. `directory` is for its socket and its temporary files.
 fn command(program: &ProviderProgram, policy: &ProcessPolicy, directory: &Path) -> Command {
     let own_log = format!("TF_LOG_PROVIDER_{}", variable_prefix(&program.name));
     let mut command = Command::new(&program.executable);
@@ -141,6 +143,8 @@ fn command(program: &ProviderProgram, policy: &ProcessPolicy, directory: &Path) 
     command
 }
 
+/// Starts a task that sends the first line of the child's standard output to `first_line`, and
+/// everything else to `output`.
 fn read_pipes(
     child: &mut Child,
     output: Arc<PluginOutput>,

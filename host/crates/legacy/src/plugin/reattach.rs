@@ -36,6 +36,7 @@ pub(super) fn find(name: &str, environment: &Environment) -> Result<Option<Hands
     find_entry(environment.text(VARIABLE).unwrap_or_default(), name)
 }
 
+/// Looks up the package `name` in `json`, the value of `TF_REATTACH_PROVIDERS`.
 fn find_entry(json: &str, name: &str) -> Result<Option<Handshake>, String> {
     if json.trim().is_empty() {
         return Ok(None);
@@ -61,7 +62,8 @@ fn find_entry(json: &str, name: &str) -> Result<Option<Handshake>, String> {
     }))
 }
 
-/// A source may leave out the namespace `hashicorp`, and a package's name may leave out the host.
+/// Whether a `source` in the variable refers to the package `name`. A source may leave out the
+/// namespace `hashicorp`, and a package's name may leave out the host.
 fn is_same(source: &str, name: &str) -> bool {
     source == name
         || name.strip_prefix("hashicorp/") == Some(source)

@@ -39,7 +39,8 @@ impl Plugin {
             .map_or(Senders::Unknown, |gate| gate.senders())
     }
 
-    /// Makes a refusal wait for a call that must not be abandoned.
+    /// Tells the gateway that a call is running until the guard is dropped. A call that must not be
+    /// abandoned uses this to make a refusal wait for it.
     pub(crate) fn begin_call(&self) -> Option<TrafficGuard> {
         self.gate.as_ref().map(|gate| gate.begin_call())
     }
@@ -56,6 +57,8 @@ impl Plugin {
         }
     }
 
+    /// Runs `call`, but abandons it as soon as the gateway refuses a request. An answer that has
+    /// arrived despite a refusal is discarded too.
     pub(super) async fn unless_refused<T>(
         &self,
         call: impl Future<Output = Result<T>>,

@@ -46,6 +46,7 @@ impl TlsIdentity {
         PrivateKeyDer::Pkcs8(self.0.signing_key.serialize_der().into())
     }
 
+    /// A TLS client that presents this identity, and accepts only the certificate `server`.
     pub(super) fn connector(&self, server: Vec<u8>) -> Result<TlsConnector, rustls::Error> {
         let mut config = ClientConfig::builder_with_provider(Arc::new(crypto()))
             .with_safe_default_protocol_versions()?
@@ -56,6 +57,7 @@ impl TlsIdentity {
         Ok(Arc::new(config).into())
     }
 
+    /// A TLS server that presents this identity, and accepts only the certificate `client`.
     pub(crate) fn acceptor(&self, client: Vec<u8>) -> Result<TlsAcceptor, rustls::Error> {
         let mut config = ServerConfig::builder_with_provider(Arc::new(crypto()))
             .with_safe_default_protocol_versions()?
@@ -66,7 +68,7 @@ impl TlsIdentity {
     }
 }
 
-/// Terraform and its plugins sign with P-521, which ring does not have.
+/// The cryptography for TLS. Terraform and its plugins sign with P-521, which ring does not have.
 fn crypto() -> CryptoProvider {
     aws_lc_rs::default_provider()
 }
@@ -207,6 +209,7 @@ async fn open(
     Ok(TokioIo::new(stream))
 }
 
+/// The message of the innermost source of an error.
 pub(super) fn root_cause(error: &dyn std::error::Error) -> String {
     error.source().map_or_else(|| error.to_string(), root_cause)
 }

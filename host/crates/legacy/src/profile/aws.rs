@@ -123,7 +123,8 @@ pub(super) const CLOUD_CONTROL: Profile = Profile {
     ..UNKNOWN
 };
 
-/// The provider takes default tags from environment variables too, and prefers the configured ones.
+/// The tags that the provider adds to all objects, from its variables and its configuration. The
+/// configured tags take precedence.
 fn default_tags(settings: &ProviderSettings<'_>) -> DefaultTags {
     let mut tags = BTreeMap::new();
     for name in settings.variable_names() {
@@ -144,6 +145,7 @@ fn default_tags(settings: &ProviderSettings<'_>) -> DefaultTags {
     }
 }
 
+/// The settings of the selected AWS profile that choose an account or a region.
 fn selectors(environment: &Environment) -> Vec<(String, String)> {
     let section = PROFILE_VARIABLES
         .iter()

@@ -18,7 +18,8 @@ pub(super) const GRANTS: DefaultGrants = DefaultGrants {
     ..NOTHING
 };
 
-/// The three providers log in alike. The location of `azuread` has the tenant, so another one still counts.
+/// The three providers log in alike. The location of `azuread` has the tenant, so another one still
+/// counts.
 const CLASSES: SettingClasses = SettingClasses {
     destination: "subscription_id ARM_SUBSCRIPTION_ID",
     login: "client_id* client_certificate* client_secret* tenant_id auxiliary_tenant_ids use_cli \

@@ -129,6 +129,7 @@ pub(super) const HELM: Profile = Profile {
     ..UNKNOWN
 };
 
+/// Identifies a cluster by the UID of its namespace `kube-system`.
 fn account(settings: &ProviderSettings<'_>) -> Option<AccountProbe> {
     let metadata = Value::object([("name", Value::string("kube-system"))]);
     // Without a server the provider would try localhost.
@@ -141,6 +142,7 @@ fn account(settings: &ProviderSettings<'_>) -> Option<AccountProbe> {
     })
 }
 
+/// The current context of the kubeconfig.
 fn selectors(environment: &Environment) -> Vec<(String, String)> {
     let kubeconfig = settings_file(environment, ("KUBE_CONFIG_PATH", DEFAULT_KUBECONFIG));
     let context = verbatim_current_context(&kubeconfig);

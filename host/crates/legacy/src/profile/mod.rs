@@ -3,7 +3,8 @@
 //! # Adding a provider
 //!
 //! 1. Write its profile, with only the fields that differ from [`UNKNOWN`]. `services.rs` has short
-//!    examples, and `relations` says how to declare what its deletions take with them. Code that a field refers to goes into `location` or `gateway/services`.
+//!    examples, and `relations` says how to declare what its deletions take with them. Code that a
+//!    field refers to goes into `location` or `gateway/services`.
 //! 2. List it in [`ALL`].
 //! 3. Describe it in `docs/reference/permissions.md`, and its pure and shared data sources in
 //!    `docs/reference/spec-resources.md`.
@@ -115,7 +116,8 @@ pub(crate) struct Profile {
     /// Phrases, in lower case, with which it refuses to work in the account of its login.
     pub(crate) rejections: &'static [&'static str],
     /// The settings that cannot change its objects. `location` and `endpoints` must cover all that
-    /// those of the destination select. A proxy may lead to another server, so it belongs to the login.
+    /// those of the destination select. A proxy may lead to another server, so it belongs to the
+    /// login.
     pub(crate) classes: SettingClasses,
     /// The overridden endpoints by service.
     pub(crate) endpoints: fn(&ProviderSettings<'_>) -> BTreeMap<String, String>,
@@ -127,7 +129,8 @@ pub(crate) struct Profile {
     pub(crate) types: TypePaths,
     /// Which of its objects are the same, inside each other, or change together.
     pub(crate) relations: relations::Rows,
-    /// The tags that an instance adds to all its objects, if only a read shows that one was removed.
+    /// The tags that an instance adds to all its objects, if only a read shows that one was
+    /// removed.
     pub(crate) default_tags: fn(&ProviderSettings<'_>) -> Option<DefaultTags>,
     /// Read-only attributes that the service keeps changing by itself, which is not drift.
     pub(crate) bookkeeping: &'static [&'static str],
@@ -209,7 +212,10 @@ const GUESSED: TypePaths = TypePaths {
     complete_for: None,
 };
 
-/// What applies to a provider such as `hashicorp/aws` or `example.com/acme/aws`.
+/// The profile of a provider such as `hashicorp/aws` or `example.com/acme/aws`.
+///
+/// Anyone can publish a provider with a well-known name, so each field comes from the profile that
+/// matches the name closely enough for that field. The module's guide has the rules.
 pub(crate) fn of(name: &str) -> Profile {
     let matching = |part: fn(&str) -> &str| {
         ALL.iter()
@@ -247,7 +253,7 @@ pub(crate) fn of(name: &str) -> Profile {
     }
 }
 
-/// The value in the row of a profile's table that lists a type.
+/// Looks up a type in a table whose rows each have a space-separated list of types and a value.
 pub(crate) fn entry<T: Copy>(table: &[(&str, T)], type_name: &str) -> Option<T> {
     table
         .iter()
@@ -255,8 +261,9 @@ pub(crate) fn entry<T: Copy>(table: &[(&str, T)], type_name: &str) -> Option<T> 
         .map(|(_, value)| *value)
 }
 
-/// The rest of a name that starts with a public registry. A namespace has the same owner in both,
-/// whereas any other host may serve different code under the same name.
+/// `hashicorp/aws` for that name in OpenTofu's or Terraform's registry, and `None` for any other
+/// host. A namespace has the same owner in both, whereas another host may serve different code
+/// under the same name.
 pub(crate) fn in_public_registry(name: &str) -> Option<&str> {
     ["registry.opentofu.org/", "registry.terraform.io/"]
         .iter()

@@ -3,9 +3,10 @@
 //! A record stores only the provider's location. The object's own is derived from the attributes
 //! that are listed here, such as `region`.
 //!
-//! A type takes the first row that lists it, and `*` stands for any text. An attribute counts only if
-//! the installed version lets the code set it. List one only if the provider reads and deletes an
-//! object where its *record* says, because the engine then stops comparing that part of the location.
+//! A type takes the first row that lists it, and `*` stands for any text. An attribute counts only
+//! if the installed version lets the code set it. List one only if the provider reads and deletes
+//! an object where its *record* says, because the engine then stops comparing that part of the
+//! location.
 //!
 //! These look alike, but need no row:
 //!

@@ -13,6 +13,7 @@ use crate::inputs::ConfigOwner;
 use crate::session::{ProcessHandle, Session};
 use crate::{proto, reply, rpc};
 
+/// Checks the files that an action names, and then lets the provider validate the action.
 pub(super) async fn validate(
     session: &Arc<Session>,
     type_name: &str,
@@ -38,6 +39,7 @@ pub(super) async fn validate(
     .await
 }
 
+/// Like [`validate`], and then asks the provider to plan the action.
 pub(super) async fn plan(
     session: &Arc<Session>,
     type_name: &str,
@@ -72,6 +74,8 @@ async fn validate_and_plan(
     reply::decoded(diagnostics, response.deferred, || Ok(()))
 }
 
+/// Runs an action, and passes its messages to `progress`. The gateway lets writes through
+/// meanwhile. If it has refused a request, the action fails, whatever the provider reports.
 pub(super) async fn invoke(
     session: &Arc<Session>,
     type_name: &str,

@@ -11,6 +11,8 @@ use crate::proto::{self, IdentityData, RawState};
 use crate::{reply, rpc, wire};
 
 impl ResourceCalls<'_> {
+    /// Imports an object by its `id` or its `identity`. The value is null if the provider finds
+    /// none.
     pub(super) async fn import(
         &self,
         id: &str,
@@ -24,6 +26,7 @@ impl ResourceCalls<'_> {
         };
         self.note_sent(&id.into());
         let mut response = self.lease.plugin.call(rpc::IMPORT, request).await?;
+
         // Some importers add related objects of other types. Those need an `$import` of their own.
         response
             .resources
@@ -34,6 +37,7 @@ impl ResourceCalls<'_> {
                 response.resources.len()
             )));
         }
+
         reply::decoded(response.diagnostics, response.deferred, || {
             match response.resources.pop() {
                 Some(found) => Ok(CurrentObject {
@@ -52,6 +56,8 @@ impl ResourceCalls<'_> {
         })
     }
 
+    /// Checks that `identity` has all required attributes, and imports the object that it
+    /// identifies.
     pub(super) async fn import_identity(&self, identity: &Value) -> Result<Reply<CurrentObject>> {
         let Some(schema) = &self.schema.identity_schema else {
             return Ok(Reply::error(format!(
@@ -80,6 +86,7 @@ impl ResourceCalls<'_> {
         .await
     }
 
+    /// Asks the provider to convert a stored object of another type to this type.
     pub(super) async fn move_state(&self, source: &MoveRequest) -> Result<Reply<CurrentObject>> {
         if !self
             .session
@@ -93,6 +100,7 @@ impl ResourceCalls<'_> {
                 source.stored.type_name, self.name
             )));
         }
+
         let private = Private::decode(&source.private);
         let request = proto::MoveRequest {
             source_provider_address: source_address(&source.package),
@@ -111,6 +119,7 @@ impl ResourceCalls<'_> {
                 json: identity.json,
             }),
         };
+
         let response = self.lease.plugin.call(rpc::MOVE, request).await?;
         reply::decoded(response.diagnostics, None, || {
             Ok(CurrentObject {
@@ -124,6 +133,8 @@ impl ResourceCalls<'_> {
         })
     }
 
+    /// Asks the provider for the existing objects of this type that match a filter, up to the limit
+    /// in the request.
     pub(super) async fn list(&self, asked: &ListRequest) -> Result<Reply<Vec<ListedObject>>> {
         let filter = require_schema(
             self.session.schema.lists.get(self.name),
@@ -143,10 +154,12 @@ impl ResourceCalls<'_> {
             include_resource_object: asked.include_objects,
             limit: asked.limit.try_into().unwrap_or(i64::MAX),
         };
+
         let mut diagnostics = self.validate_list(&request).await?;
         if diagnostics.iter().any(reply::is_error) {
             return Ok(reply::new(None, diagnostics));
         }
+
         let mut events = self.lease.plugin.stream(rpc::LIST, request).await?;
         let mut objects = Vec::new();
         while objects.len() < asked.limit
@@ -194,6 +207,8 @@ impl ResourceCalls<'_> {
             .diagnostics)
     }
 
+    /// Asks the provider for a configuration that describes `object`. The value is `None` if the
+    /// provider does not offer that.
     pub(super) async fn generate_config(&self, object: &Value) -> Result<Reply<Option<Value>>> {
         if !self
             .session

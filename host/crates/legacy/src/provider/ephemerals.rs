@@ -13,6 +13,7 @@ use crate::inputs::ConfigOwner;
 use crate::session::{ProcessHandle, Session};
 use crate::{lock, proto, reply, rpc, wire};
 
+/// Opens an ephemeral resource. Its process keeps running until the resource is closed.
 pub(super) async fn open(
     session: &Arc<Session>,
     type_name: &str,
@@ -48,6 +49,8 @@ pub(super) async fn open(
     })
 }
 
+/// Renews an open ephemeral resource. Even if that fails, the resource stays registered with its
+/// process, so that it can be closed.
 pub(super) async fn renew(
     session: &Arc<Session>,
     type_name: &str,
@@ -90,7 +93,8 @@ pub(super) async fn close(
     }
 }
 
-/// The process that opened an ephemeral, or the current one if that has ended.
+/// Unregisters an open ephemeral resource, and returns the process that opened it, or the current
+/// process if that one has ended.
 async fn take_lease(
     session: &Arc<Session>,
     type_name: &str,
@@ -113,6 +117,7 @@ fn request(type_name: &str, private: &[u8]) -> proto::EphemeralRequest {
     }
 }
 
+/// The milliseconds from now until `time`, or zero if it has passed.
 fn milliseconds_until(time: proto::Timestamp) -> u64 {
     let milliseconds = time
         .seconds

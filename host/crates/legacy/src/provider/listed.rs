@@ -1,4 +1,4 @@
-//! What a grant's list of requests means for the calls of a binary.
+//! Applies a grant's list of allowed requests to the calls of a binary.
 
 use pravo_model::capability::Allow;
 use pravo_model::provider::{ObservedApply, ProviderFailure, Reply};
@@ -8,7 +8,8 @@ use pravo_net::gateway::Senders;
 use crate::error::Error;
 use crate::program::ProviderProgram;
 
-/// Adding a list needs no approval, so `init` may never have seen it.
+/// Fails if `$allow` lists the requests for a host, but the provider runs without the gateway,
+/// which enforces such a list. Adding a list needs no approval, so `init` may never have seen it.
 pub(super) fn check_enforceable(
     program: &ProviderProgram,
     allow: &Allow,
@@ -29,10 +30,12 @@ pub(super) fn check_enforceable(
     }
 }
 
-/// A create that a list has stopped halfway fails with its object, which taints that. Without an
-/// object the result is an error, which leaves the create interrupted.
+/// Adjusts the result of a create during which the gateway has refused a request.
 ///
-/// One that the provider has completed is only in doubt, unless it is known to be the sender.
+/// If the provider returns no object although it may have changed something, the result is a
+/// failure, which leaves the create interrupted. If it returns an object and the refused request is
+/// known to be this create's, the result gets an error, which taints the object. Otherwise the
+/// result is only in doubt.
 pub(super) fn judge_create(
     mut observed: ObservedApply,
     change: &ChangeGuard,

@@ -52,7 +52,8 @@ impl BinaryProvider {
         Arc::clone(&lock(&self.session))
     }
 
-    /// Runs a call, and names the provider in a failure.
+    /// Runs a call, attributes its requests to this provider's address, and adds the provider's
+    /// name to a failure.
     async fn run_call<T>(
         &self,
         call: impl Future<Output = Result<T>>,
@@ -89,6 +90,7 @@ impl BinaryProvider {
     }
 }
 
+/// Returns `schema`, or else an error that says that the provider has no such `what`.
 fn require_schema<'a, T>(schema: Option<&'a T>, what: &str, name: &str) -> Result<&'a T> {
     schema.ok_or_else(|| Error::unavailable(format!("has no {what} {name}")))
 }

@@ -21,7 +21,8 @@ pub(super) struct UnpackedPrivate {
 }
 
 impl ResourceCalls<'_> {
-    /// The private bytes that pravo stores: the provider's, the identity and the dynamic types.
+    /// Encodes the private bytes that pravo stores with an object: the provider's own `bytes`, the
+    /// identity and the dynamic types.
     pub(super) fn pack(
         &self,
         bytes: Vec<u8>,
@@ -36,6 +37,8 @@ impl ResourceCalls<'_> {
         .encode())
     }
 
+    /// Converts the identity in a response to the form in which it is stored. Returns `None` if
+    /// there is no identity, or it is not wholly known.
     pub(super) fn stored_identity(
         &self,
         identity: Option<IdentityData>,
@@ -61,7 +64,8 @@ impl ResourceCalls<'_> {
         }))
     }
 
-    /// The inverse of [`Self::pack`], with the identity in the current version of its schema.
+    /// The inverse of [`Self::pack`]. An identity from an older schema is upgraded by the provider,
+    /// and one from a newer schema is an error.
     pub(super) async fn unpack(&self, private: &[u8]) -> Result<UnpackedPrivate> {
         let Private {
             bytes,
@@ -75,6 +79,7 @@ impl ResourceCalls<'_> {
                 types: dynamic_types,
             });
         };
+
         let unusable = |problem: String| {
             Error::unavailable(format!("cannot use the stored identity: {problem}"))
         };
@@ -112,6 +117,7 @@ impl ResourceCalls<'_> {
                 response.identity
             }
         };
+
         Ok(UnpackedPrivate {
             private: bytes,
             identity,
@@ -119,6 +125,7 @@ impl ResourceCalls<'_> {
         })
     }
 
+    /// The types of the dynamic attributes in an encoded object.
     pub(super) fn types_in(&self, answer: Option<DynamicValue>) -> DynamicTypes {
         answer
             .and_then(|answer| dynamic::types_in(&answer, &self.schema.block))

@@ -13,6 +13,7 @@ use crate::inputs::{ConfigOwner, restore_excludes};
 use crate::session::Session;
 use crate::{proto, reply, rpc, wire};
 
+/// Checks the files that a configuration names, and then lets the provider validate it.
 pub(super) async fn validate(
     session: &Arc<Session>,
     kind: Kind,
@@ -44,6 +45,8 @@ pub(super) async fn validate(
     .await
 }
 
+/// Reads a data source. pravo may send an adjusted configuration, which excludes its own files from
+/// an archive or points at the scratch copy, and undoes that in the result.
 pub(super) async fn read_data(
     session: &Arc<Session>,
     type_name: &str,
@@ -55,6 +58,7 @@ pub(super) async fn read_data(
         type_name,
     )?
     .block;
+
     let adjusted = session.inputs.excluding_own_files(type_name, config);
     let owner = ConfigOwner::Body(Kind::Data, type_name);
     let _outputs = session.reserve_outputs(owner, config)?;
@@ -67,11 +71,13 @@ pub(super) async fn read_data(
         provider_meta: session.meta()?,
         client_capabilities: rpc::CAPABILITIES,
     };
+
     session.note_sent(&lease, config);
     let response = lease
         .reads
         .read(session.provider_name(), &lease.plugin, request)
         .await?;
+
     let reply = reply::decoded(response.diagnostics, response.deferred, || {
         let mut value = wire::decode(response.value.as_ref(), &block.value_type(), &[config])?;
         session.inputs.point_at_checkout(&mut value);
@@ -86,6 +92,8 @@ pub(super) async fn read_data(
     Ok(session.with_advice(&lease, reply))
 }
 
+/// Calls a provider's function. For a variadic function, the last of `arguments` is the list of the
+/// remaining ones.
 pub(super) async fn call_function(
     session: &Arc<Session>,
     name: &str,
@@ -100,6 +108,8 @@ pub(super) async fn call_function(
             arguments.len()
         )));
     }
+
+    // The protocol wants variadic arguments one by one.
     let is_variadic = session
         .schema
         .terraform
@@ -121,6 +131,7 @@ pub(super) async fn call_function(
         .into_iter()
         .filter_map(|(argument, kind)| wire::encode(argument, kind).transpose())
         .collect::<Result<_>>()?;
+
     let response = session
         .lease()
         .await?
@@ -138,6 +149,8 @@ pub(super) async fn call_function(
             .inspect(|result| session.note_received(result))
             .map(Reply::of);
     };
+
+    // An index beyond the parameters belongs to a variadic argument.
     let blamed = error.function_argument.and_then(|index| {
         parameters
             .get(usize::try_from(index).ok()?)

@@ -25,17 +25,20 @@ struct Attachments {
     identity: Option<proto::IdentityData>,
 }
 
-/// A resource type, with a process that serves it.
+/// Makes the calls for one resource type, in a process that keeps running for as long as this value
+/// exists.
 pub(super) struct ResourceCalls<'a> {
     pub(super) session: Arc<Session>,
     pub(super) lease: ProcessHandle,
     pub(super) name: &'a str,
     pub(super) schema: &'a ResourceSchema,
+    /// The type of the resource's objects.
     kind: Arc<Type>,
 }
 
 impl<'a> ResourceCalls<'a> {
-    /// `values` are the configurations and objects that the process will be given.
+    /// Gets a configured process for the resource type `name`. `values` are the configurations and
+    /// objects that the process will be given, whose input files it must be able to read.
     pub(super) async fn new(
         session: Arc<Session>,
         schema: &'a ProviderSchema,
@@ -59,6 +62,7 @@ impl<'a> ResourceCalls<'a> {
         })
     }
 
+    /// Asks the provider to convert a stored object to the current version of its schema.
     pub(super) async fn upgrade(&self, stored: &StoredObject) -> Result<Reply<Value>> {
         let unreadable =
             |error| Error::unavailable(format!("cannot use a record that is not JSON: {error}"));
@@ -78,6 +82,8 @@ impl<'a> ResourceCalls<'a> {
         })
     }
 
+    /// Refreshes an object. The value is null if the object is gone. An attribute that comes back
+    /// with a placeholder or a masked credential keeps its recorded value, with a warning.
     pub(super) async fn read(&self, object: &CurrentObject) -> Result<Reply<CurrentObject>> {
         let UnpackedPrivate {
             private,
@@ -92,12 +98,15 @@ impl<'a> ResourceCalls<'a> {
             client_capabilities: rpc::CAPABILITIES,
             current_identity: identity.clone(),
         };
+
         self.note_sent(&object.value);
         let response = self.lease.plugin.call(rpc::READ, request).await?;
+
         let mut marked = None;
         let mut reply = reply::decoded(response.diagnostics, response.deferred, || {
             let mut value = match &response.new_state {
-                // This is how `kubernetes_manifest` says that its object is gone, and Terraform accepts it.
+                // This is how `kubernetes_manifest` says that its object is gone, and Terraform
+                // accepts it.
                 None => Value::Null,
                 state => self.decode(state.as_ref(), &[&object.value])?,
             };
@@ -116,6 +125,7 @@ impl<'a> ResourceCalls<'a> {
                 )?,
             })
         })?;
+
         // An error would also keep the object from being destroyed.
         reply.diagnostics.extend(
             marked
@@ -134,6 +144,7 @@ impl<'a> ResourceCalls<'a> {
         Ok(self.session.with_advice(&self.lease, reply))
     }
 
+    /// Asks the provider to plan the change of one object.
     pub(super) async fn plan(&self, input: &PlanRequest) -> Result<Reply<PlannedObject>> {
         placeholder::refuse_masks(&input.config)?;
         let UnpackedPrivate {
@@ -148,6 +159,8 @@ impl<'a> ResourceCalls<'a> {
         } else {
             identity
         };
+
+        // Where the configuration sets a dynamic attribute, the stored type no longer applies.
         let mut unconfigured = types.clone();
         unconfigured.retain(|name, _| input.config.attribute(name).is_null());
         let request = proto::PlanRequest {
@@ -160,10 +173,12 @@ impl<'a> ResourceCalls<'a> {
             client_capabilities: rpc::CAPABILITIES,
             prior_identity: identity.clone(),
         };
+
         self.note_sent(&input.config);
         self.note_sent(&input.prior);
         let response = self.lease.plugin.call(rpc::PLAN, request).await?;
         self.note_sdk(response.legacy_type_system);
+
         let reply = reply::decoded(response.diagnostics, response.deferred, || {
             let planned = self.decode_checked(
                 response.planned_state.as_ref(),
@@ -194,6 +209,10 @@ impl<'a> ResourceCalls<'a> {
         Ok(self.session.with_advice(&self.lease, reply))
     }
 
+    /// Applies a planned change. The gateway lets writes through while the provider's call runs.
+    ///
+    /// The object may have changed, so a refusal by the gateway or a placeholder in the result does
+    /// not discard the result, but marks it as doubtful.
     pub(super) async fn apply(&self, input: &ApplyRequest) -> Result<ObservedApply> {
         let UnpackedPrivate {
             private: planned_private,
@@ -209,11 +228,13 @@ impl<'a> ResourceCalls<'a> {
             provider_meta: self.session.meta()?,
             planned_identity: identity.clone(),
         };
+
         self.note_sent(&input.config);
         self.note_sent(&input.prior);
         let permit = self.lease.plugin.allow_writes()?;
         let mut response = self.lease.plugin.call_to_end(rpc::APPLY, request).await?;
         drop(permit);
+
         let returned = Attachments {
             private: response.private,
             identity: response.new_identity,
@@ -225,6 +246,7 @@ impl<'a> ResourceCalls<'a> {
         let kept = self.unmarked_attachments(returned, sent);
         response.private = kept.private;
         response.new_identity = kept.identity;
+
         let mut reply = self
             .session
             .with_advice(&self.lease, self.decode_apply_response(input, response)?);
@@ -241,6 +263,8 @@ impl<'a> ResourceCalls<'a> {
         })
     }
 
+    /// Converts the response to an apply. Unlike for other calls, the object is kept even if there
+    /// are errors, because the change may have been made in part.
     fn decode_apply_response(
         &self,
         input: &ApplyRequest,
@@ -256,6 +280,7 @@ impl<'a> ResourceCalls<'a> {
         {
             return Ok(reply);
         }
+
         let summaries = || {
             reply
                 .diagnostics
@@ -271,6 +296,7 @@ impl<'a> ResourceCalls<'a> {
                 .decode(state.as_ref(), &[&input.planned, &input.prior])
                 .map_err(|error| error.with_detail(summaries()))?,
         };
+
         // The object exists, so it is recorded even if its identity is broken.
         let identity = self
             .stored_identity(response.new_identity)
@@ -281,6 +307,7 @@ impl<'a> ResourceCalls<'a> {
                 );
                 None
             });
+
         reply.value = Some(CurrentObject {
             value,
             private: Private {
@@ -293,8 +320,8 @@ impl<'a> ResourceCalls<'a> {
         Ok(reply)
     }
 
-    /// Replaces the placeholders and masked credentials in an object that has to be recorded.
-    /// Returns the error that names them.
+    /// Replaces the placeholders and masked credentials in an object that has to be recorded, with
+    /// the values in `fallbacks`. If there were any, returns an error that names their attributes.
     fn remove_marks(&self, object: &mut Value, fallbacks: &[&Value]) -> Option<Error> {
         let error = self.session.check_result(object).err()?;
         *object = placeholder::without_marks(object, fallbacks);
@@ -308,8 +335,9 @@ impl<'a> ResourceCalls<'a> {
         Some(error)
     }
 
-    /// The private bytes and the identity of a response, or those of its request in place of any
-    /// that have a mark or are missing.
+    /// Returns the private bytes and the identity that the provider has `returned`. If either
+    /// contains a placeholder or a masked credential, or the identity is missing, the one that
+    /// pravo has `sent` takes its place.
     fn unmarked_attachments(&self, returned: Attachments, sent: Attachments) -> Attachments {
         let is_marked =
             |bytes: &[u8]| self.session.is_behind_gateway() && placeholder::is_in(bytes);
@@ -330,11 +358,13 @@ impl<'a> ResourceCalls<'a> {
         }
     }
 
+    /// Notes a value that is about to be sent to the provider. See [`Session::note_sent`].
     pub(super) fn note_sent(&self, value: &Value) {
         self.session.note_sent(&self.lease, value);
     }
 
-    /// The old SDK omits the flag from some responses, such as failed ones, so it is never cleared.
+    /// Remembers that this type is implemented with Terraform's old SDK. That SDK omits the flag
+    /// from some responses, such as failed ones, so the flag is never cleared.
     fn note_sdk(&self, is_legacy: bool) {
         if is_legacy {
             lock(&self.session.legacy_types).insert(self.name.to_owned());
@@ -345,6 +375,8 @@ impl<'a> ResourceCalls<'a> {
         wire::encode(object, &self.kind)
     }
 
+    /// Decodes an object in a response. Where it means the same as one of the `sent` values, it
+    /// takes that value's spelling.
     pub(super) fn decode(&self, encoded: Option<&DynamicValue>, sent: &[&Value]) -> Result<Value> {
         let mut object = wire::decode(encoded, &self.kind, sent)?;
         self.session.inputs.point_at_checkout(&mut object);

@@ -31,6 +31,7 @@ impl CallReport {
         }
     }
 
+    /// Removes the known secrets from the diagnostics that have been collected so far.
     pub(super) fn redact(&mut self) {
         for diagnostic in &mut self.diagnostics {
             for text in [&mut diagnostic.summary, &mut diagnostic.detail] {
@@ -62,6 +63,7 @@ impl CallReport {
         Failed
     }
 
+    /// Adds a failure to the report as an error.
     pub(super) fn check<T>(&mut self, result: Result<T, ProviderFailure>) -> Outcome<T> {
         result.map_err(|failure| self.error(failure.message, failure.detail))
     }
@@ -78,6 +80,7 @@ impl CallReport {
         }
     }
 
+    /// Adds an error that blames the provider for an invalid answer.
     pub(super) fn bug(&mut self, what: &str) -> Failed {
         self.error(
             format!("the provider's answer is not valid: {what}"),
@@ -89,6 +92,7 @@ impl CallReport {
         self.diagnostics.iter().any(|diagnostic| diagnostic.error)
     }
 
+    /// Converts the diagnostics to the protocol's form.
     pub(super) fn into_messages(self) -> Vec<Diagnostic> {
         let subject = self.subject.unwrap_or(Type::Dynamic);
         let convert = |diagnostic: ProviderDiagnostic| {
@@ -109,8 +113,9 @@ impl CallReport {
     }
 }
 
-/// As much of a path as Terraform can follow. It ends at a set, whose elements have no positions,
-/// and at a dynamic value, in which objects and maps cannot be told apart.
+/// Converts as much of a path into a value of the type `kind` as Terraform can follow. The result
+/// ends at a set, whose elements have no positions, and at a dynamic value, in which objects and
+/// maps cannot be told apart.
 pub(super) fn path(path: &Path, mut kind: &Type) -> AttributePath {
     let step = |step: &PathStep| {
         let (selector, inner) = match (kind, step) {

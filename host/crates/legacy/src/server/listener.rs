@@ -102,7 +102,8 @@ fn mutual_tls(client: &str) -> Result<(TlsAcceptor, String), String> {
     Ok((acceptor, STANDARD_NO_PAD.encode(identity.der())))
 }
 
-/// A closed connection proves nothing, because gRPC closes idle ones and connects again.
+/// Waits until the parent process has ended. A closed connection would prove nothing, because gRPC
+/// closes idle connections and connects again.
 async fn client_gone() {
     let parent = getppid();
     while getppid() == parent {
@@ -110,6 +111,7 @@ async fn client_gone() {
     }
 }
 
+/// Answers the calls on one connection, after the TLS handshake if there is an acceptor.
 async fn serve_connection(
     stream: UnixStream,
     tls: Option<TlsAcceptor>,

@@ -72,6 +72,7 @@ impl PluginService {
         }
     }
 
+    /// Refreshes an object. If that fails or is deferred, the response has the object as it was.
     pub(super) async fn read(&self, request: ReadRequest) -> ReadResponse {
         let mut report = self.begin();
         let name = &request.type_name;
@@ -107,6 +108,8 @@ impl PluginService {
         }
     }
 
+    /// Imports an object by its ID. While the provider's settings are unknown, the import is
+    /// deferred.
     pub(super) async fn import(&self, request: ImportRequest) -> ImportResponse {
         let mut report = self.begin();
         let name = &request.type_name;
@@ -125,10 +128,12 @@ impl PluginService {
                     (unknown, DEFERRED)
                 }
             };
+
             if found.value.is_null() {
                 let summary = format!("there is no {name} with the ID {:?}", request.id);
                 return Err(report.error(summary, "Check the ID and the provider's settings."));
             }
+
             let state = served.storable(&found.value);
             let imported = ImportedResource {
                 type_name: name.clone(),
@@ -158,6 +163,8 @@ impl PluginService {
         }
     }
 
+    /// Plans the change of one object. The provider is not asked while its settings are unknown,
+    /// nor for a deletion unless it wants to plan those.
     async fn plan_change(
         &self,
         message: PlanRequest,
@@ -178,6 +185,7 @@ impl PluginService {
             deferred,
             ..Default::default()
         };
+
         let is_deletion = request.proposed.is_null();
         if self.has_unknown_settings() && request.prior.is_null() && !is_deletion {
             // Terraform plans the object again in the apply, when the settings are known.
@@ -195,6 +203,8 @@ impl PluginService {
                 ..Default::default()
             });
         }
+
+        // `None` means that Terraform has agreed to plan the object later.
         let provider = match self.configured(report).await? {
             Some(_) if is_deletion && !served.schema.plans_destroy => return Ok(as_proposed(None)),
             Some(provider) => provider,
@@ -207,6 +217,7 @@ impl PluginService {
                 });
             }
         };
+
         let replies = provider.plan(name, std::slice::from_ref(&request)).await;
         let plan = only_value(replies, report)?;
         let replacing = served.replacing(&request.prior, &plan, report)?;
@@ -241,7 +252,8 @@ impl PluginService {
         }
     }
 
-    /// A failure leaves the record as it was.
+    /// Applies the change of one object. If this returns an error, Terraform keeps the record as it
+    /// was.
     async fn apply_change(
         &self,
         message: &ApplyRequest,
@@ -259,6 +271,7 @@ impl PluginService {
             prior: values.decode(message.prior_state.as_ref(), report)?,
             private: message.planned_private.clone(),
         };
+
         let failed_create = |report: &mut CallReport| {
             if request.prior.is_null() && !served.is_self_contained {
                 served.report_uncertain_create(name, report);
@@ -269,6 +282,7 @@ impl PluginService {
         let observed = report
             .check(applied)
             .map_err(|Failed| failed_create(report))?;
+
         let may_have_existed = observed.has_configured_identity;
         let reply = observed.into_reply();
         report.diagnostics.extend(reply.diagnostics);
@@ -280,6 +294,7 @@ impl PluginService {
                  delete it.",
             ));
         }
+
         let object = match reply.value {
             Some(object) if !object.value.is_null() || !report.has_errors() => object,
             _ if report.has_errors() => return Err(Failed),
@@ -301,6 +316,8 @@ impl PluginService {
         })
     }
 
+    /// Applies a change while holding the lock on changes, which is exclusive if the provider
+    /// applies only one at a time.
     async fn apply_in_turn(
         &self,
         provider: &dyn Provider,
@@ -322,13 +339,16 @@ impl PluginService {
 }
 
 impl ServedType {
-    /// An object as Terraform may store it.
+    /// A copy of an object as Terraform may store it: without write-only values, and with every
+    /// block present.
     fn storable(&self, object: &Value) -> Value {
         let mut object = without_write_only((&self.schema.block).into(), object);
         fill_blocks(&mut object, &self.schema.block);
         object
     }
 
+    /// The paths whose change requires the object to be replaced. Fails if the provider names a
+    /// path that does not exist.
     fn replacing(
         &self,
         prior: &Value,
@@ -343,8 +363,9 @@ impl ServedType {
         })
     }
 
-    /// The planned value of a volatile attribute is only a forecast, and Terraform would take it for
-    /// a promise. It stays as it is if nothing else changes, and is unknown otherwise.
+    /// Removes the planned values of the volatile attributes that are not configured. They are only
+    /// forecasts, and Terraform would take them for promises. The attributes keep their prior
+    /// values if nothing else changes, and become unknown otherwise.
     pub(super) fn without_forecasts(
         &self,
         request: &provider::PlanRequest,
@@ -370,7 +391,8 @@ impl ServedType {
         }
     }
 
-    /// Terraform cannot record that an object may exist, and its next apply would create another.
+    /// Adds an error that tells the user to look for an object whose create has failed. Terraform
+    /// cannot record that an object may exist, and its next apply would create another.
     fn report_uncertain_create(&self, name: &str, report: &mut CallReport) {
         let advice = if self.schema.repeatable {
             "Creating it again does no harm, so run the apply again."
@@ -385,7 +407,8 @@ impl ServedType {
     }
 }
 
-/// Terraform's old SDK may give a default to any attribute that is not set, even if it is not computed.
+/// Makes every null attribute of an object unknown. Terraform's old SDK may give a default to any
+/// attribute that is not set, even if it is not computed.
 fn with_unknown_defaults(block: &Block, object: &Value) -> Value {
     let mut object = object.clone();
     if let Value::Map(entries) = &mut object {

@@ -17,6 +17,7 @@ const SHUTDOWN: &str = "/plugin.GRPCController/Shutdown";
 type Request = http::Request<Incoming>;
 type Response = http::Response<Body>;
 
+/// Passes a request to the method of `service` that its path names.
 pub(super) async fn route(service: Arc<PluginService>, request: Request) -> Response {
     let path = request.uri().path().to_owned();
     macro_rules! routes {
@@ -30,6 +31,7 @@ pub(super) async fn route(service: Arc<PluginService>, request: Request) -> Resp
             }
         )*};
     }
+
     routes! {
         PLAN => plan,
         APPLY => apply,
@@ -51,6 +53,7 @@ pub(super) async fn route(service: Arc<PluginService>, request: Request) -> Resp
         CONFIGURE => configure,
         STOP => stop,
     }
+
     if path == SHUTDOWN {
         service.shutdown.notify_one();
         return answer(request, |()| std::future::ready(())).await;
@@ -73,8 +76,8 @@ where
     answer(request, handler).await
 }
 
-/// The handler has a task of its own, so that a change is not abandoned halfway if the client
-/// cancels its call.
+/// Decodes a request, calls `handler`, and encodes its response. The handler gets a task of its
+/// own, so that a change is not abandoned halfway if the client cancels its call.
 async fn answer<Q, A, F>(request: Request, handler: impl Fn(Q) -> F + Send + 'static) -> Response
 where
     Q: Message + Default + 'static,

@@ -11,9 +11,10 @@ use prost::Message as _;
 use super::support::invalid_name;
 use crate::proto;
 
+/// Converts a provider's schema to the response that Terraform expects.
 pub(super) fn convert(schema: &ProviderSchema) -> proto::SchemaResponse {
-    // A type that needs pravo's engine stays, so that its use is refused with the reason. An invalid
-    // name would make the client reject the whole provider.
+    // A type that needs pravo's engine stays, so that its use is refused with the reason. An
+    // invalid name would make the client reject the whole provider.
     let types = |kind| {
         let convert = |name: &str| {
             let found = schema.get(kind, name)?;
@@ -72,7 +73,8 @@ fn block(found: &Block) -> proto::Block {
             nesting: nesting(nested.nesting).into(),
             min_items: count(nested.min_items),
             max_items: match nested.nesting {
-                // Terraform insists that both are 1 for a required block, and 0 for an optional one.
+                // Terraform insists that both are 1 for a required block, and 0 for an optional
+                // one.
                 Nesting::Single => count(nested.min_items),
                 _ => count(nested.max_items),
             },
@@ -90,7 +92,8 @@ fn attributes(found: &BTreeMap<Name, Attribute>) -> Vec<Vec<u8>> {
     found.iter().map(attribute).collect()
 }
 
-/// Two encoded messages in a row are one message with the fields of both.
+/// Encodes an attribute for protocol 6. Its fields are declared in two messages, and two encoded
+/// messages in a row are one message with the fields of both.
 fn attribute((name, found): (&Name, &Attribute)) -> Vec<u8> {
     let (kind, nested_type) = match &found.kind {
         AttributeKind::Type(kind) => (value_type(kind), None),
@@ -120,6 +123,8 @@ fn attribute((name, found): (&Name, &Attribute)) -> Vec<u8> {
     [shared.encode_to_vec(), rest.encode_to_vec()].concat()
 }
 
+/// Converts the schema of a function. If `is_variadic`, its last parameter is the list of the
+/// remaining arguments.
 fn function(found: &FunctionSchema, is_variadic: bool) -> proto::Function {
     let parameter = |parameter: &Parameter, kind: &Type| proto::Parameter {
         name: parameter.name.clone(),

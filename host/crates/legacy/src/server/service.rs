@@ -20,6 +20,7 @@ use crate::lock;
 use crate::proto::deferred::Reason;
 use crate::proto::*;
 
+/// Answers the calls of Terraform's plugin protocol with a hosted provider.
 pub(super) struct PluginService {
     hosted: Arc<dyn Hosted>,
     schema: OnceCell<Result<Arc<ProviderSchema>, ProviderFailure>>,
@@ -43,7 +44,9 @@ enum SettingsState {
     Unknown(Option<Name>),
 }
 
-/// A refusal is reported when no call is running, since the one that caused it may yet report it.
+/// The number of running calls, and the diagnostics shown since the server was last idle. The
+/// sandbox's refusals are reported only when no call is running, since the call that caused a
+/// refusal may yet report it.
 #[derive(Default)]
 struct RunningCalls {
     running: usize,
@@ -94,6 +97,8 @@ impl PluginService {
         }
     }
 
+    /// Ends a call, and returns its diagnostics without secrets. The last running call also gets
+    /// the sandbox's refusals that no call has reported.
     pub(super) fn conclude(&self, mut report: CallReport) -> Vec<Diagnostic> {
         report.redact();
         let mut calls = lock(&self.calls);
@@ -118,6 +123,7 @@ impl PluginService {
         )
     }
 
+    /// Returns the provider, which the first call starts.
     pub(super) async fn provider(&self, report: &mut CallReport) -> Outcome<Arc<dyn Provider>> {
         report.check(
             self.provider
@@ -196,6 +202,7 @@ impl PluginService {
         StopResponse::default()
     }
 
+    /// Decodes the provider's configuration, and hides its secrets from the diagnostics.
     async fn settings(
         &self,
         config: Option<&DynamicValue>,
@@ -234,6 +241,8 @@ impl PluginService {
         }
     }
 
+    /// Configures the provider. If some settings are unknown, it stays unconfigured, and later
+    /// calls are deferred or fail.
     pub(super) async fn configure(&self, request: ConfigureRequest) -> Diagnostics {
         let mut report = self.begin();
         let settings = async {
@@ -278,6 +287,7 @@ impl PluginService {
         self.validate(Kind::Ephemeral, request).await
     }
 
+    /// Validates the configuration of a resource, data source or ephemeral resource.
     async fn validate(&self, kind: Kind, request: BodyRequest) -> Diagnostics {
         let mut report = self.begin();
         let name = &request.type_name;
@@ -387,7 +397,8 @@ impl PluginService {
         }
     }
 
-    /// A function can report one error and no warnings, so refusals are left to the next call.
+    /// Calls a function of the provider. The response has room for one error and no warnings, so
+    /// the sandbox's refusals are left to the next call.
     pub(super) async fn call_function(&self, request: FunctionRequest) -> FunctionResponse {
         let mut report = self.new_report();
         let result = self.function_result(&request, &mut report).await.ok();
@@ -410,6 +421,8 @@ impl PluginService {
         }
     }
 
+    /// Decodes the arguments of a function, calls it, and encodes its result. Variadic arguments
+    /// are collected into one list.
     async fn function_result(
         &self,
         FunctionRequest { name, arguments }: &FunctionRequest,
@@ -472,7 +485,8 @@ impl ServedType {
     }
 }
 
-/// A component is promised known settings, since they decide which hosts it may reach.
+/// Adds the error for a call that needs the provider while its setting `name` is unknown. A
+/// component is promised known settings, since they decide which hosts it may reach.
 fn unknown_setting(name: Option<&Name>, report: &mut CallReport) -> Failed {
     report.error(
         match name {

@@ -1,5 +1,5 @@
-//! The types that Terraform cannot manage safely, because they rely on something that pravo's engine
-//! does and that the protocol has no way to ask for.
+//! The types that Terraform cannot manage safely, because they rely on something that pravo's
+//! engine does and that the protocol has no way to ask for.
 
 use std::collections::BTreeMap;
 
@@ -33,6 +33,7 @@ pub fn unsupported_types(schema: &ProviderSchema) -> Vec<Unsupported> {
         .collect()
 }
 
+/// Why a type cannot be served to Terraform, or `None` if it can.
 pub(super) fn unsupported_reason(
     schema: &ProviderSchema,
     kind: Kind,

@@ -1,8 +1,9 @@
 //! Decodes the values of a request, and encodes those of its response.
 //!
 //! A `Value` does not distinguish a list from a tuple or a set, nor a map from an object. Terraform
-//! does, and rejects a plan in which a dynamic attribute has another type than in the configuration.
-//! So a dynamic value that comes back unchanged is sent as the bytes in which it arrived.
+//! does, and rejects a plan in which a dynamic attribute has another type than in the
+//! configuration. So a dynamic value that comes back unchanged is sent as the bytes in which it
+//! arrived.
 
 use std::collections::BTreeMap;
 
@@ -40,7 +41,8 @@ impl<'a> ValueCodec<'a> {
         }
     }
 
-    /// For objects of a schema. The sensitive parts of all that pass through are hidden from then on.
+    /// For objects of a schema. The sensitive parts of all that pass through are hidden from then
+    /// on.
     pub(super) fn of_block(kind: &'a Type, block: &'a Block) -> Self {
         Self {
             block: Some(block),
@@ -54,7 +56,8 @@ impl<'a> ValueCodec<'a> {
         }
     }
 
-    /// Hides the secrets of an object in a state, unless it needs an upgrade to fit the schema.
+    /// Hides the secrets of `stored`, an object as JSON, from the diagnostics. Does nothing if the
+    /// object needs an upgrade to fit the schema.
     pub(super) fn hide_stored(&self, stored: &[u8], report: &mut CallReport) {
         let encoded = DynamicValue {
             json: stored.to_vec(),
@@ -65,7 +68,8 @@ impl<'a> ValueCodec<'a> {
         }
     }
 
-    /// A value that the client has left out is null.
+    /// Decodes a value of a request, remembers its dynamic values, and hides its secrets. A value
+    /// that the client has left out is null.
     pub(super) fn decode(
         &mut self,
         encoded: Option<&DynamicValue>,
@@ -85,6 +89,8 @@ impl<'a> ValueCodec<'a> {
         Ok(value)
     }
 
+    /// Encodes a value for a response, and hides its secrets. A dynamic value that has arrived in
+    /// the request is encoded exactly as it arrived.
     pub(super) fn encode(&self, value: &Value, report: &mut CallReport) -> Outcome<DynamicValue> {
         self.hide_secrets(value, report);
         let mut bytes = Vec::new();
@@ -107,6 +113,7 @@ impl<'a> ValueCodec<'a> {
         }
     }
 
+    /// Remembers the encoded form of a dynamic value at this position.
     fn remember(&mut self, position: &[Name], bytes: Vec<u8>) {
         if let Ok(value) = msgpack::decode(&bytes, &Type::Dynamic, Limits::default()) {
             self.arrived
@@ -115,7 +122,8 @@ impl<'a> ValueCodec<'a> {
         }
     }
 
-    /// Reads past one value. It has been decoded before, which limits its depth.
+    /// Advances `rest` past one MessagePack value of the type `kind`, and remembers the dynamic
+    /// values in it. The value has been decoded before, which limits its depth.
     fn collect_msgpack(&mut self, rest: &mut &[u8], kind: &Type, position: &[Name]) -> Option<()> {
         let start = *rest;
         let mut inner = *rest;
@@ -145,6 +153,7 @@ impl<'a> ValueCodec<'a> {
         Some(())
     }
 
+    /// Remembers the dynamic values in `stored`, a JSON value of the type `kind`.
     fn collect_json(&mut self, stored: &Json, kind: &Type, position: &[Name]) {
         match stored {
             _ if *kind == Type::Dynamic => {
@@ -171,6 +180,8 @@ impl<'a> ValueCodec<'a> {
         }
     }
 
+    /// Appends `value` to `bytes` as MessagePack, and reuses the remembered form of each dynamic
+    /// value. Returns `None` if the value does not fit its type.
     fn write(
         &self,
         bytes: &mut Vec<u8>,
@@ -210,6 +221,8 @@ impl<'a> ValueCodec<'a> {
     }
 }
 
+/// The position of the entry `key` in a value of the type `parent`. The keys of a map are no part
+/// of a position.
 fn child_position(position: &[Name], parent: &Type, key: &str) -> Position {
     let attribute = matches!(parent, Type::Object(_)).then(|| Name::new(key));
     position.iter().cloned().chain(attribute).collect()

@@ -103,7 +103,8 @@ pub fn check_full_isolation(environment: &Environment) -> Result<(), String> {
     isolation.warning().map_or(Ok(()), Err)
 }
 
-/// The isolation of one instance, if this machine can give all that it asks for.
+/// Returns the isolation for one provider instance, if this machine can enforce everything that the
+/// instance asks for.
 ///
 /// # Errors
 /// What it cannot give, why, and what to do.
@@ -127,7 +128,8 @@ pub fn instance_isolation(
     Ok(isolation)
 }
 
-/// Adds how to do without the gateway, which is not a choice for the plan of a pull request.
+/// Adds advice on running without the gateway to the error `why`. The plan of a pull request does
+/// not have that choice.
 fn with_alternative(why: String, is_reviewed: bool) -> String {
     if !is_reviewed {
         return why;
@@ -139,6 +141,8 @@ fn with_alternative(why: String, is_reviewed: bool) -> String {
 }
 
 impl Isolation {
+    /// Chooses the mode that the operator has `selected`, or else the best mode that works. `probe`
+    /// tries whether a mode works on this machine.
     fn choose(
         selected: Option<&str>,
         support: LandlockSupport,
@@ -152,6 +156,7 @@ impl Isolation {
                  {advice}"
             ));
         }
+
         let try_mode = |mode: IsolationMode| {
             let is_too_old = mode == IsolationMode::Landlock && support < LandlockSupport::Ports;
             let result = if is_too_old {
@@ -161,6 +166,7 @@ impl Isolation {
             };
             result.map_err(|reason| format!("{} is not available ({reason})", mode.description()))
         };
+
         if let Some(name) = selected {
             let named_mode = IsolationMode::ALL
                 .into_iter()
@@ -179,6 +185,9 @@ impl Isolation {
                 is_selected: true,
             });
         }
+
+        // A namespace closes Unix sockets only with Landlock's help. Without that, seccomp is
+        // better.
         let order = if support >= LandlockSupport::Sockets {
             IsolationMode::ALL
         } else {
@@ -234,7 +243,8 @@ impl Isolation {
         self.mode == IsolationMode::Seccomp || self.support >= LandlockSupport::Sockets
     }
 
-    /// Checks that this machine can give what an instance asks for.
+    /// Checks that this mode can enforce what an instance asks for. Unreviewed code needs every
+    /// guarantee, and some instances cannot work through an HTTP proxy.
     fn check(&self, allow: &Allow, needs: &Needs, is_reviewed: bool) -> Result<(), String> {
         let lack = if !is_reviewed && !self.admits_unreviewed_code() {
             format!(
@@ -265,7 +275,7 @@ impl Isolation {
         ))
     }
 
-    /// What a user has to know whenever a provider runs in this mode.
+    /// Says what this mode leaves unconfined, or returns `None` if every guarantee holds.
     pub(crate) fn warning(&self) -> Option<String> {
         let open = match (self.confines_hosts(), self.closes_unix_sockets()) {
             (true, true) => return None,

@@ -10,7 +10,8 @@ use super::ProviderInstance;
 const IRREPLACEABLE: &str =
     "a placeholder cannot stand in for a file, a URL, a private key or a document";
 
-/// `source` is the setting or variable.
+/// The error message for a certificate authority that the provider is told to trust. `source` names
+/// the setting or variable that has this `value`.
 pub(super) fn for_authority(instance: &ProviderInstance<'_>, source: &str, value: &str) -> String {
     format!(
         "{source} gives the provider a certificate authority, but behind the gateway it is pravo \
@@ -23,7 +24,8 @@ pub(super) fn for_authority(instance: &ProviderInstance<'_>, source: &str, value
     )
 }
 
-/// For a secret in a setting that no grant binds, and for which none is proposed.
+/// The error message for a secret in the setting at `path`, if no grant gives it a placeholder and
+/// pravo cannot propose one.
 pub(super) fn for_setting(instance: &ProviderInstance<'_>, path: &Path) -> String {
     let name = path.to_string();
     let value = instance.settings.config.get(path).and_then(Value::as_str);
@@ -72,7 +74,8 @@ pub(super) fn for_variable(instance: &ProviderInstance<'_>, name: &str) -> Strin
     )
 }
 
-/// The instance's grant with a placeholder for one more secret. `kind` is `env` or `setting`.
+/// The instance's `$allow`, in CUE, with a placeholder for one more secret. `kind` is `env` or
+/// `setting`, and `name` is the variable or the setting.
 pub(crate) fn binding(instance: &ProviderInstance<'_>, kind: &str, name: &str) -> String {
     let places = example_host(instance).and_then(|host| host.terms().secret_places());
     let mut places = json!(places.cloned().unwrap_or_default());
@@ -85,7 +88,7 @@ pub(crate) fn binding(instance: &ProviderInstance<'_>, kind: &str, name: &str) -
     allow_with_term(instance, "credential", json!({"placeholder": places}))
 }
 
-/// The host that an example is about: one with a credential, if there is any.
+/// The granted HTTP host that advice uses as its example. A host with a credential is preferred.
 fn example_host<'a>(instance: &ProviderInstance<'a>) -> Option<&'a Host> {
     instance
         .asked
@@ -95,17 +98,22 @@ fn example_host<'a>(instance: &ProviderInstance<'a>) -> Option<&'a Host> {
         .min_by_key(|host| !host.terms().has_credential())
 }
 
+/// If the example host already has a credential other than placeholders, returns a clause that says
+/// so.
 fn granted_credential(instance: &ProviderInstance<'_>) -> Option<String> {
     example_host(instance)
         .filter(|host| host.terms().has_credential() && host.terms().secret_places().is_none())
         .map(|host| format!("pravo adds the credential that $allow has for {host}"))
 }
 
-/// A value that names no file may be the secret itself, and is not shown.
+/// The term `{file: …}` for `value`. A value that names no file may be the secret itself, so
+/// `otherwise` is shown in its place.
 fn file_source(instance: &ProviderInstance<'_>, value: &str, otherwise: &str) -> Json {
     json!({"file": if instance.is_file(value) { value } else { otherwise }})
 }
 
+/// The fields of the grant that advice extends: the example host, or else the server in the
+/// settings, or else a dummy.
 fn example_grant(instance: &ProviderInstance<'_>) -> Map<String, Json> {
     match example_host(instance)
         .cloned()
@@ -121,7 +129,7 @@ fn example_grant(instance: &ProviderInstance<'_>) -> Map<String, Json> {
     }
 }
 
-/// The instance's grants, with one term of one of them set.
+/// The instance's `$allow: net`, in CUE, with the term `name` added to the example grant.
 fn allow_with_term(instance: &ProviderInstance<'_>, name: &str, term: Json) -> String {
     let mut grant = example_grant(instance);
     grant.insert(name.to_owned(), term);
@@ -135,7 +143,7 @@ fn allow_with_term(instance: &ProviderInstance<'_>, name: &str, term: Json) -> S
     format!("$allow: net: [{}]", entries.join(", "))
 }
 
-/// The fields of a struct in CUE.
+/// Writes the fields of a struct in CUE, without the braces around them.
 fn cue_fields(entries: &Map<String, Json>) -> String {
     let field = |(name, value): (&String, &Json)| {
         let is_identifier = name.starts_with(|c: char| c.is_ascii_alphabetic())

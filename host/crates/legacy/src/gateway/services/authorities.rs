@@ -23,7 +23,7 @@ impl ProviderInstance<'_> {
         found
     }
 
-    /// The variables that do, unless `$allow` names them.
+    /// The variables that name or hold a certificate authority, unless `$allow` mentions them.
     pub(super) fn authority_variables(&self) -> impl Iterator<Item = &str> {
         let is_allowed = |name: &str| {
             self.asked
@@ -37,8 +37,8 @@ impl ProviderInstance<'_> {
         })
     }
 
-    /// Whether a grant's authority is the file that a value names, or has that value as its contents. The
-    /// setting can then stay in the code, although the provider does not get it.
+    /// Whether a grant's authority is the file that a value names, or has that value as its
+    /// contents. The setting can then stay in the code, although the provider does not get it.
     pub(super) fn is_granted_authority(&self, value: &str) -> bool {
         let real_path = |path: &str| self.settings.path(path).map(|path| resolve_links(&path));
         let is_same = |file: &str| {
@@ -54,11 +54,13 @@ impl ProviderInstance<'_> {
         authorities.any(|source| matches!(source, Some(SecretSource::File(file)) if is_same(file)))
     }
 
+    /// Whether a grant reads its certificate authority from this variable.
     fn is_authority_source(&self, variable: &str) -> bool {
         self.asked.net.iter().any(|host| matches!(&host.terms().authority, Some(SecretSource::Env(name)) if name.as_str() == variable))
     }
 
-    /// Removes them, so that their files do not cause errors of their own.
+    /// Takes the certificate authorities out of the settings and variables of a process, so that
+    /// their files do not cause errors of their own.
     pub(super) fn remove_authorities(&self, redacted: &mut RedactedSettings) {
         for (path, _) in self.authority_settings() {
             if let Some(value) = value_at_mut(&mut redacted.config, path.steps()) {
@@ -72,6 +74,8 @@ impl ProviderInstance<'_> {
     }
 }
 
+/// Adds the non-empty strings in `value` whose attributes are named like a certificate authority.
+/// `at` is the path of `value`.
 fn collect_authorities<'v>(at: &Path, value: &'v Value, found: &mut Vec<(Path, &'v str)>) {
     match value {
         Value::String(text)
@@ -90,6 +94,8 @@ fn collect_authorities<'v>(at: &Path, value: &'v Value, found: &mut Vec<(Path, &
     }
 }
 
+/// Whether the name of a setting or variable suggests a certificate authority, as `ca_cert_file`
+/// does.
 fn is_authority(name: &str) -> bool {
     let name = name
         .to_lowercase()

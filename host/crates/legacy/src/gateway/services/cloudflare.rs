@@ -11,6 +11,7 @@ use crate::confine::variables::Variables;
 
 pub(crate) struct Cloudflare;
 
+/// One kind of credential: where the provider finds it, and the header in which it is sent.
 struct KeyKind {
     setting: &'static str,
     variable: &'static str,
@@ -68,9 +69,11 @@ impl GatewayService for Cloudflare {
                     .to_owned(),
             );
         }
+
         if instance.has_granted_credential(&endpoint(instance)?.host)? {
             return Ok(Login::default());
         }
+
         let found: Vec<_> = KEYS
             .iter()
             .filter_map(|key| Some((key, key.value(instance)?)))
@@ -83,6 +86,7 @@ impl GatewayService for Cloudflare {
                 one.setting, other.setting
             ));
         }
+
         let headers = found
             .into_iter()
             .map(|(key, value)| {
@@ -121,6 +125,8 @@ fn endpoint(instance: &ProviderInstance<'_>) -> Result<Endpoint, String> {
     )
 }
 
+/// Replaces the provider's keys with placeholders.
+///
 /// Each placeholder stays where its key was, because the provider demands that a key and its
 /// address come from the same place.
 fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {

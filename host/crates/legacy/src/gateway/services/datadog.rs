@@ -99,7 +99,8 @@ fn endpoint(instance: &ProviderInstance<'_>) -> Result<Endpoint, String> {
     )
 }
 
-/// Versions of the provider differ in which of the two variables they prefer.
+/// The value of a setting or of its variables. Fails if the result depends on which of the two
+/// variables is preferred, because versions of the provider differ in that.
 fn unambiguous_value(
     instance: &ProviderInstance<'_>,
     setting: Setting,
@@ -116,6 +117,7 @@ fn unambiguous_value(
     }
 }
 
+/// Replaces the keys and the token that are set with placeholders.
 fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let mut redacted = instance.unredacted(variables);
     for Setting { name, variables } in [API_KEY, APP_KEY, TOKEN] {

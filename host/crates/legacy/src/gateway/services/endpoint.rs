@@ -14,8 +14,10 @@ pub(super) struct Endpoint {
 }
 
 impl Endpoint {
-    /// `setting` names where the URL comes from. `public` lists the domains of the service's own
-    /// servers. No error quotes the URL, which may contain a password.
+    /// Parses the URL `text`, and checks that pravo may send credentials there.
+    ///
+    /// `setting` says in errors where the URL comes from. `public` lists the domains of the
+    /// service's own servers. No error quotes the URL, which may contain a password.
     pub(super) fn parse(setting: &str, text: &str, public: &[&str]) -> Result<Self, String> {
         let url = Url::parse(text.trim())
             .ok()
@@ -34,6 +36,7 @@ impl Endpoint {
                 "{setting} is not an http or https URL, and the gateway reaches nothing else"
             ));
         };
+
         if !url.username().is_empty() || url.password().is_some() || url.query().is_some() {
             return Err(format!(
                 "{setting} has a user, a password or a query, which the provider would see; \
@@ -46,6 +49,7 @@ impl Endpoint {
                  loopback addresses; use https"
             ));
         }
+
         let is_within = |domain: &&str| {
             host.name()
                 .strip_suffix(domain)
@@ -83,7 +87,7 @@ impl Endpoint {
     }
 }
 
-/// The settings of a login that are set, for its approval.
+/// Collects the settings of a login that have a value, for its approval in the lock file.
 pub(super) fn approved<'n>(
     settings: impl IntoIterator<Item = (&'n str, Option<String>)>,
 ) -> BTreeMap<String, String> {

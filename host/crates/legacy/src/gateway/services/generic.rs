@@ -45,6 +45,7 @@ impl GatewayService for GenericService {
         if self.keeps_credentials(instance.asked) {
             return Ok(Needs::default());
         }
+
         self.check_authorities(instance)?;
         let proposed = self.proposed_secrets(instance);
         if let Some(path) = instance
@@ -54,8 +55,9 @@ impl GatewayService for GenericService {
         {
             return Err(advice::for_setting(instance, path));
         }
-        // Without the variable, the provider might act as somebody else. But a setting overrides it,
-        // and it may be meant for another instance.
+
+        // Without the variable, the provider might act as somebody else. But a setting overrides
+        // it, and it may be meant for another instance.
         let has_own_login = instance
             .asked
             .net
@@ -136,12 +138,15 @@ impl GatewayService for GenericService {
 }
 
 impl GenericService {
-    /// Over plain TCP, a provider sees the server's own certificate, and may need an authority for
-    /// that.
+    /// Whether the provider sees only the gateway's certificate, and so must not have authorities
+    /// of its own. Over plain TCP, a provider sees the server's own certificate, and may need an
+    /// authority for that.
     fn must_trust_gateway(&self, instance: &ProviderInstance<'_>) -> bool {
         matches!(self, Self::Unknown) && !instance.asked.net.iter().any(|host| host.terms().tcp)
     }
 
+    /// Fails if a setting or a variable gives the provider a certificate authority that no grant
+    /// has taken over.
     fn check_authorities(&self, instance: &ProviderInstance<'_>) -> Result<(), String> {
         if !self.must_trust_gateway(instance) {
             return Ok(());

@@ -85,6 +85,7 @@ impl GatewayService for Github {
         } else {
             Secret::None
         };
+
         Ok(Login {
             secret,
             ..Login::default()
@@ -96,6 +97,7 @@ impl GatewayService for Github {
     }
 }
 
+/// The endpoint of GitHub's API. For GitHub's own domains, its host always starts with `api.`.
 fn api_endpoint(settings: &ProviderSettings<'_>) -> Result<Endpoint, String> {
     let base = settings.get("base_url", &["GITHUB_BASE_URL"]);
     let base = Endpoint::parse(
@@ -121,7 +123,7 @@ fn token(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.get("token", &["GITHUB_TOKEN"])
 }
 
-/// GitHub's command line, if it is installed and the provider could have used its login.
+/// The program `gh`, if it is installed and the provider could have used its login.
 fn gh_program(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.usual("~/.config/gh")?;
     let program = settings
@@ -130,6 +132,7 @@ fn gh_program(settings: &ProviderSettings<'_>) -> Option<String> {
     settings.has_program(&program).then_some(program)
 }
 
+/// The login as a GitHub app, from the block `app_auth` and its variables.
 fn app_login(settings: &ProviderSettings<'_>, api: &Endpoint) -> Result<GithubApp, String> {
     let block = settings.within("app_auth");
     let [id, installation, key] = APP.map(|(name, variable)| {
@@ -153,6 +156,8 @@ fn app_login(settings: &ProviderSettings<'_>, api: &Endpoint) -> Result<GithubAp
     })
 }
 
+/// Replaces every kind of login with a placeholder for `token`, and lists the file in which `gh`
+/// keeps its token.
 fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let settings = &instance.settings;
     let mut redacted = instance.unredacted(variables);

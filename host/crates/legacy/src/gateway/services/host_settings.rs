@@ -15,7 +15,8 @@ pub(crate) fn can_follow_setting(host: &Host) -> bool {
 }
 
 impl ProviderInstance<'_> {
-    /// The same grant with the setting or the variable that names its host.
+    /// Finds a setting or variable that names the host of `grant`, and returns an equivalent grant
+    /// that refers to it, such as `host: setting: "url"`.
     pub(super) fn template_for(&self, grant: &Host) -> Option<Host> {
         let config = self.settings.config;
         let settings = config.as_map().into_iter().flatten();
@@ -42,8 +43,9 @@ impl ProviderInstance<'_> {
             })
     }
 
-    /// Adds a template and a pin for each host that pravo has taken from a setting. They allow nothing,
-    /// but advice and proposals then name the setting.
+    /// For each host that pravo has taken from a setting, adds a grant that refers to the setting,
+    /// and one for its current value. These allow nothing new, but advice and proposals can then
+    /// name the setting.
     pub(crate) fn with_templates(&self, grants: &Grants) -> Grants {
         let mut named = grants.clone();
         let found = grants

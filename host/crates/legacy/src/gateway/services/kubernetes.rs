@@ -36,11 +36,13 @@ impl GatewayService for Kubernetes {
             check_helm(&instance.settings)?;
         }
         instance.refuse_other_secrets(&self.without_connection(instance.settings.config))?;
+
         let settings = self.0.settings(&instance.settings);
         settings.require_known(CLUSTER.split_whitespace())?;
         let Some(context) = self.context(&instance.settings)? else {
             return Ok(Needs::default());
         };
+
         let cluster = context.cluster();
         let endpoint = Endpoint::parse("the cluster's server", &cluster.server, &[])?;
         if instance
@@ -54,6 +56,7 @@ impl GatewayService for Kubernetes {
                     .to_owned(),
             );
         }
+
         let paths: Vec<_> = settings
             .get("config_path", &[])
             .into_iter()
@@ -128,6 +131,8 @@ impl GatewayService for Kubernetes {
 }
 
 impl Kubernetes {
+    /// Resolves the cluster and the user that the provider would connect with, from its settings,
+    /// its variables and its kubeconfigs. `outer` is the provider's whole configuration.
     pub(crate) fn context(
         &self,
         outer: &ProviderSettings<'_>,
@@ -143,6 +148,7 @@ impl Kubernetes {
             }
             Ok(settings.get(name, &[variable]))
         };
+
         get("config_path", "KUBE_CONFIG_PATH")?;
         let mut overrides = Overrides {
             kubeconfigs: self.kubeconfigs(outer)?,
@@ -161,6 +167,7 @@ impl Kubernetes {
             client_key: get("client_key", "KUBE_CLIENT_KEY_DATA")?,
             exec: exec(&settings.within("exec")),
         };
+
         // The providers default to plain HTTP without any of these, and then send no credentials.
         let has_tls = overrides.authority.is_some()
             || overrides.client_certificate.is_some()
@@ -175,6 +182,8 @@ impl Kubernetes {
         overrides.resolve(settings.root(), settings.variables())
     }
 
+    /// The absolute paths of the kubeconfigs. The default file of the kubectl providers may be
+    /// missing.
     fn kubeconfigs(&self, settings: &ProviderSettings<'_>) -> Result<Vec<PathBuf>, String> {
         let names = self.0.kubeconfigs(settings);
         let mut paths = names
@@ -188,6 +197,7 @@ impl Kubernetes {
         Ok(paths)
     }
 
+    /// A copy of the configuration without the settings that select a cluster or hold credentials.
     fn without_connection(&self, config: &Value) -> Value {
         let is_known = config.is_wholly_known();
         let mut config = config.clone();
@@ -213,6 +223,7 @@ impl Kubernetes {
     }
 }
 
+/// The exec plugin that an `exec` block describes, if it has an API version and a command.
 pub(crate) fn exec(block: &ProviderSettings<'_>) -> Option<ExecPlugin> {
     let word = |value| text(value).unwrap_or_default();
     let env = block.config.attribute("env").as_map().into_iter().flatten();
@@ -229,6 +240,7 @@ pub(crate) fn exec(block: &ProviderSettings<'_>) -> Option<ExecPlugin> {
     })
 }
 
+/// Fails if Helm's settings need a password that the gateway cannot supply.
 fn check_helm(settings: &ProviderSettings<'_>) -> Result<(), String> {
     if settings
         .get("helm_driver", &["HELM_DRIVER"])

@@ -1,5 +1,6 @@
 //! How the gateway stands in for well-known providers: their hosts, where they find their
-//! credentials, and which placeholders they accept. A provider's profile names its [`GatewayService`].
+//! credentials, and which placeholders they accept. A provider's profile names its
+//! [`GatewayService`].
 
 mod advice;
 mod authorities;

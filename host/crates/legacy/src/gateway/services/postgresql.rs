@@ -35,6 +35,7 @@ impl GatewayService for Postgresql {
                     .to_owned(),
             );
         }
+
         settings.require_known(["host", "port"])?;
         let (name, port) = postgresql_server(settings);
         if name.starts_with(['/', '@']) {
@@ -48,6 +49,7 @@ impl GatewayService for Postgresql {
             .ok()
             .and_then(|port| Host::tcp(name.trim_end_matches('.'), port).ok());
         let host = host.ok_or("host and port must name one server")?;
+
         let mut terms = host.terms().clone();
         terms.private = true;
         Ok(Needs {

@@ -1,5 +1,6 @@
-//! Proposes the grant for an unfamiliar provider: its secrets go to the server in its settings, in the header
-//! `Authorization`. If the provider puts them elsewhere, the refusal prints the grant for that place.
+//! Proposes the grant for an unfamiliar provider: its secrets go to the server in its settings, in
+//! the header `Authorization`. If the provider puts them elsewhere, the refusal prints the grant
+//! for that place.
 
 use std::collections::BTreeSet;
 
@@ -15,7 +16,7 @@ use super::secrets::without_file_ending;
 use crate::location::is_server_setting;
 
 impl ProviderInstance<'_> {
-    /// The secrets that a grant in `$allow` binds already.
+    /// Whether a grant in `$allow` already has a placeholder for this setting or variable.
     pub(super) fn is_bound(&self, input: &SecretInput) -> bool {
         let mut places = self
             .asked
@@ -25,7 +26,8 @@ impl ProviderInstance<'_> {
         places.any(|places| places.0.contains_key(input))
     }
 
-    /// Whether a setting, or one that contains it, is bound or `proposed`.
+    /// Whether the setting at `path`, or a setting that contains it, gets a placeholder from
+    /// `$allow` or is among the `proposed` secrets.
     pub(super) fn has_placeholder(&self, path: &Path, proposed: &[SecretInput]) -> bool {
         (1..=path.steps().len()).any(|length| {
             let input = SecretInput::Setting(
@@ -65,7 +67,8 @@ impl ProviderInstance<'_> {
             .collect()
     }
 
-    /// The settings with a sensitive value that a placeholder can stand in for, whatever the schema says.
+    /// The settings with a sensitive value that a placeholder can stand in for, whatever the schema
+    /// says.
     fn sensitive_strings(&self) -> Vec<Path> {
         let is_replaceable = |path: &Path| match self.settings.config.get(path) {
             _ if is_server_setting(&path.to_string()) => false,
@@ -79,8 +82,9 @@ impl ProviderInstance<'_> {
         self.sensitive_paths().filter(is_replaceable).collect()
     }
 
-    /// Whether a placeholder can stand in for the value of a setting or a variable. A provider opens a file,
-    /// and takes a URL, a key or a document apart.
+    /// Whether a placeholder can stand in for the value of a setting or a variable. It cannot for a
+    /// path, which the provider opens, nor for a URL, a key or a document, which the provider
+    /// parses.
     pub(super) fn is_replaceable(&self, name: &str, value: &str) -> bool {
         let value = value.trim();
         !(without_file_ending(&name.to_lowercase()).is_some()
@@ -95,7 +99,8 @@ impl ProviderInstance<'_> {
         self.settings.path(value).is_some_and(|path| path.is_file())
     }
 
-    /// The secrets to propose a grant for. There are none once `$allow` has a credential.
+    /// The settings and variables for which pravo proposes placeholders. There are none once
+    /// `$allow` has a credential.
     pub(super) fn proposed_secrets(&self) -> BTreeSet<SecretInput> {
         if self
             .asked
@@ -105,6 +110,7 @@ impl ProviderInstance<'_> {
         {
             return BTreeSet::new();
         }
+
         let config = self.settings.config;
         // `init` does not know a token that comes from a resource.
         let is_unknown = |path: &Path| config.get(path).is_some_and(Value::is_unknown);
@@ -120,12 +126,14 @@ impl ProviderInstance<'_> {
         let settings = known
             .chain(unknown)
             .map(|path| SecretInput::Setting(path.to_string()));
+
         let variables = self.stray_variables().filter(|name| {
             self.settings
                 .variable(&[name])
                 .is_some_and(|value| self.is_replaceable(name, &value))
         });
         let variables = variables.filter_map(|name| name.parse().ok().map(SecretInput::variable));
+
         let mut secrets: BTreeSet<_> = settings.chain(variables).collect();
         // A grant that is complete as it is written keeps its meaning.
         if self.asked.net.is_empty() || !secrets.is_empty() {
@@ -138,8 +146,8 @@ impl ProviderInstance<'_> {
         secrets
     }
 
-    /// The grant for the proposed secrets. Without a known server there is none, and the provider's first
-    /// request shows which one it needs.
+    /// The grant for the proposed secrets. Without a known server there is none, and the provider's
+    /// first request shows which one it needs.
     pub(super) fn proposal(&self) -> Needs {
         let places = self
             .proposed_secrets()
@@ -161,7 +169,8 @@ impl ProviderInstance<'_> {
         }
     }
 
-    /// The only server in the settings or else in the variables, or else the only one in `$allow`.
+    /// The server that the instance talks to, if there is exactly one. It is looked for in the
+    /// settings, or else in the variables, or else in `$allow`.
     pub(super) fn server(&self) -> Option<Host> {
         let config = self.settings.config;
         let net = &self.asked.net;
@@ -198,7 +207,8 @@ impl ProviderInstance<'_> {
     }
 }
 
-/// The grant for a URL, or for a host with or without a port. A server that the user names may be private.
+/// The grant for a URL, or for a host with or without a port. A server that the user names may be
+/// private.
 fn server_at(text: &str) -> Option<Host> {
     let has_scheme = text.contains("://");
     let text = text.trim();

@@ -31,6 +31,7 @@ impl ProviderInstance<'_> {
             .flat_map(|host| host.terms().credential_sources())
     }
 
+    /// Whether a grant's credential comes from this variable.
     fn is_source(&self, variable: &str) -> bool {
         self.credential_sources()
             .any(|source| matches!(source, SecretSource::Env(name) if name.as_str() == variable))
@@ -43,8 +44,8 @@ impl ProviderInstance<'_> {
             .is_some_and(|named| self.credential_sources().any(|source| matches!(source, SecretSource::File(path) if file(path).as_ref() == Some(&named))))
     }
 
-    /// Sets the variables that the grants' credentials come from, because a script may expect them
-    /// although the provider does not.
+    /// Sets the variables that the grants' credentials come from to placeholders. A script may
+    /// expect those variables even if the provider does not.
     pub(super) fn add_placeholders(&self, variables: &mut Variables) {
         let names = self.credential_sources().filter_map(|source| {
             // A provider that logs in by itself has to notice that its variable is not set.
@@ -114,7 +115,8 @@ impl ProviderInstance<'_> {
         paths
     }
 
-    /// Like [`ProviderInstance::secret_settings`], but a map of headers counts only with its secret entries.
+    /// Like [`ProviderInstance::secret_settings`], but a map of headers counts only with its secret
+    /// entries.
     pub(super) fn secret_values_in(&self, config: &Value) -> Vec<Path> {
         let entries = |path: Path| {
             let members = config
@@ -139,8 +141,8 @@ impl ProviderInstance<'_> {
             .collect()
     }
 
-    /// Refuses a configuration that still holds a credential after a well-known provider's own ones
-    /// have been taken out of it.
+    /// Fails if `config` holds a credential. The caller has already taken out those that pravo can
+    /// use on a well-known provider's behalf.
     pub(super) fn refuse_other_secrets(&self, config: &Value) -> Result<(), String> {
         self.secret_settings(config).first().map_or(Ok(()), |path| {
             Err(format!(
@@ -151,8 +153,9 @@ impl ProviderInstance<'_> {
         })
     }
 
-    /// Whether `$allow` has a credential for the provider's own server. It replaces the provider's
-    /// login, which must then be a placeholder, because the two may belong to different accounts.
+    /// Whether `$allow` has a credential for the provider's own `server`, which then replaces the
+    /// provider's login. Fails if the provider has a real credential too, because the two may
+    /// belong to different accounts.
     pub(super) fn has_granted_credential(&self, server: &Host) -> Result<bool, String> {
         if !self
             .asked
@@ -174,7 +177,7 @@ impl ProviderInstance<'_> {
         })
     }
 
-    /// What the process gets if nothing is known about its credentials.
+    /// The configuration and the variables as they are, as a starting point for redaction.
     pub(super) fn unredacted(&self, variables: Variables) -> RedactedSettings {
         RedactedSettings {
             config: self.settings.config.clone(),
@@ -222,8 +225,8 @@ impl RedactedSettings {
             .retain(|name, _| !names.contains(&name.as_str()));
     }
 
-    /// Gives the provider a placeholder in the setting of a credential that it has, and takes away
-    /// the variables of that setting.
+    /// Sets the setting `name` to `placeholder`, or unsets it, and removes the `variables` that
+    /// could supply the setting.
     pub(super) fn replace_credential(
         &mut self,
         name: &str,
@@ -267,6 +270,7 @@ pub(super) fn value_at_mut<'v>(value: &'v mut Value, steps: &[PathStep]) -> Opti
         })
 }
 
+/// Replaces every string in a value with a placeholder, and every number with zero.
 fn conceal(value: &mut Value) {
     match value {
         Value::String(text) => MARK.clone_into(text),
@@ -277,16 +281,19 @@ fn conceal(value: &mut Value) {
     }
 }
 
+/// `token` for `token_file`, or `None` if the name does not suggest a path.
 pub(super) fn without_file_ending(name: &str) -> Option<&str> {
     FILE_ENDINGS
         .iter()
         .find_map(|ending| name.strip_suffix(ending))
 }
 
+/// Whether a text could be a credential, because it is neither a placeholder nor a boolean.
 fn is_real_text(text: &str) -> bool {
     !is_placeholder(text) && !["true", "false"].contains(&text)
 }
 
+/// Whether a setting, a variable or a header with this name and value holds a real credential.
 fn is_secret(name: &str, value: &str) -> bool {
     let is_login_header = name.eq_ignore_ascii_case("cookie") || value.starts_with("Bearer ");
     is_real_text(value)
@@ -294,6 +301,7 @@ fn is_secret(name: &str, value: &str) -> bool {
             || looks_like_credential(without_file_ending(name).unwrap_or(name), value))
 }
 
+/// Whether a value contains a number, or a string that could be a credential.
 fn has_real_text(value: &Value) -> bool {
     match value {
         Value::String(text) => is_real_text(text),
@@ -304,7 +312,8 @@ fn has_real_text(value: &Value) -> bool {
     }
 }
 
-/// Headers and variables are mostly harmless, so their entries are judged by their own names.
+/// Whether a value that may hold credentials does hold one. Maps of headers and variables are
+/// mostly harmless, so their entries are judged by their own names, as are `{name, value}` pairs.
 fn has_secret(value: &Value) -> bool {
     if let Some(name) = value.attribute("name").as_str()
         && let Some(text) = value.attribute("value").as_str()

@@ -1,5 +1,5 @@
-//! Kubernetes. The key of an object is `kubernetes:GROUP/KIND/NAMESPACE/NAME`, in these providers and
-//! in the bundled one.
+//! Kubernetes. The key of an object is `kubernetes:GROUP/KIND/NAMESPACE/NAME`, in these providers
+//! and in the bundled one.
 
 use pravo_model::schema::Relation::{
     Alters, Contains, GlobalId, Identity, Inside, Keeps, Owner, UnlistedContents,

@@ -11,8 +11,8 @@
 //! ("acme_table acme_view", &[(Inside, "acme database:{database}")]),
 //! ```
 //!
-//! A row can make a plan fail, so it must be true for every configuration: check the provider's code
-//! for what its deletion does. The tests compare the rows with the providers' schemas.
+//! A row can make a plan fail, so it must be true for every configuration: check the provider's
+//! code for what its deletion does. The tests compare the rows with the providers' schemas.
 
 pub(super) mod aws;
 pub(super) mod consul;

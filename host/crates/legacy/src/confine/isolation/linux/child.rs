@@ -1,8 +1,8 @@
 //! What a child does between `fork` and `exec`.
 //!
 //! It is a copy of one thread of pravo, in which other threads may have held any lock. So
-//! [`PreExecSteps::run`] and all that it calls only make system calls. They do not allocate, lock or
-//! panic.
+//! [`PreExecSteps::run`] and all that it calls only make system calls. They do not allocate, lock
+//! or panic.
 
 #![expect(
     unsafe_code,
@@ -36,7 +36,10 @@ pub(super) enum NetworkSetup {
     Nothing,
 }
 
+/// Everything that the child needs between `fork` and `exec`. It is prepared before the fork,
+/// because the child must not allocate.
 pub(super) struct PreExecSteps {
+    /// The child's end of its connection to pravo.
     pravo: UnixStream,
     network_setup: NetworkSetup,
     capabilities: CapabilitySets,
@@ -64,11 +67,14 @@ impl PreExecSteps {
         })
     }
 
+    /// Makes the child of `command` run these steps before its program.
     pub(super) fn add_to(self, command: &mut Command) {
         // SAFETY: `run` is async-signal-safe, as the module's comment explains.
         unsafe { command.pre_exec(move || self.run()) };
     }
 
+    /// Runs in the child: sets up its network, drops its privileges, installs the filters, and then
+    /// waits until pravo is ready to serve it.
     fn run(&self) -> io::Result<()> {
         // This also keeps root from regaining its capabilities in `exec`.
         rustix::thread::set_no_new_privs(true)?;
@@ -77,11 +83,15 @@ impl PreExecSteps {
             NetworkSetup::Notify(filter) => self.send(Some(install_with_listener(filter)?))?,
             NetworkSetup::Nothing => {}
         }
+
         close_inherited_on_exec()?;
         rustix::thread::set_capabilities(None, self.capabilities)?;
         self.filters
             .iter()
             .try_for_each(|filter| install(filter, 0).map(drop))?;
+
+        // A message without a descriptor is the last one. pravo answers with one byte, or closes
+        // the connection if it has failed.
         self.send(None)?;
         match rustix::io::retry_on_intr(|| rustix::io::read(&self.pravo, &mut [0; 1]))? {
             0 => Err(Errno::CANCELED.into()),
@@ -89,6 +99,8 @@ impl PreExecSteps {
         }
     }
 
+    /// Moves the child into new user and network namespaces, and sends pravo the sockets that
+    /// [`NetworkSetup::Namespace`] lists.
     fn enter_namespace(&self, listeners: usize) -> io::Result<()> {
         // SAFETY: only unsharing the table of descriptors is unsafe.
         unsafe { rustix::thread::unshare_unsafe(UnshareFlags::NEWUSER | UnshareFlags::NEWNET) }?;
@@ -113,7 +125,7 @@ impl PreExecSteps {
         (0..listeners).try_for_each(|_| self.send(Some(internet(SocketType::STREAM)?)))
     }
 
-    /// Sends the process ID, and moves a descriptor to pravo.
+    /// Sends pravo the child's process ID, together with `descriptor` if there is one.
     fn send(&self, descriptor: Option<OwnedFd>) -> io::Result<()> {
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];
         let borrowed = descriptor.as_ref().map(OwnedFd::as_fd);
@@ -136,7 +148,8 @@ impl PreExecSteps {
     }
 }
 
-/// pravo's own descriptors are closed anyway, but it may have inherited an open file or socket.
+/// Marks every descriptor except the standard streams to be closed by `exec`. pravo's own
+/// descriptors are marked already, but pravo may have inherited an open file or socket.
 fn close_inherited_on_exec() -> io::Result<()> {
     // SAFETY: the call takes no pointers, and with this flag it closes nothing before `exec`.
     let result = unsafe {
@@ -154,6 +167,8 @@ fn close_inherited_on_exec() -> io::Result<()> {
     }
 }
 
+/// Installs a seccomp filter on the calling thread, and returns the descriptor that receives its
+/// notifications.
 pub(super) fn install_with_listener(filter: &BpfProgram) -> io::Result<OwnedFd> {
     let flags = libc::SECCOMP_FILTER_FLAG_NEW_LISTENER;
     // Since Linux 5.19, signals can be kept from restarting a call that pravo is carrying out.
@@ -163,6 +178,7 @@ pub(super) fn install_with_listener(filter: &BpfProgram) -> io::Result<OwnedFd> 
     Ok(unsafe { OwnedFd::from_raw_fd(listener) })
 }
 
+/// Installs a seccomp filter on the calling thread, and returns the result of the system call.
 fn install(filter: &BpfProgram, flags: libc::c_ulong) -> io::Result<libc::c_int> {
     let program = super::sys::program(filter)?;
     // SAFETY: the kernel only reads `program` and the instructions that it points to, which outlive

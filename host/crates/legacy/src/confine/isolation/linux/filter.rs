@@ -153,7 +153,8 @@ pub(super) fn read_notification_filter() -> Result<BpfProgram> {
     ))
 }
 
-/// The compiler lacks this action, so it takes the place of another.
+/// Compiles a filter that passes the matching calls to a listener. seccompiler lacks that action,
+/// so the filter is compiled with an error action, which is then replaced.
 fn compile_notifying(rules: Rules) -> Result<BpfProgram> {
     Ok(replace_action(
         compile(rules, 0)?,
@@ -162,6 +163,7 @@ fn compile_notifying(rules: Rules) -> Result<BpfProgram> {
     ))
 }
 
+/// Makes every instruction that returns the action `old` return `new` instead.
 fn replace_action(mut filter: BpfProgram, old: u32, new: u32) -> BpfProgram {
     filter
         .iter_mut()
@@ -180,11 +182,13 @@ pub(super) const fn instruction(code: u32, operand: u32, if_true: u8, if_false: 
     }
 }
 
+/// Rules that match these system calls, whatever their arguments are.
 fn unconditional_rules(calls: &[c_long]) -> Rules {
     calls.iter().map(|call| (*call, Vec::new())).collect()
 }
 
-/// The x32 interface has its own numbers for many of the calls above.
+/// A filter that fails every call of the x32 interface, which has its own numbers for many of the
+/// calls that the other filters deny.
 fn without_x32() -> BpfProgram {
     vec![
         instruction(libc::BPF_LD | libc::BPF_W | libc::BPF_ABS, 0, 0, 0),
@@ -199,8 +203,8 @@ fn without_x32() -> BpfProgram {
     ]
 }
 
-/// Sockets that can send to any address without `connect`: netlink, Unix datagrams, and UDP unless
-/// it ends at the gateway.
+/// Rules for the sockets that can send to any address without `connect`: netlink, Unix datagrams,
+/// and UDP unless it ends at the gateway.
 fn local_sockets(mode: IsolationMode) -> Result<Rules> {
     let of_type = |family, kind| {
         SeccompRule::new(vec![
@@ -239,9 +243,11 @@ fn local_sockets(mode: IsolationMode) -> Result<Rules> {
     ])
 }
 
-/// The sockets that pravo hands out belong to the machine's network, so their routing must not
-/// change. Those for UDP are Unix sockets, on which glibc's resolver must seem to be able to set
-/// these options.
+/// Rules for setting IP options, which the seccomp mode ignores.
+///
+/// The TCP sockets that pravo hands out belong to the machine's network, so their routing must not
+/// change. The UDP sockets are really Unix sockets, on which glibc's resolver must seem to be able
+/// to set these options.
 fn internet_options() -> Result<Rules> {
     let levels =
         [libc::SOL_IP, libc::SOL_IPV6].map(|level| SeccompRule::new(vec![argument(1, Eq, level)?]));
@@ -251,6 +257,8 @@ fn internet_options() -> Result<Rules> {
     )])
 }
 
+/// Rules for `prlimit` on any process but the caller.
+///
 /// Changing pravo's limits could make it fail halfway through a write, or dump its memory.
 fn limits_of_others() -> Result<Rules> {
     Ok(vec![(
@@ -259,6 +267,8 @@ fn limits_of_others() -> Result<Rules> {
     )])
 }
 
+/// Rules for installing another seccomp listener.
+///
 /// A process that outlives pravo's listener could install its own, and have its calls executed.
 fn second_listener() -> Result<Rules> {
     let flag = libc::SECCOMP_FILTER_FLAG_NEW_LISTENER as c_int;
@@ -272,6 +282,8 @@ fn second_listener() -> Result<Rules> {
     )])
 }
 
+/// Rules for emptying a file without opening it for writing.
+///
 /// Before Linux 6.2, Landlock lets a process empty a file without opening it for writing.
 fn truncations() -> Result<Rules> {
     let mask = MaskedEq(

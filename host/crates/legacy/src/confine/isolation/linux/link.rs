@@ -29,6 +29,7 @@ pub(crate) struct GatewayLink {
 }
 
 impl GatewayLink {
+    /// Creates the link, and the forwarder whose tasks run until the link is closed.
     pub(super) fn new(gateway: &Arc<Gateway>) -> (Self, ConnectionForwarder) {
         let (closed, is_closed) = watch::channel(());
         let forwarder = ConnectionForwarder {
@@ -61,7 +62,7 @@ impl GatewayLink {
     }
 }
 
-/// What the modes need to serve a process.
+/// Passes the connections of a process to its gateway. All isolation modes use it.
 #[derive(Clone)]
 pub(super) struct ConnectionForwarder {
     pub(super) gateway: Arc<Gateway>,
@@ -82,8 +83,8 @@ impl ConnectionForwarder {
         });
     }
 
-    /// Notes that pravo could not take a connection. The provider must not mistake that for an
-    /// answer of the service.
+    /// Records as a refusal that pravo could not take a connection. The provider must not mistake
+    /// the failure for an answer of the service.
     pub(super) fn fail(&self, error: &io::Error) {
         self.gateway.gate().refuse(format!(
             "a new connection: {}",
@@ -91,6 +92,7 @@ impl ConnectionForwarder {
         ));
     }
 
+    /// Records that the process has tried to use UDP for something other than DNS.
     pub(super) fn refuse_datagram(&self, destination: Option<SocketAddr>) {
         let request = destination.map_or_else(
             || "UDP".to_owned(),

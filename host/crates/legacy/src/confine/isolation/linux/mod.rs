@@ -47,7 +47,8 @@ enum ProcessNetwork {
     Landlock,
 }
 
-/// Whether a mode works here. It is tried on a process that has no program to run.
+/// Checks that a mode works on this machine, by setting it up for a child whose program does not
+/// exist. The result is cached for the rest of the run.
 pub(super) fn probe(mode: IsolationMode) -> Result<(), String> {
     static RESULTS: [OnceLock<Result<(), String>>; 3] = [const { OnceLock::new() }; 3];
     let [namespace, seccomp, landlock] = &RESULTS;
@@ -67,7 +68,7 @@ pub(super) fn probe(mode: IsolationMode) -> Result<(), String> {
         .clone()
 }
 
-/// The kernel's own words for these errors would mislead.
+/// Describes why a mode could not be set up. For some errors, the kernel's own words would mislead.
 fn explain_error(mode: IsolationMode, error: &io::Error) -> String {
     match (mode, Errno::from_io_error(error)) {
         (IsolationMode::Namespace, Some(Errno::NOSPC)) => {
@@ -80,7 +81,8 @@ fn explain_error(mode: IsolationMode, error: &io::Error) -> String {
     }
 }
 
-/// Starts a process that may write to `private`. The inner error is that of its program.
+/// Starts a process behind the gateway. It may write to the directory `private`. The outer error
+/// says that the isolation has failed, and the inner error that the program could not be run.
 pub(in crate::confine) fn spawn(
     policy: &ProcessPolicy,
     setup: &GatewaySetup,
@@ -96,6 +98,7 @@ pub(in crate::confine) fn spawn(
     })
 }
 
+/// Implements [`spawn`], with the system's errors.
 fn start(
     policy: &ProcessPolicy,
     setup: &GatewaySetup,
@@ -111,6 +114,7 @@ fn start(
             Some(BTreeSet::from([serve_as_proxy(&forwarder, &mut command)?]))
         }
     };
+
     let handshake = ChildHandshake::new(
         command.as_std_mut(),
         mode,
@@ -124,6 +128,7 @@ fn start(
         let _context = runtime.enter();
         Ok(command.spawn())
     })?;
+
     network.serve(&forwarder, &mut link)?;
     Ok(spawned.map(|child| (child, link)))
 }
@@ -142,6 +147,7 @@ fn serve_as_proxy(forwarder: &ConnectionForwarder, command: &mut Command) -> io:
 }
 
 impl ProcessNetwork {
+    /// Starts the tasks that pass the traffic of the process to the gateway.
     fn serve(self, forwarder: &ConnectionForwarder, link: &mut GatewayLink) -> io::Result<()> {
         match self {
             Self::Namespace(namespace) => link.monitor = Some(namespace.serve(forwarder)?),
@@ -161,6 +167,7 @@ struct ChildHandshake {
 }
 
 impl ChildHandshake {
+    /// Prepares `command` so that its child sets up `mode` and then waits for pravo.
     fn new(
         command: &mut std::process::Command,
         mode: IsolationMode,
@@ -192,8 +199,8 @@ impl ChildHandshake {
         })
     }
 
-    /// Calls `spawn` on a thread of its own, which it may confine. It returns once the child has
-    /// run its program or failed to.
+    /// Calls `spawn` on a new thread, which `spawn` may confine, while this thread prepares the
+    /// child's network. Returns once the child has started its program or failed to.
     fn run<T: Send>(
         self,
         spawn: impl FnOnce() -> io::Result<io::Result<T>> + Send,
@@ -220,7 +227,8 @@ impl ChildHandshake {
         })
     }
 
-    /// Returns `None` if the child has failed.
+    /// Receives the child's descriptors, sets up pravo's end of its network, and lets the child
+    /// continue. Returns `None` if the child has failed.
     fn prepare(&self) -> io::Result<Option<ProcessNetwork>> {
         let mut descriptors = Vec::new();
         let process = loop {
@@ -243,7 +251,8 @@ impl ChildHandshake {
         Ok(Some(network))
     }
 
-    /// Receives the child's process ID, with a descriptor unless this is its last message.
+    /// Receives one message: the child's process ID, with a descriptor unless the message is the
+    /// last. Returns `None` if the child has ended.
     fn receive(&self) -> io::Result<Option<(u32, Option<OwnedFd>)>> {
         let mut process = [0; 4];
         let mut space = [MaybeUninit::uninit(); rustix::cmsg_space!(ScmRights(1))];

@@ -67,6 +67,7 @@ pub(super) struct PacketMonitor {
 }
 
 impl PacketMonitor {
+    /// Starts a task that drains the packet socket whenever a packet arrives.
     pub(super) fn start(
         packets: OwnedFd,
         forwarder: &ConnectionForwarder,
@@ -90,6 +91,8 @@ impl PacketMonitor {
         Ok(monitor)
     }
 
+    /// Reads the queued packets, and records a refusal for each one that the gateway does not
+    /// serve.
     pub(super) fn drain(&self) {
         let _draining = lock(&self.draining);
         for _ in 0..MAX_DRAINED {

@@ -25,9 +25,13 @@ const LOOPBACK: u32 = 1;
 /// The size limit of a map of user or group IDs, in bytes.
 const MAX_ID_MAP: u64 = 16 << 10;
 
+/// pravo's sockets in the network namespace of a process.
 pub(super) struct Namespace {
+    /// A packet socket, for the [`PacketMonitor`].
     packets: OwnedFd,
+    /// The UDP socket for DNS queries.
     queries: OwnedFd,
+    /// A TCP listener for each served port.
     listeners: Vec<OwnedFd>,
 }
 
@@ -58,6 +62,7 @@ impl Namespace {
         })
     }
 
+    /// Starts the tasks that accept connections, answer DNS queries and watch all other traffic.
     pub(super) fn serve(self, forwarder: &ConnectionForwarder) -> io::Result<Arc<PacketMonitor>> {
         for listener in self.listeners {
             forwarder.accept(listener.into(), |gateway, stream| async move {
@@ -74,6 +79,7 @@ impl Namespace {
     }
 }
 
+/// Answers DNS queries with the gateway's addresses, until the socket fails.
 async fn answer_queries(socket: UdpSocket, forwarder: ConnectionForwarder) {
     let answer = |query: &[u8]| {
         let answer = forwarder.gateway.answer(query);
@@ -139,6 +145,7 @@ fn configure_loopback(routing: &OwnedFd) -> io::Result<()> {
 
 /// Makes every address of a `family` local to the loopback interface.
 fn add_local_route(routing: &OwnedFd, family: libc::c_int) -> io::Result<()> {
+    // A `struct rtmsg`, followed by one attribute that names the interface.
     let route = [
         family as u8,
         0,
@@ -167,6 +174,7 @@ fn add_local_route(routing: &OwnedFd, family: libc::c_int) -> io::Result<()> {
     )
 }
 
+/// Sends one routing request of this `kind` to the kernel, and returns its acknowledgement.
 fn send_netlink_request(
     routing: &OwnedFd,
     kind: u16,

@@ -33,6 +33,7 @@ type Inode = u64;
 /// The address that a UDP socket was last connected to.
 type Peer = Mutex<Option<SocketAddr>>;
 
+/// Receives the socket calls of a process from its seccomp filter.
 pub(super) struct SeccompListener(Notifications);
 
 impl SeccompListener {
@@ -59,7 +60,10 @@ impl SeccompListener {
         Ok(Self(listener))
     }
 
+    /// Starts a thread that carries out the calls until the link to the gateway is closed.
     pub(super) fn serve(self, forwarder: &ConnectionForwarder) -> io::Result<()> {
+        // Closing the link drops the task, and with it one end of this pipe, which wakes the
+        // thread.
         let (closed, open) = io::pipe()?;
         forwarder.spawn(async move {
             let _open = open;
@@ -78,12 +82,14 @@ impl SeccompListener {
     }
 }
 
+/// Carries out the socket calls of one process and its children.
 struct SocketCallHandler {
     calls: Notifications,
     forwarder: ConnectionForwarder,
     /// pravo's ends of the TCP sockets that `connect` has not been called on, by the inode of the
     /// process's end.
     streams: HashMap<Inode, TcpStream>,
+    /// The stand-ins for UDP sockets, by the inode of the process's end.
     datagrams: HashMap<Inode, Weak<Peer>>,
 }
 
@@ -100,7 +106,7 @@ impl SocketCallHandler {
         }
     }
 
-    /// Returns `true` if a call has arrived.
+    /// Waits for the next call. Returns `false` if the link is closed or no process is left.
     fn wait(&self, closed: &PipeReader) -> bool {
         let mut watched = [
             PollFd::new(&self.calls.0, PollFlags::IN),
@@ -114,6 +120,7 @@ impl SocketCallHandler {
         closed.is_empty() && !calls.contains(PollFlags::HUP)
     }
 
+    /// Carries out one call and answers it. If pravo itself fails, that is recorded as a refusal.
     fn handle(&mut self, call: &seccomp_notif) {
         let result = match c_long::from(call.data.nr) {
             libc::SYS_socket => self.socket(call),
@@ -135,6 +142,7 @@ impl SocketCallHandler {
         }
     }
 
+    /// Answers a `socket` call with one end of a connection whose other end pravo holds.
     fn socket(&mut self, call: &seccomp_notif) -> io::Result<()> {
         self.forget_closed_sockets();
         let [_, kind, ..] = call.data.args;
@@ -154,6 +162,7 @@ impl SocketCallHandler {
             .answer_with(call.id, theirs, has(libc::SOCK_CLOEXEC))
     }
 
+    /// Creates a TCP connection to pravo, and returns the end for the process.
     fn new_stream(&mut self) -> io::Result<OwnedFd> {
         let (ours, theirs) = tcp_pair()?;
         ours.set_nonblocking(true)?;
@@ -162,8 +171,9 @@ impl SocketCallHandler {
         Ok(theirs.into())
     }
 
-    /// This type of socket keeps messages apart like UDP, but ignores the address that one is sent
-    /// to.
+    /// Creates a stand-in for a UDP socket, on which pravo answers DNS queries, and returns the end
+    /// for the process. A `SEQPACKET` socket keeps messages apart like UDP, but ignores the address
+    /// that a message is sent to.
     fn new_datagrams(&mut self) -> io::Result<OwnedFd> {
         let (ours, theirs) = rustix::net::socketpair(
             AddressFamily::UNIX,
@@ -188,17 +198,24 @@ impl SocketCallHandler {
         self.datagrams.retain(|_, peer| peer.strong_count() > 0);
     }
 
+    /// Handles a `connect` call without executing it. For a TCP socket and a served port, pravo's
+    /// end of the socket is handed to the gateway, with the address that the process has asked for.
     fn connect(&mut self, call: &seccomp_notif) -> io::Result<SyscallAnswer> {
         let inode = socket_of(call);
         let destination = destination_of(call)?;
+
+        // If the caller has ended, its thread ID may have been reused, and what was read is
+        // worthless.
         if !self.calls.is_pending(call.id) {
             return Err(io::ErrorKind::NotFound.into());
         }
+
         if let Some(peer) = inode.and_then(|inode| self.datagrams.get(&inode)?.upgrade()) {
             // Resolvers connect UDP sockets just to rank addresses, so only sending is refused.
             *lock(&peer) = destination;
             return Ok(SyscallAnswer::Success);
         }
+
         let Some(destination) = destination else {
             return Ok(SyscallAnswer::Failure(Errno::ACCESS));
         };
@@ -206,6 +223,7 @@ impl SocketCallHandler {
             self.forwarder.gateway.refuse_connection(destination);
             return Ok(SyscallAnswer::Failure(Errno::CONNREFUSED));
         }
+
         // A signal may have restarted a call that has succeeded.
         let Some(ours) = inode.and_then(|inode| self.streams.remove(&inode)) else {
             return Ok(SyscallAnswer::Failure(Errno::ISCONN));
@@ -220,7 +238,8 @@ impl SocketCallHandler {
         Ok(SyscallAnswer::Success)
     }
 
-    /// glibc aborts if a UDP socket has the address of a Unix socket, but it can do without one.
+    /// Handles a `getsockname` call. The call fails for the stand-in of a UDP socket, because glibc
+    /// aborts if such a socket has a Unix address, but can do without any address.
     fn local_address(&self, call: &seccomp_notif) -> SyscallAnswer {
         if socket_of(call).is_some_and(|inode| self.datagrams.contains_key(&inode)) {
             SyscallAnswer::Failure(Errno::NOBUFS)
@@ -243,6 +262,8 @@ fn tcp_pair() -> io::Result<(TcpStream, TcpStream)> {
     }
 }
 
+/// Answers the DNS queries on the stand-in for a UDP socket, until the process closes the socket or
+/// sends anything else.
 async fn answer_queries(
     socket: OwnedFd,
     peer: &Peer,
@@ -285,6 +306,7 @@ fn destination_of(call: &seccomp_notif) -> io::Result<Option<SocketAddr>> {
     Ok(parse_address(&address))
 }
 
+/// Parses a `sockaddr_in` or a `sockaddr_in6`.
 fn parse_address(bytes: &[u8]) -> Option<SocketAddr> {
     let (family, rest) = bytes.split_first_chunk()?;
     let (port, rest) = rest.split_first_chunk()?;

@@ -1,8 +1,8 @@
 //! Opens the [`ReplaceableFiles`] files for a process that does not run behind the gateway.
 //!
 //! A seccomp filter shows pravo each call that opens a file for reading. pravo answers those for a
-//! replaceable file with a descriptor, and leaves all others to the kernel, where Landlock checks them
-//! as usual. So a process gains nothing by changing a path after pravo has read it.
+//! replaceable file with a descriptor, and leaves all others to the kernel, where Landlock checks
+//! them as usual. So a process gains nothing by changing a path after pravo has read it.
 
 use std::ffi::{CStr, OsStr};
 use std::fs::File;
@@ -27,6 +27,7 @@ use crate::confine::replaceable::ReplaceableFiles;
 pub(in crate::confine) struct FileOpener(SyncSender<OwnedFd>);
 
 impl FileOpener {
+    /// Starts the thread, which waits until [`Self::attach`] gives it calls to serve.
     pub(in crate::confine) fn start(files: ReplaceableFiles) -> io::Result<Self> {
         let (sender, listener) = sync_channel(1);
         std::thread::Builder::new()
@@ -39,7 +40,8 @@ impl FileOpener {
         Ok(Self(sender))
     }
 
-    /// Serves the calling thread, which must be confined, and the processes that it starts.
+    /// Installs the filter on the calling thread, which must already be confined. The processes
+    /// that the thread starts inherit the filter.
     pub(in crate::confine) fn attach(self) -> io::Result<()> {
         let filter = filter::read_notification_filter().map_err(io::Error::other)?;
         self.0
@@ -48,6 +50,8 @@ impl FileOpener {
     }
 }
 
+/// Answers each call that opens one of `files` with a descriptor, and lets the kernel execute all
+/// other calls.
 fn serve(calls: &Notifications, files: &ReplaceableFiles) {
     while has_callers(calls) {
         let call = match calls.receive() {
@@ -72,7 +76,7 @@ fn serve(calls: &Notifications, files: &ReplaceableFiles) {
     }
 }
 
-/// Waits for a call, or until no process is left.
+/// Waits for the next call. Returns `false` if no process is left.
 fn has_callers(calls: &Notifications) -> bool {
     let mut watched = [PollFd::new(&calls.0, PollFlags::IN)];
     rustix::io::retry_on_intr(|| poll(&mut watched, None)).is_ok()

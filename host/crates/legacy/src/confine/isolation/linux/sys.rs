@@ -14,6 +14,7 @@ use seccompiler::sock_filter;
 /// The largest DNS query that is read, in bytes.
 pub(super) const MAX_QUERY: usize = 4096;
 
+/// Turns the negative result of a system call into the error in `errno`.
 fn checked<T: Default + PartialOrd>(result: T) -> io::Result<T> {
     if result < T::default() {
         Err(io::Error::last_os_error())
@@ -56,6 +57,8 @@ pub(super) fn report_destinations(socket: impl AsFd, family: AddressFamily) -> i
     unsafe { set_option::<c_int>(socket.as_fd(), level, name, &1) }
 }
 
+/// Calls `setsockopt`.
+///
 /// # Safety
 /// `T` must be the type of the option.
 unsafe fn set_option<T>(
@@ -145,6 +148,7 @@ impl Notifications {
         unsafe { self.control(libc::SECCOMP_IOCTL_NOTIF_ID_VALID, &mut id) }.is_ok()
     }
 
+    /// Ends the call with this `id`.
     pub(super) fn answer(&self, id: u64, answer: &SyscallAnswer) -> io::Result<()> {
         let (error, flags) = match answer {
             SyscallAnswer::Success => (0, 0),
@@ -187,6 +191,8 @@ impl Notifications {
         unsafe { self.control(libc::SECCOMP_IOCTL_NOTIF_ADDFD, &mut request) }
     }
 
+    /// Makes an `ioctl` request on the listener, and repeats it if a signal interrupts it.
+    ///
     /// # Safety
     /// `T` must be the type of the request's argument.
     unsafe fn control<T>(&self, request: libc::Ioctl, argument: &mut T) -> io::Result<()> {

@@ -19,6 +19,8 @@ const OVERRIDES: [&str; 4] = [
     "ec2_metadata_service_endpoint_mode",
 ];
 
+/// Finds the login in the provider's order of precedence: configured keys, a configured web
+/// identity, or else the SDK's default chain. The configured roles are assumed on top of that.
 pub(super) fn find(settings: &ProviderSettings<'_>) -> Result<Login, String> {
     let config = sdk_config(settings)?;
     let source = match (configured_keys(settings)?, roles::web_identity(settings)?) {
@@ -42,7 +44,7 @@ pub(super) fn find(settings: &ProviderSettings<'_>) -> Result<Login, String> {
     })
 }
 
-/// The config files and the credentials files.
+/// The absolute paths of AWS's config files, followed by those of its credentials files.
 pub(super) fn shared_paths(settings: &ProviderSettings<'_>) -> [Vec<PathBuf>; 2] {
     expanded_paths(settings).map(|paths| {
         paths
@@ -52,11 +54,12 @@ pub(super) fn shared_paths(settings: &ProviderSettings<'_>) -> [Vec<PathBuf>; 2]
     })
 }
 
-/// The settings in the shared files that are no credentials.
+/// Reads AWS's shared files for the settings that are not credentials.
 pub(super) fn shared_settings(settings: &ProviderSettings<'_>) -> SharedFiles {
     SharedFiles::from_paths(&expanded_paths(settings), settings)
 }
 
+/// The paths of the config files and of the credentials files, with their variables expanded.
 fn expanded_paths(settings: &ProviderSettings<'_>) -> [Vec<String>; 2] {
     SharedFiles::paths(settings).map(|paths| {
         paths
@@ -66,11 +69,13 @@ fn expanded_paths(settings: &ProviderSettings<'_>) -> [Vec<String>; 2] {
     })
 }
 
-/// The provider expands variables in paths.
+/// Expands the variables in a path, as the provider does.
 fn expand_path(path: &str, settings: &ProviderSettings<'_>) -> String {
     expand_variables(path, settings.variables())
 }
 
+/// The configuration that the provider's SDK would log in with: the selected profile, overridden by
+/// the provider's settings.
 fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
     let (shared_files, [config_files, credentials_files]) =
         (shared_settings(settings), shared_paths(settings));
@@ -81,6 +86,7 @@ fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
     if settings.flag("skip_metadata_api_check", &[]) == Some(true) {
         environment = environment.with_variable("AWS_EC2_METADATA_DISABLED", "true");
     }
+
     let selection = Selection {
         profile: settings
             .get("profile", &[])
@@ -92,6 +98,7 @@ fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
         selection,
         &environment,
     )?;
+
     let region = shared_files
         .region(settings)
         .or_else(|| config.profile.all.get("region"));
@@ -99,6 +106,7 @@ fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
         "no region is set, and the provider cannot ask the metadata service; set region or \
          AWS_REGION",
     )?;
+
     config.region = settings.get("sts_region", &[]).unwrap_or(region);
     // The provider treats `false` as not set.
     config
@@ -120,6 +128,7 @@ fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
             .overrides
             .insert("ec2_metadata_service_endpoint".to_owned(), endpoint);
     }
+
     let endpoints = shared_files.endpoints(settings);
     for (name, key) in LOGIN_SERVICES {
         config.overrides.extend(
@@ -132,6 +141,7 @@ fn sdk_config(settings: &ProviderSettings<'_>) -> Result<Config, String> {
     Ok(config)
 }
 
+/// The access key in the provider's configuration, if it has one.
 fn configured_keys(settings: &ProviderSettings<'_>) -> Result<Option<Keys>, String> {
     match ["access_key", "secret_key", "token"].map(|name| settings.get(name, &[])) {
         [None, None, None] => Ok(None),
@@ -146,8 +156,8 @@ fn configured_keys(settings: &ProviderSettings<'_>) -> Result<Option<Keys>, Stri
     }
 }
 
-/// The region becomes a part of STS's host name, and `sts.s3.amazonaws.com` would be somebody's
-/// bucket.
+/// Fails unless `region` has the form of a region's name. The region becomes a part of STS's host
+/// name, and `sts.s3.amazonaws.com` would be somebody's bucket.
 fn check_region(region: &str) -> Result<(), String> {
     let is_word =
         |word: &str| !word.is_empty() && word.bytes().all(|byte| byte.is_ascii_lowercase());

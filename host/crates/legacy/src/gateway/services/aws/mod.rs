@@ -51,6 +51,7 @@ impl GatewayService for Aws {
                  instead, and add $allow: proxies"
             ));
         }
+
         settings.require_known(
             CHOICES
                 .into_iter()
@@ -58,6 +59,8 @@ impl GatewayService for Aws {
                 .chain(["endpoints", "insecure"]),
         )?;
         roles::require_known(settings.config)?;
+
+        // The login may go to every host in the domains of the region.
         let files = login::shared_settings(settings);
         let choices = choices(settings);
         let mut terms = Terms::default();
@@ -75,6 +78,8 @@ impl GatewayService for Aws {
                 .collect(),
             ..Needs::default()
         };
+
+        // It may also go to the endpoints that the settings override.
         for (service, url) in files.endpoints(settings) {
             // Any of them may be private, as a VPC endpoint is.
             let service_name = if service == ANY_SERVICE {
@@ -137,8 +142,8 @@ fn has_names_below(service: &str, settings: &ProviderSettings<'_>) -> bool {
             && settings.flag("s3_use_path_style", &[]) != Some(true))
 }
 
-/// What is approved with the hosts. The endpoints of logins are part of it, because the wildcard
-/// for AWS includes anybody's servers.
+/// The settings that select the login, which are approved together with the hosts. They include the
+/// endpoints of logins, because the wildcard for AWS includes anybody's servers.
 fn choices(settings: &ProviderSettings<'_>) -> BTreeMap<String, String> {
     let insecure = settings
         .flag("insecure", &[])

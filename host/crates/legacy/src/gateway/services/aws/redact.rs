@@ -75,6 +75,8 @@ const TOKEN_FILES: [&str; 2] = [
     "AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE",
 ];
 
+/// The settings and variables for the process: a placeholder key in place of its login, and
+/// variables in place of the profile that it can no longer read.
 pub(super) fn without_login(
     instance: &ProviderInstance<'_>,
     mut variables: Variables,
@@ -86,11 +88,13 @@ pub(super) fn without_login(
         variables.entry(name).or_insert(value.into());
     }
     variables.extend(FIXED.map(|(name, value)| (name.to_owned(), value.into())));
+
     let mut redacted = RedactedSettings {
         config: settings.config.clone(),
         variables,
         secret_files: secret_files(settings, &files),
     };
+
     let has_roles = !roles::chain(settings.config).is_empty();
     let chain = has_roles.then_some(roles::CHAIN);
     // The provider needs `sts_region` for its own calls to STS.
@@ -118,6 +122,7 @@ pub(super) fn without_login(
     redacted
 }
 
+/// Whether the process may keep a variable, because it holds no credential.
 fn is_kept(variable: &str) -> bool {
     match variable.strip_prefix("AWS_") {
         Some(name) => {
@@ -129,7 +134,7 @@ fn is_kept(variable: &str) -> bool {
     }
 }
 
-/// The variables that stand in for the profile, unless they are set already.
+/// The settings of the selected profile, as the variables that have the same effect.
 fn from_profile(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Vec<(String, String)> {
     let variable = |key: &str, value: String| (format!("AWS_{}", key.to_uppercase()), value);
     let value = |key| {
@@ -151,6 +156,7 @@ fn from_profile(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Vec<(St
         .collect()
 }
 
+/// The existing files that hold credentials: the shared files and the files with tokens.
 fn secret_files(settings: &ProviderSettings<'_>, files: &SharedFiles) -> Vec<PathBuf> {
     let key = "web_identity_token_file";
     let named = [

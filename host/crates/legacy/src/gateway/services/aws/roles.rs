@@ -24,8 +24,8 @@ const CHOICES: [&str; 7] = [
     "web_identity_token_file",
 ];
 
-/// The roles that are assumed in turn. The provider itself decides what a single block without a
-/// role means.
+/// The `assume_role` blocks, in the order in which their roles are assumed. A single block without
+/// a `role_arn` counts as none, and is left for the provider to interpret.
 pub(super) fn chain(config: &Value) -> &[Value] {
     match blocks(config.attribute(CHAIN)) {
         [only] if !only.is_unknown() && text(only.attribute("role_arn")).is_none() => &[],
@@ -47,7 +47,7 @@ pub(super) fn require_known(config: &Value) -> Result<(), String> {
     unknown.map_or(Ok(()), |name| Err(format!("{name} depends on a resource")))
 }
 
-/// The settings of all roles that need approval.
+/// The settings of all roles that need approval, by names such as `assume_role.role_arn`.
 pub(super) fn choices(settings: &ProviderSettings<'_>) -> Vec<(String, String)> {
     let roles = chain(settings.config);
     let web = blocks(settings.config.attribute(WEB_IDENTITY));
@@ -74,6 +74,7 @@ pub(super) fn choices(settings: &ProviderSettings<'_>) -> Vec<(String, String)> 
     named.flat_map(settings_of).flatten().collect()
 }
 
+/// A value as the lock file records it, or `None` if it is not set or is empty.
 fn approval_text(value: &Value) -> Option<String> {
     let parts: Vec<_> = match value {
         Value::List(_) => string_list(value),
@@ -144,6 +145,7 @@ pub(super) fn assumed(source: AwsSource, config: &Value) -> Result<AwsSource, St
     })
 }
 
+/// Adds the optional settings of a role's `block`, such as its duration and tags, to `role`.
 fn with_parameters(role: Role, block: &Value) -> Result<Role, String> {
     let seconds = |duration: String| {
         let parsed = humantime::parse_duration(&duration)

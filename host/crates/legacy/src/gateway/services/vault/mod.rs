@@ -87,8 +87,8 @@ fn endpoint(settings: &ProviderSettings<'_>) -> Result<Endpoint, String> {
     )
 }
 
-/// Headers such as `X-Vault-Wrap-TTL` change what a request does. The provider sends those itself,
-/// so that the gateway judges them.
+/// Whether a `headers` block is an instruction to Vault, such as `X-Vault-Wrap-TTL`, rather than a
+/// credential. The provider sends those headers itself, so that the gateway can judge them.
 fn is_vaults_own(header: &Value) -> bool {
     let name = header
         .attribute("name")
@@ -98,6 +98,7 @@ fn is_vaults_own(header: &Value) -> bool {
     name.starts_with("x-vault-") && !["x-vault-token", "x-vault-mfa"].contains(&name.as_str())
 }
 
+/// The names and values of the configured headers that pravo sends on the provider's behalf.
 fn configured_headers<'a>(
     settings: &ProviderSettings<'a>,
 ) -> impl Iterator<Item = (String, String)> + use<'a> {
@@ -112,6 +113,8 @@ fn configured_headers<'a>(
     })
 }
 
+/// All headers that pravo adds to the provider's requests, from `VAULT_HEADERS` and the
+/// configuration.
 fn headers(settings: &ProviderSettings<'_>) -> Result<Vec<(String, String)>, String> {
     let in_variable = settings
         .variable(&["VAULT_HEADERS"])
@@ -133,6 +136,8 @@ fn headers(settings: &ProviderSettings<'_>) -> Result<Vec<(String, String)>, Str
     Ok(headers)
 }
 
+/// Replaces the token with a placeholder, removes the other login and TLS settings, and lists the
+/// files that hold credentials.
 fn with_placeholders(instance: &ProviderInstance<'_>, variables: Variables) -> RedactedSettings {
     let settings = &instance.settings;
     let mut redacted = instance.unredacted(variables);

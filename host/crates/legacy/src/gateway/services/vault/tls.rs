@@ -28,8 +28,10 @@ pub(super) const VARIABLES: [&str; 7] = [
 /// The largest number of files in a directory of certificate authorities.
 const MAX_FILES: usize = 1024;
 
-/// A pull request cannot edit a file that is named here, but it could add one to a directory. So
-/// that is pinned by its contents.
+/// The TLS settings that the lock file has to approve.
+///
+/// A pull request cannot edit a file that is named here, but it could add a file to a directory. So
+/// a directory is approved by the hash of its contents.
 pub(super) fn approved_settings(
     settings: &ProviderSettings<'_>,
 ) -> Result<BTreeMap<String, String>, String> {
@@ -62,6 +64,7 @@ pub(super) fn approved_settings(
     ]))
 }
 
+/// The TLS options with which pravo connects in the provider's place.
 pub(super) fn options(settings: &ProviderSettings<'_>) -> Result<TlsOptions, String> {
     let mut options = TlsOptions::default();
     options.insecure = settings.flag("skip_tls_verify", &["VAULT_SKIP_VERIFY"]) == Some(true);
@@ -109,6 +112,7 @@ fn client_certificate_block<'a>(settings: &ProviderSettings<'a>) -> ProviderSett
     }
 }
 
+/// Concatenates all files below a directory of certificate authorities, in a fixed order.
 fn read_directory(settings: &ProviderSettings<'_>, path: &str) -> Result<String, String> {
     let mut pem = String::new();
     for (count, entry) in walkdir::WalkDir::new(settings.locate(path)?)

@@ -23,6 +23,7 @@ struct AuthBlock<'a> {
     settings: ProviderSettings<'a>,
 }
 
+/// The settings of the `auth_login` block that say who logs in, which the lock file has to approve.
 pub(super) fn approved_settings(
     settings: &ProviderSettings<'_>,
 ) -> Result<BTreeMap<String, String>, String> {
@@ -39,6 +40,7 @@ pub(super) fn approved_settings(
         "filename",
         "password_file",
     ])?;
+
     let block_setting = |name| block.settings.get(name, &[]);
     Ok(approved([
         (
@@ -64,6 +66,7 @@ pub(super) fn approved_settings(
     ]))
 }
 
+/// Finds the token, or the way to get one, in the provider's order of precedence.
 pub(super) fn find(
     settings: &ProviderSettings<'_>,
     server: &Endpoint,
@@ -100,6 +103,7 @@ pub(super) fn files(settings: &ProviderSettings<'_>) -> impl Iterator<Item = Str
 }
 
 impl<'a> AuthBlock<'a> {
+    /// Finds the `auth_login` block in the provider's settings. Fails if there are several.
     fn of(settings: &ProviderSettings<'a>) -> Result<Option<Self>, String> {
         let names = settings
             .config
@@ -123,7 +127,8 @@ impl<'a> AuthBlock<'a> {
         }
     }
 
-    /// The path of the login, without the name of a user.
+    /// The path in Vault's API at which this method logs in, without the name of a user. Fails if
+    /// pravo does not support the method, or if the path is not that of a login.
     fn login_path(&self) -> Result<String, String> {
         let block_setting = |name| self.settings.get(name, &[]);
         let path = match self.name.strip_prefix("auth_login_") {
@@ -159,6 +164,8 @@ impl<'a> AuthBlock<'a> {
         }
     }
 
+    /// The namespace of the login: the block's own, or else the provider's, unless the block asks
+    /// for the root namespace.
     fn namespace(&self, of_provider: Option<String>) -> Option<String> {
         if self.settings.flag("use_root_namespace", &[]) == Some(true) {
             return None;
@@ -166,6 +173,7 @@ impl<'a> AuthBlock<'a> {
         self.settings.get("namespace", &[]).or(of_provider)
     }
 
+    /// A setting of the block, or else the value of `variable`. Fails if neither is set.
     fn required(&self, name: &str, variable: &str) -> Result<String, String> {
         let advice = || {
             format!(
@@ -176,6 +184,7 @@ impl<'a> AuthBlock<'a> {
         self.settings.get(name, &[variable]).ok_or_else(advice)
     }
 
+    /// Builds the request with which pravo logs in to `server`.
     fn method(
         &self,
         provider: &ProviderSettings<'_>,
@@ -183,6 +192,7 @@ impl<'a> AuthBlock<'a> {
     ) -> Result<AuthMethod, String> {
         let mut path = self.login_path()?;
         let block_setting = |name: &'a str| (name, self.settings.get(name, &[]));
+
         let parameters = match self.name {
             "auth_login_userpass" => {
                 let user = self.required("username", "TERRAFORM_VAULT_USERNAME")?;
@@ -218,6 +228,7 @@ impl<'a> AuthBlock<'a> {
                 .map(|(name, value)| (name.as_str(), text(value)))
                 .collect(),
         };
+
         Ok(AuthMethod {
             url: format!("{}/v1/{path}", server.base()),
             namespace: self.namespace(provider.get("namespace", &["VAULT_NAMESPACE"])),
@@ -228,6 +239,7 @@ impl<'a> AuthBlock<'a> {
         })
     }
 
+    /// The password for `userpass`, from the setting, its variable, or else a file.
     fn password(&self) -> Result<String, String> {
         let in_file = self
             .settings
@@ -237,6 +249,7 @@ impl<'a> AuthBlock<'a> {
     }
 }
 
+/// Whether a text is safe as one segment of a URL's path.
 fn is_segment(text: &str) -> bool {
     !matches!(text, "" | "." | "..")
         && !text.contains(['/', '\\', '?', '#', '%'])
@@ -249,6 +262,8 @@ fn token_from_file(settings: &ProviderSettings<'_>, path: &str) -> Result<VaultT
     )))
 }
 
+/// The token of Vault's command line: from its token helper if it has one, or else from
+/// `~/.vault-token`.
 fn from_helper(settings: &ProviderSettings<'_>) -> Result<VaultToken, String> {
     let missing = || "it has no token; set VAULT_TOKEN, or run vault login".to_owned();
     let configuration = settings
@@ -275,8 +290,8 @@ fn from_helper(settings: &ProviderSettings<'_>) -> Result<VaultToken, String> {
     Ok(VaultToken::Source(SecretSource::Command(command)))
 }
 
-/// The program in `token_helper = "/path"`, which is the only setting of the file. It may be
-/// written in HCL or in JSON.
+/// Finds the program in `token_helper = "/path"`, which is the only setting in the configuration
+/// file of Vault's command line. The file may be written in HCL or in JSON.
 fn parse_token_helper(configuration: &str) -> Result<Option<String>, String> {
     let lines = configuration
         .lines()
