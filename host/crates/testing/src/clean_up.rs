@@ -41,17 +41,15 @@ impl Leftover {
 
     fn session(&self, root: &Loader) -> Result<Session, Error> {
         let durable = &self.0;
-        let (directory, unmocked, project) = {
-            let manifest = durable.manifest();
-            (
-                root.directory()
-                    .join(&manifest.installation)
-                    .components()
-                    .collect::<std::path::PathBuf>(),
-                manifest.unmocked.clone(),
-                manifest.project.clone(),
-            )
-        };
+        let manifest = durable.manifest();
+        let directory: std::path::PathBuf = root
+            .directory()
+            .join(&manifest.installation)
+            .components()
+            .collect();
+        let unmocked = manifest.unmocked.clone();
+        let project = manifest.project.clone();
+        drop(manifest);
         let session = Session::new(
             root,
             Installation::load(root, &directory)?,
@@ -98,15 +96,11 @@ async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<In
         ))
         .with_errors(errors)
     };
-    destroy_all(session, durable, retry_all)
+    let inventory = destroy_all(session, durable, retry_all)
         .await
-        .and_then(|inventory| {
-            durable
-                .remove()
-                .map(|()| inventory)
-                .map_err(|error| vec![error])
-        })
-        .map_err(failure)
+        .map_err(failure)?;
+    durable.remove().map_err(|error| failure(vec![error]))?;
+    Ok(inventory)
 }
 
 async fn destroy_all(
@@ -260,7 +254,8 @@ fn remaining(state: &State) -> Result<std::collections::BTreeSet<Address>, Error
 async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> Result<(), Error> {
     let view = state.view()?;
     durable.after_apply(&*view)?;
-    let (records, instances) = (view.records()?, view.instances()?);
+    let records = view.records()?;
+    let instances = view.instances()?;
     let mut taken: HashSet<Address> = records
         .iter()
         .map(|record| record.address.clone())
@@ -280,15 +275,16 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
         while !taken.insert(record.address.clone()) {
             record.address = record.address.below(&Segment::Field("released".to_owned()));
         }
-        let missing = instance.filter(|_| {
-            instances
+        if let Some(instance) = instance
+            && instances
                 .iter()
                 .all(|(address, _)| *address != record.instance)
-        });
-        changes.extend(
-            missing
-                .map(|instance| Change::PutInstance(record.instance.clone(), Box::new(instance))),
-        );
+        {
+            changes.push(Change::PutInstance(
+                record.instance.clone(),
+                Box::new(instance),
+            ));
+        }
         changes.push(Change::Put(Box::new(
             not_kept(session, &record).unwrap_or(record),
         )));
@@ -313,10 +309,8 @@ fn not_kept(session: &Session, record: &Record) -> Option<Record> {
             .features(&record.type_name)
             .is_some_and(|features| features.may_keep)
     });
-    let (name, mut changed) = (
-        if may_keep { "keep" } else { "skip_destroy" },
-        record.clone(),
-    );
+    let name = if may_keep { "keep" } else { "skip_destroy" };
+    let mut changed = record.clone();
     for object in changed.object.iter_mut().chain(
         changed
             .deposed

@@ -95,17 +95,14 @@ impl Test {
     }
 
     fn checked(self) -> Result<Self, String> {
-        match (
-            self.providers == ProviderKind::Mock,
-            self.real.is_empty(),
-            self.mocked.is_empty(),
-        ) {
-            (true, _, false) => {
-                Err("mocked is only for tests with recorded or real providers".to_owned())
-            }
-            (false, false, _) => Err("real is only for tests with mocks".to_owned()),
-            _ => Ok(self),
+        let uses_mocks = self.providers == ProviderKind::Mock;
+        if uses_mocks && !self.mocked.is_empty() {
+            return Err("mocked is only for tests with recorded or real providers".to_owned());
         }
+        if !uses_mocks && !self.real.is_empty() {
+            return Err("real is only for tests with mocks".to_owned());
+        }
+        Ok(self)
     }
 }
 

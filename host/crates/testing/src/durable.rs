@@ -78,7 +78,8 @@ impl Durable {
             }),
             _lock: lock,
         };
-        durable.update(|_| {}).map(|()| durable)
+        durable.update(|_| {})?;
+        Ok(durable)
     }
 
     /// Returns `None` if its test is still running, or has created nothing.
@@ -113,7 +114,8 @@ impl Durable {
     }
 
     pub(crate) fn update(&self, change: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
-        let (mut manifest, path) = (self.manifest(), self.directory.join(MANIFEST));
+        let mut manifest = self.manifest();
+        let path = self.directory.join(MANIFEST);
         change(&mut manifest);
         let written = serde_json::to_vec(&*manifest)
             .map_err(io::Error::from)
@@ -129,7 +131,9 @@ impl Durable {
         workspace: &Workspace,
         plan: &CheckedPlan,
     ) -> Result<(), Error> {
-        let (view, document, mut released) = (workspace.view()?, plan.document(), Vec::new());
+        let view = workspace.view()?;
+        let document = plan.document();
+        let mut released = Vec::new();
         let is_kept = |change: &ResourceChange| {
             document
                 .warnings
@@ -220,15 +224,16 @@ impl Leftover {
     /// committed them.
     pub fn all(root: &Loader) -> Result<Vec<Self>, Error> {
         let parent = root.directory().join(DIRECTORY);
-        let entries = match parent.read_dir() {
-            Err(error) if is_absent(&error) => return Ok(Vec::new()),
-            _ if !root.is_reviewed() => return Ok(Vec::new()),
-            entries => entries.and_then(|entries| {
-                entries
-                    .map(|entry| Ok(entry?.path()))
-                    .collect::<io::Result<BTreeSet<_>>>()
-            }),
-        };
+        let entries = parent.read_dir();
+        if entries.as_ref().is_err_and(is_absent) || !root.is_reviewed() {
+            return Ok(Vec::new());
+        }
+
+        let entries = entries.and_then(|entries| {
+            entries
+                .map(|entry| Ok(entry?.path()))
+                .collect::<io::Result<BTreeSet<_>>>()
+        });
         let open = |directory: PathBuf| {
             Durable::open(directory.clone())
                 .map_err(|error| Error::file("read", &directory, &error))

@@ -130,27 +130,26 @@ impl Execution<'_> {
     fn refuse_undecided_guards(&self, workspace: &Workspace, doubts: &Doubts) -> Result<(), Error> {
         let has_policies =
             !self.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
-        let mut undecided = doubts
-            .changes
-            .values()
-            .next()
-            .filter(|_| has_policies)
-            .map(|reason| ("the policies", reason));
+        let mut undecided = None;
+        if has_policies && let Some(reason) = doubts.changes.values().next() {
+            undecided = Some(("the policies", reason));
+        }
         pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
-            let reason = doubts
-                .changes
-                .get(&body.address)
-                .filter(|_| body.meta.prevent_destroy);
-            undecided = undecided.or(reason.map(|reason| ("prevent_destroy", reason)));
+            if undecided.is_none()
+                && body.meta.prevent_destroy
+                && let Some(reason) = doubts.changes.get(&body.address)
+            {
+                undecided = Some(("prevent_destroy", reason));
+            }
         })?;
-        let refusal = |(guard, reason)| {
-            Diagnostic::error(
-                "test.mock",
-                format!("the plan cannot be checked against {guard}"),
-            )
-            .with_help(reason)
+        let Some((guard, reason)) = undecided else {
+            return Ok(());
         };
-        undecided.map_or(Ok(()), |undecided| Err(Error::of(refusal(undecided))))
+        let refusal = Diagnostic::error(
+            "test.mock",
+            format!("the plan cannot be checked against {guard}"),
+        );
+        Err(Error::of(refusal.with_help(reason)))
     }
 
     fn refuse_takeover(&self, workspace: &Workspace, plan: &CheckedPlan) -> Result<(), Error> {
@@ -172,7 +171,8 @@ impl Execution<'_> {
                 .changes
                 .insert(change.address, format!("{summary}; {help}"));
         }
-        let (view, mut open) = (workspace.view()?, Vec::from_iter(doubts.changes.clone()));
+        let view = workspace.view()?;
+        let mut open: Vec<_> = doubts.changes.clone().into_iter().collect();
         while let Some((address, reason)) = open.pop() {
             for (dependent, _) in view.dependents(&[address])? {
                 if !doubts.changes.contains_key(&dependent)
@@ -238,15 +238,19 @@ impl Reviewer for Rounds<'_> {
     }
 
     async fn approve(&self, plan: &CheckedPlan) -> bool {
-        let noted = || {
-            self.run.durable.map_or(Ok(()), |durable| {
-                durable.before_apply(None, self.workspace, plan)
-            })
-        };
-        self.run
+        let checked = self
+            .run
             .refuse_takeover(self.workspace, plan)
-            .and_then(|()| noted())
-            .map_err(|error| self.add([error]))
-            .is_ok()
+            .and_then(|()| match self.run.durable {
+                Some(durable) => durable.before_apply(None, self.workspace, plan),
+                None => Ok(()),
+            });
+        match checked {
+            Ok(()) => true,
+            Err(error) => {
+                self.add([error]);
+                false
+            }
+        }
     }
 }

@@ -40,13 +40,12 @@ impl Expected {
 
     pub(crate) fn matches(&self, diagnostic: &Diagnostic) -> bool {
         let parts = [&diagnostic.summary, &diagnostic.detail, &diagnostic.help];
-        let message = Vec::from_iter(
-            parts
-                .into_iter()
-                .filter(|part| !part.is_empty())
-                .map(String::as_str),
-        )
-        .join("\n");
+        let message = parts
+            .into_iter()
+            .filter(|part| !part.is_empty())
+            .map(String::as_str)
+            .collect::<Vec<_>>()
+            .join("\n");
         let is_above = |path: &str| {
             diagnostic
                 .path
@@ -81,15 +80,11 @@ impl Expected {
 
 impl fmt::Display for Expected {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(
-            f,
-            "{{{}}}",
-            Vec::from_iter(
-                self.fields()
-                    .map(|(name, text)| format!("{name}: {text:?}"))
-            )
-            .join(", ")
-        )
+        let fields: Vec<_> = self
+            .fields()
+            .map(|(name, text)| format!("{name}: {text:?}"))
+            .collect();
+        write!(f, "{{{}}}", fields.join(", "))
     }
 }
 

@@ -42,10 +42,8 @@ pub(crate) async fn collect(
     is_applied: bool,
     doubts: &Doubts,
 ) -> Result<StepResult, Error> {
-    let mut objects = workspace.objects(
-        &*workspace.view()?,
-        Some(plan.inner()).filter(|_| !is_applied),
-    )?;
+    let planned = if is_applied { None } else { Some(plan.inner()) };
+    let mut objects = workspace.objects(&*workspace.view()?, planned)?;
     let mut undecided = doubts.of_plan(plan);
     // This happens before the evaluation, so that whatever refers to these attributes is unknown
     // too.
@@ -60,7 +58,8 @@ pub(crate) async fn collect(
                 .extend(places_of(address).map(|place| (place.then(step.clone()), reason.clone())));
         }
     }
-    let (document, mut sensitive) = (plan.document(), Vec::new());
+    let document = plan.document();
+    let mut sensitive = Vec::new();
     let resources = resources(document, &objects);
     let mut fields = vec![
         (
@@ -111,10 +110,9 @@ pub(crate) async fn collect(
         undecided,
         attributes: attributes(&objects),
     };
-    result
-        .undecided
-        .iter()
-        .for_each(|(path, _)| make_unknown(&mut result.found.value, path.steps()));
+    for (path, _) in &result.undecided {
+        make_unknown(&mut result.found.value, path.steps());
+    }
     Ok(result)
 }
 
@@ -122,7 +120,7 @@ fn attributes(objects: &KnownObjects) -> Vec<(Path, Vec<Name>)> {
     let named = objects.iter().filter_map(|(address, object)| {
         Some((
             address,
-            Vec::from_iter(object.value.as_map()?.keys().cloned()),
+            object.value.as_map()?.keys().cloned().collect::<Vec<_>>(),
         ))
     });
     named
@@ -190,12 +188,16 @@ fn unchanged(
         ..
     }: &KnownObject,
 ) -> Output {
-    entry(
-        ["no-op", type_name, provider],
-        [value, value],
-        &[],
+    ResourceEntry {
+        action: "no-op",
+        type_name,
+        provider,
+        before: value,
+        after: value,
+        replaces: &[],
         sensitive,
-    )
+    }
+    .into_output()
 }
 
 fn changed(change: &ResourceChange, object: Option<&KnownObject>) -> Output {
@@ -205,41 +207,64 @@ fn changed(change: &ResourceChange, object: Option<&KnownObject>) -> Output {
         object.map_or(&[], |object| &object.sensitive),
     ]
     .concat();
-    entry(
-        [change.action_name(), &change.type_name, &change.provider],
-        [&change.before, after],
-        &change.replace_paths,
-        &sensitive,
-    )
+    ResourceEntry {
+        action: change.action_name(),
+        type_name: &change.type_name,
+        provider: &change.provider,
+        before: &change.before,
+        after,
+        replaces: &change.replace_paths,
+        sensitive: &sensitive,
+    }
+    .into_output()
 }
 
-fn entry(
-    [action, type_name, provider]: [&str; 3],
-    [before, after]: [&Value; 2],
-    replaces: &[Path],
-    sensitive: &[Path],
-) -> Output {
-    let value = Value::object([
-        ("action", action.into()),
-        ("type", type_name.into()),
-        ("provider", provider.into()),
-        ("before", before.clone()),
-        ("after", after.clone()),
-        (
-            "replaces",
-            Value::List(
-                replaces
-                    .iter()
-                    .map(|path| path.to_string().into())
-                    .collect(),
+/// What the field `resources` of a result says about one resource.
+struct ResourceEntry<'a> {
+    action: &'a str,
+    type_name: &'a str,
+    provider: &'a str,
+    before: &'a Value,
+    after: &'a Value,
+    /// The attributes that force a replacement.
+    replaces: &'a [Path],
+    /// The sensitive paths, which apply to both `before` and `after`.
+    sensitive: &'a [Path],
+}
+
+impl ResourceEntry<'_> {
+    fn into_output(self) -> Output {
+        let Self {
+            action,
+            type_name,
+            provider,
+            before,
+            after,
+            replaces,
+            sensitive,
+        } = self;
+        let value = Value::object([
+            ("action", action.into()),
+            ("type", type_name.into()),
+            ("provider", provider.into()),
+            ("before", before.clone()),
+            ("after", after.clone()),
+            (
+                "replaces",
+                Value::List(
+                    replaces
+                        .iter()
+                        .map(|path| path.to_string().into())
+                        .collect(),
+                ),
             ),
-        ),
-    ]);
-    Output {
-        value,
-        sensitive: ["before", "after"]
-            .map(|side| marks_below(&[side], sensitive))
-            .concat(),
+        ]);
+        Output {
+            value,
+            sensitive: ["before", "after"]
+                .map(|side| marks_below(&[side], sensitive))
+                .concat(),
+        }
     }
 }
 
@@ -317,7 +342,8 @@ fn places_of(address: &Address) -> [Path; 2] {
 
 fn make_unknown(value: &mut Value, path: &[PathStep]) {
     let Some((first, rest)) = path.split_first() else {
-        return *value = Value::Unknown;
+        *value = Value::Unknown;
+        return;
     };
     let member = match (value, first) {
         (Value::Map(entries), PathStep::Attribute(name)) => entries.get_mut(name),
@@ -326,7 +352,7 @@ fn make_unknown(value: &mut Value, path: &[PathStep]) {
             .and_then(|index| elements.get_mut(index)),
         _ => None,
     };
-    member
-        .into_iter()
-        .for_each(|member| make_unknown(member, rest));
+    if let Some(member) = member {
+        make_unknown(member, rest);
+    }
 }

@@ -66,7 +66,8 @@ impl Inventory {
 }
 
 fn owner<'o>(record: &Record, providers: &dyn Providers, others: &'o Ownership) -> Option<&'o str> {
-    let (package, type_name) = (&record.binding.package, &record.type_name);
+    let package = &record.binding.package;
+    let type_name = &record.type_name;
     // Without its schema, the object cannot be deleted either.
     let schemas = providers.schema(package).ok()?;
     let schema = schemas.get(Kind::Resource, type_name)?;

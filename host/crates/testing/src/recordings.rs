@@ -39,7 +39,7 @@ impl Recordings {
     }
 
     pub(crate) fn access(&self, step: usize) -> Result<Access, Error> {
-        let [recording, sent] = self.files(step);
+        let StepFiles { recording, sent } = self.files(step);
         if self.is_recording {
             return Ok(Access::Record(sent));
         }
@@ -57,7 +57,7 @@ impl Recordings {
 
     /// Fails if a replay has omitted a recorded write.
     pub(crate) fn check(&self, step: usize) -> Result<(), Failure> {
-        let [recording, sent] = self.files(step);
+        let StepFiles { recording, sent } = self.files(step);
         let missing = if self.is_recording || !sent.exists() {
             Vec::new()
         } else {
@@ -82,7 +82,7 @@ impl Recordings {
     pub(crate) fn save(&self, steps: usize) -> Result<(), Error> {
         let save = || {
             fs::create_dir_all(&self.directory)?;
-            for [recording, sent] in (0..steps).map(|step| self.files(step)) {
+            for StepFiles { recording, sent } in (0..steps).map(|step| self.files(step)) {
                 // A step that fails as expected may have loaded no provider.
                 let bytes = if sent.exists() {
                     pravo_files::read_bytes(&sent, MAX_BYTES)?
@@ -93,18 +93,29 @@ impl Recordings {
             }
             let mut surplus = (steps..)
                 .map(|step| self.files(step))
-                .take_while(|[recording, _]| recording.exists());
-            surplus.try_for_each(|[recording, _]| fs::remove_file(recording))
+                .take_while(|files| files.recording.exists());
+            surplus.try_for_each(|files| fs::remove_file(files.recording))
         };
         save().map_err(|error: io::Error| {
             Error::file("write the recordings in", &self.directory, &error)
         })
     }
 
-    fn files(&self, step: usize) -> [PathBuf; 2] {
-        [&self.directory, self.sent.path()]
-            .map(|directory| directory.join(format!("{}.jsonl", step + 1)))
+    fn files(&self, step: usize) -> StepFiles {
+        let name = format!("{}.jsonl", step + 1);
+        StepFiles {
+            recording: self.directory.join(&name),
+            sent: self.sent.path().join(&name),
+        }
     }
+}
+
+/// The two files with the requests of one step.
+struct StepFiles {
+    /// The recording that is kept next to the test file.
+    recording: PathBuf,
+    /// A temporary file with the requests of this run.
+    sent: PathBuf,
 }
 
 /// Different names never share a directory, even on a file system that ignores case.

@@ -36,10 +36,8 @@ pub(crate) struct TestRun<'a> {
 
 impl TestRun<'_> {
     pub(crate) async fn run(&self, installation: Result<Installation, Error>) -> TestReport {
-        let (begun, mut report) = (
-            Instant::now(),
-            TestReport::new(self.path, &self.written.name, Outcome::Passed),
-        );
+        let begun = Instant::now();
+        let mut report = TestReport::new(self.path, &self.written.name, Outcome::Passed);
         if let Err(error) = async { self.run_with(installation?, &mut report).await }.await {
             report.fail(Failure {
                 location: locate(self.file.sources(), self.written.span),
@@ -57,11 +55,9 @@ impl TestRun<'_> {
         installation: Installation,
         report: &mut TestReport,
     ) -> Result<(), Error> {
-        let (unmocked, name, root) = (
-            installation.unmocked(self.test)?,
-            &self.written.name,
-            self.root.directory(),
-        );
+        let unmocked = installation.unmocked(self.test)?;
+        let name = &self.written.name;
+        let root = self.root.directory();
         let is_recorded = self.test.providers == ProviderKind::Recorded;
         let recordings = is_recorded
             .then(|| Recordings::new(&root.join(self.path), name, self.options.record))
@@ -103,8 +99,9 @@ impl TestRun<'_> {
         if let Some(durable) = &durable {
             clean_up::after_test(&session, durable, self.has_leftovers, report).await;
         }
-        if let Some(recordings) =
-            recordings.filter(|_| self.options.record && report.outcome == Outcome::Passed)
+        if let Some(recordings) = recordings
+            && self.options.record
+            && report.outcome == Outcome::Passed
         {
             recordings.save(self.test.steps.len())?;
             report.recorded_in = Some(Path::new(self.path).with_file_name(recordings::DIRECTORY));
@@ -129,29 +126,28 @@ impl TestRun<'_> {
         recordings: Option<&Recordings>,
         report: &mut TestReport,
     ) {
-        let (mut results, mut uncertain) = (Vec::new(), BTreeMap::new());
+        let mut results = Vec::new();
+        let mut uncertain = BTreeMap::new();
         for (index, (step, written)) in self.test.steps.iter().zip(&self.written.steps).enumerate()
         {
-            let (file, test, has_unique_names) = (self.file, self.written, self.test.unique_names);
             let run = StepRun {
-                file,
-                test,
+                file: self.file,
+                test: self.written,
                 step,
                 earlier: &results,
                 uncertain: &uncertain,
-                has_unique_names,
+                has_unique_names: self.test.unique_names,
                 session,
                 durable,
             };
             let mut attempt = Attempt::default();
             let result = self.step(&run, recordings, &mut attempt).await;
             uncertain.extend(attempt.take_uncertain());
-            report.plans.extend(
-                attempt
-                    .plan
-                    .filter(|_| self.options.keeps_plans)
-                    .map(|plan| (step.label(index), plan)),
-            );
+            if let Some(plan) = attempt.plan
+                && self.options.keeps_plans
+            {
+                report.plans.push((step.label(index), plan));
+            }
             match result {
                 Ok(result) => results.push(result),
                 Err(failure) => {
@@ -195,10 +191,10 @@ impl TestRun<'_> {
         };
         let result = run.run(access, attempt).await;
         check_interrupt()?;
-        result.and_then(|result| {
-            recordings
-                .map_or(Ok(()), |recordings| recordings.check(run.earlier.len()))
-                .map(|()| result)
-        })
+        let result = result?;
+        if let Some(recordings) = recordings {
+            recordings.check(run.earlier.len())?;
+        }
+        Ok(result)
     }
 }

@@ -227,11 +227,10 @@ pub(crate) fn deployed_objects<'i>(
     has_unique_names: bool,
     help: &str,
 ) -> Result<Ownership, Error> {
-    let mut stages = Vec::from_iter(
-        steps
-            .filter(|inputs| !inputs.tags.is_empty())
-            .map(|inputs| parameters(root, inputs)),
-    );
+    let mut stages: Vec<_> = steps
+        .filter(|inputs| !inputs.tags.is_empty())
+        .map(|inputs| parameters(root, inputs))
+        .collect();
     stages.dedup_by(|one, other| one.tags == other.tags);
     let Deployed {
         objects,

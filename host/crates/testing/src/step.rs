@@ -95,14 +95,14 @@ impl StepRun<'_> {
             self.compare(&result, &attempt.doubts)?;
         }
         // What counts after an apply is whether the checks hold for the resulting objects.
-        let failed_checks = match (
-            self.step.command,
-            attempt.is_applied && attempt.errors.is_empty(),
-        ) {
-            (Command::Plan, _) => Some(failed_checks(plan)),
-            (command, true) => Some(failed_checks(&check_second_plan(&workspace).await?))
-                .filter(|_| command == Command::Apply),
-            (_, false) => None,
+        let has_applied_cleanly = attempt.is_applied && attempt.errors.is_empty();
+        let failed_checks = if self.step.command == Command::Plan {
+            Some(failed_checks(plan))
+        } else if has_applied_cleanly {
+            let second_plan = check_second_plan(&workspace).await?;
+            (self.step.command == Command::Apply).then(|| failed_checks(&second_plan))
+        } else {
+            None
         };
         self.check_warnings(Some(plan), failed_checks)?;
         Ok(result)
@@ -153,14 +153,15 @@ impl StepRun<'_> {
         let is_setup = |error: &Diagnostic| {
             is_unknown_tag(error) || SETUP_ERRORS.iter().any(|code| error.code.starts_with(code))
         };
+        if errors
+            .iter()
+            .flat_map(|error| &error.diagnostics)
+            .any(is_setup)
+        {
+            return failure("it cannot be run".to_owned(), &attempt.errors);
+        }
+
         match &self.step.error {
-            _ if errors
-                .iter()
-                .flat_map(|error| &error.diagnostics)
-                .any(is_setup) =>
-            {
-                return failure("it cannot be run".to_owned(), &attempt.errors);
-            }
             None if !errors.is_empty() => {
                 let advice = self
                     .session
@@ -223,11 +224,12 @@ impl StepRun<'_> {
         };
         let planned =
             plan.map(|plan| Error::new(plan.document().warnings.clone(), plan.sources().clone()));
-        let warnings = Vec::from_iter(
-            planned
-                .into_iter()
-                .chain(failed_checks.filter(|_| self.step.command == Command::Apply)),
-        );
+        let mut warnings: Vec<_> = planned.into_iter().collect();
+        // The checks of an apply come from a second plan, so `plan` does not have them.
+        if self.step.command == Command::Apply {
+            warnings.extend(failed_checks);
+        }
+
         match expected
             .iter()
             .find(|expected| !expected.is_among(&warnings))
@@ -287,12 +289,11 @@ impl StepRun<'_> {
 
 /// The text of a diagnostic shows neither its code nor its path.
 fn codes(found: &[Error]) -> String {
-    let described = Vec::from_iter(
-        found
-            .iter()
-            .flat_map(|found| &found.diagnostics)
-            .map(|one| format!("{{code: {:?}, path: {:?}}}", one.code, one.path)),
-    );
+    let described: Vec<_> = found
+        .iter()
+        .flat_map(|found| &found.diagnostics)
+        .map(|one| format!("{{code: {:?}, path: {:?}}}", one.code, one.path))
+        .collect();
     if described.is_empty() {
         "there are none".to_owned()
     } else {

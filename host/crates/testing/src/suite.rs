@@ -135,19 +135,18 @@ impl Suite {
     /// A warning for each test file that is too far below `tests` to be run. A directory with a
     /// specification is a root with its own tests.
     pub fn misplaced_files(&self) -> Vec<Diagnostic> {
-        let (root, mut misplaced) = (self.root.directory(), BTreeSet::new());
-        let entries = |directory: &Path| {
-            Vec::from_iter(
-                root.join(directory)
-                    .read_dir()
-                    .into_iter()
-                    .flatten()
-                    .flatten(),
-            )
-        };
+        let root = self.root.directory();
+        let mut misplaced = BTreeSet::new();
         let mut open = vec![PathBuf::from(DIRECTORY)];
         while let Some(directory) = open.pop() {
-            let (entries, is_top) = (entries(&directory), directory == Path::new(DIRECTORY));
+            let entries: Vec<_> = root
+                .join(&directory)
+                .read_dir()
+                .into_iter()
+                .flatten()
+                .flatten()
+                .collect();
+            let is_top = directory == Path::new(DIRECTORY);
             let is_source = |path: PathBuf| {
                 has_package_file_name(&path)
                     || path.extension().is_some_and(|extension| extension == "tf")
@@ -196,8 +195,9 @@ impl Suite {
         threads: Option<NonZeroUsize>,
         report: &mut impl FnMut(TestReport),
     ) {
-        let (next, runtime, (sender, receiver)) =
-            (&AtomicUsize::new(0), &Handle::current(), mpsc::channel());
+        let next = &AtomicUsize::new(0);
+        let runtime = &Handle::current();
+        let (sender, receiver) = mpsc::channel();
         let work = move |sender: mpsc::Sender<_>| {
             let claimed = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
                 .map_while(|index| Some((index, entries.get(index)?)));
@@ -223,7 +223,8 @@ impl Suite {
                 drop(sender)
             }
             // The reports of an entry end with `None`, and wait for those of the entries before it.
-            let (mut waiting, mut current) = (BTreeMap::<usize, VecDeque<_>>::new(), 0);
+            let mut waiting = BTreeMap::<usize, VecDeque<_>>::new();
+            let mut current = 0;
             for (index, result) in receiver {
                 waiting.entry(index).or_default().push_back(result);
                 while let Some(result) = waiting.get_mut(&current).and_then(VecDeque::pop_front) {
@@ -309,20 +310,17 @@ impl Suite {
     }
 
     fn reason_to_skip(&self, test: &Test) -> Option<&'static str> {
-        match test.providers {
-            _ if self.options.interrupt.level() > 0 => Some("interrupted"),
-            kind if !self.root.is_reviewed()
-                && (kind != ProviderKind::Mock || !test.real.is_empty()) =>
-            {
-                Some("a pull request may run only mocks")
-            }
-            ProviderKind::Real if !self.options.real => Some("needs --real"),
-            _ if self.options.creates_objects(test)
-                && self.has_leftovers.load(Ordering::Relaxed) =>
-            {
-                Some("an earlier clean-up has failed")
-            }
-            _ => None,
+        let uses_only_mocks = test.providers == ProviderKind::Mock && test.real.is_empty();
+        if self.options.interrupt.level() > 0 {
+            Some("interrupted")
+        } else if !self.root.is_reviewed() && !uses_only_mocks {
+            Some("a pull request may run only mocks")
+        } else if test.providers == ProviderKind::Real && !self.options.real {
+            Some("needs --real")
+        } else if self.options.creates_objects(test) && self.has_leftovers.load(Ordering::Relaxed) {
+            Some("an earlier clean-up has failed")
+        } else {
+            None
         }
     }
 

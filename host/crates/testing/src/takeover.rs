@@ -53,10 +53,9 @@ pub(crate) fn refuse(
     if !plan.held_back().is_empty() {
         pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
             let is_imported = body.meta.import.is_some() || body.meta.import_identity.is_some();
-            errors.extend(
-                (is_imported && plan.held_back().contains(&body.address))
-                    .then(|| refusal(&body.address, "it is imported")),
-            );
+            if is_imported && plan.held_back().contains(&body.address) {
+                errors.push(refusal(&body.address, "it is imported"));
+            }
         })?;
     }
     if errors.is_empty() {

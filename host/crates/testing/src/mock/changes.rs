@@ -63,7 +63,8 @@ fn in_object(
     found: &mut Vec<Change>,
 ) {
     for (name, member) in members(shape) {
-        let (prior, config) = (prior.attribute(name), config.attribute(name));
+        let prior = prior.attribute(name);
+        let config = config.attribute(name);
         match (member, member.nested()) {
             _ if prior == config => {}
             (Member::Attribute(attribute), _) if attribute.computed && config.is_null() => {}
@@ -88,10 +89,8 @@ fn in_nested(
     at: Change,
     found: &mut Vec<Change>,
 ) {
-    let (old, new) = (
-        prior.as_list().unwrap_or_default(),
-        config.as_list().unwrap_or_default(),
-    );
+    let old = prior.as_list().unwrap_or_default();
+    let new = config.as_list().unwrap_or_default();
     let pairs: Vec<(Option<PathStep>, &Value, &Value)> = match nesting {
         Nesting::Single | Nesting::Group => vec![(None, prior, config)],
         Nesting::Map => keys(prior, config)

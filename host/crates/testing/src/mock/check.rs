@@ -86,9 +86,8 @@ pub(super) fn fits(
         ("replaces", !given.replaces.is_empty()),
         ("updates", !given.updates.is_empty()),
     ];
-    if let Some((field, _)) = for_resources
-        .into_iter()
-        .find(|(_, is_set)| *is_set && section != Section::Resources)
+    if section != Section::Resources
+        && let Some((field, _)) = for_resources.into_iter().find(|(_, is_set)| *is_set)
     {
         return Err(invalid(
             &place(field),

@@ -84,7 +84,8 @@ fn group(manifest: &Value) -> Option<&str> {
 
 /// `Kind[.group]`.
 fn qualified_kind(manifest: &Value) -> Option<String> {
-    let (kind, group) = (text(manifest, "kind")?, group(manifest)?);
+    let kind = text(manifest, "kind")?;
+    let group = group(manifest)?;
     Some(if group.is_empty() {
         kind.to_owned()
     } else {
@@ -194,7 +195,8 @@ pub(super) fn complete(
 
 /// The fields in which a manifest names, or may name, another object.
 pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
-    let (old, new) = (prior.attribute("object"), config.attribute("manifest"));
+    let old = prior.attribute("object");
+    let new = config.attribute("manifest");
     let holds_data = qualified_kind(old).is_some_and(|kind| HOLD_DATA.contains(&kind.as_str()));
     let differs = |path: &&str| match (*path, text(new, path)) {
         ("metadata.namespace", namespace) => {

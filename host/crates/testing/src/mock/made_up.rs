@@ -111,8 +111,10 @@ impl Origin<'_> {
     fn string(self, name: &str, seed: Seed) -> String {
         let Self { type_name, region } = self;
         let has = |word: &str| name.split('_').any(|part| part == word);
-        let (token, [a, b, c, ..]) = (format!("mock-{}", seed.hex(12)), seed.0);
-        match (name, name.rsplit('_').next().unwrap_or(name)) {
+        let token = format!("mock-{}", seed.hex(12));
+        let [a, b, c, ..] = seed.0;
+        let last_word = name.rsplit('_').next().unwrap_or(name);
+        match (name, last_word) {
             ("account_id" | "owner_id", _) if type_name.starts_with("aws_") => ACCOUNT.to_owned(),
             ("partition", _) if type_name.starts_with("aws_") => "aws".to_owned(),
             ("dns_suffix", _) if type_name.starts_with("aws_") => "amazonaws.com".to_owned(),

@@ -165,12 +165,10 @@ impl MockType<'_> {
     /// A configuration with the defaults of the schema.
     fn with_defaults(&self, config: &Value) -> Value {
         self.rewrite(config, Seed::of(()), &|slot| {
-            let default = self
-                .docs?
-                .get(slot.path)?
-                .default
-                .as_ref()
-                .filter(|_| slot.value.is_null() && slot.given.is_none())?;
+            if !slot.value.is_null() || slot.given.is_some() {
+                return None;
+            }
+            let default = self.docs?.get(slot.path)?.default.as_ref()?;
             json::decode_bytes(default.as_bytes(), &slot.attribute.value_type()).ok()
         })
     }
@@ -191,9 +189,10 @@ impl MockType<'_> {
                 found.kind == AttributeKind::Type(Type::Map(Box::new(Type::String)))
             })
         };
-        is_strings("tags")
-            .and(is_strings(ALL_TAGS))
-            .filter(|all| all.computed && config.attribute(ALL_TAGS).is_null())?;
+        is_strings("tags")?;
+        if !is_strings(ALL_TAGS)?.computed || !config.attribute(ALL_TAGS).is_null() {
+            return None;
+        }
         if self
             .given
             .values
@@ -202,19 +201,17 @@ impl MockType<'_> {
         {
             return None;
         }
-        let (own, defaults) = (
-            config.attribute("tags"),
-            self.provider
-                .attribute("default_tags")
-                .as_list()
-                .unwrap_or_default(),
-        );
+        let own = config.attribute("tags");
+        let defaults = self
+            .provider
+            .attribute("default_tags")
+            .as_list()
+            .unwrap_or_default();
         let mut all = Value::Map(Entries::new());
-        defaults
-            .iter()
-            .map(|block| block.attribute("tags"))
-            .chain([own])
-            .for_each(|tags| merge(&mut all, tags));
+        for block in defaults {
+            merge(&mut all, block.attribute("tags"));
+        }
+        merge(&mut all, own);
         Some(if own.is_unknown() {
             Value::Unknown
         } else {
@@ -259,12 +256,8 @@ impl MockType<'_> {
         Value::Map(
             members(self.shape)
                 .map(|(name, _)| {
-                    (
-                        name.clone(),
-                        if is_changed(name) { &proposed } else { prior }
-                            .attribute(name)
-                            .clone(),
-                    )
+                    let source = if is_changed(name) { &proposed } else { prior };
+                    (name.clone(), source.attribute(name).clone())
                 })
                 .collect(),
         )

@@ -59,7 +59,9 @@ impl Pattern {
 
 /// Replaces the wildcards outside quotes.
 fn name_wildcards(text: &str) -> String {
-    let (mut named, mut rest, mut is_quoted) = (String::new(), text, false);
+    let mut named = String::new();
+    let mut rest = text;
+    let mut is_quoted = false;
     while let Some(first) = rest.chars().next() {
         let ends_segment =
             |after: &&str| !is_quoted && (after.is_empty() || after.starts_with(['.', '[']));
@@ -72,7 +74,9 @@ fn name_wildcards(text: &str) -> String {
             rest = after;
             continue;
         }
-        is_quoted ^= first == '"';
+        if first == '"' {
+            is_quoted = !is_quoted;
+        }
         let mut characters = rest.chars();
         named.extend(characters.by_ref().take(if first == '\\' { 2 } else { 1 }));
         rest = characters.as_str();

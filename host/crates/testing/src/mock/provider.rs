@@ -136,21 +136,27 @@ impl MockProvider {
     fn seed(&self, address: &Address, creates: bool) -> Seed {
         let mut session = self.mocks.session();
         let created = session.created.entry(address.clone()).or_default();
-        *created += u64::from(creates);
+        if creates {
+            *created += 1;
+        }
         Seed::of((address.as_str(), *created))
     }
 
     fn plan_one(&self, type_name: &str, request: &PlanRequest) -> Answer<PlannedObject> {
         let call = self.begin(Section::Resources, type_name, "plan")?;
         let imported = self.mocks.session().imported.get(&call.address).cloned();
-        let (planned, requires_replace, uncertain) = call.plan(request, imported.as_ref());
+        let MockPlan {
+            planned,
+            requires_replace,
+            uncertain,
+        } = call.plan(request, imported.as_ref());
         let mut session = self.mocks.session();
         session.uncertain.remove(&call.address);
         if requires_replace.is_empty() && !uncertain.is_empty() {
             let change = UncertainChange {
                 address: call.address.clone(),
                 type_name: type_name.to_owned(),
-                attributes: Vec::from_iter(uncertain),
+                attributes: uncertain.into_iter().collect(),
             };
             session.uncertain.insert(call.address, change);
         }
@@ -196,7 +202,9 @@ impl MockProvider {
         }
         // The private bytes list the computed attributes that are configured, so that a plan can
         // tell when one no longer is.
-        let private = Vec::from_iter(configured_computed(mock.shape, config, ""))
+        let private = configured_computed(mock.shape, config, "")
+            .into_iter()
+            .collect::<Vec<_>>()
             .join("\n")
             .into_bytes();
         Ok(CurrentObject { value, private })
@@ -213,16 +221,16 @@ impl MockProvider {
             check::complete(key.attribute(name), kind, &Path::root()).ok()
         });
         merge(&mut found, &mock.given.imported);
-        let (found, seed) = (
-            without_write_only(mock.shape, &mock.shape.complete(&found)),
-            self.seed(&address, true),
-        );
+        let found = without_write_only(mock.shape, &mock.shape.complete(&found));
+        let seed = self.seed(&address, true);
         self.mocks
             .session()
             .imported
             .insert(address.clone(), found.clone());
+        if !is_kubernetes {
+            return Ok(current(mock.fill(&mock.desired(&found), seed)));
+        }
         match kubernetes::missing_field(&found) {
-            _ if !is_kubernetes => Ok(current(mock.fill(&mock.desired(&found), seed))),
             None => Ok(current(kubernetes::complete(
                 &mock,
                 &Value::Null,
@@ -317,6 +325,25 @@ impl MockProvider {
     }
 }
 
+/// A mock's plan for one object.
+struct MockPlan {
+    planned: Value,
+    requires_replace: Vec<Path>,
+    /// The changed attributes of which it is not known whether they force a replacement.
+    uncertain: BTreeSet<String>,
+}
+
+impl MockPlan {
+    /// A plan in which replacement is no question, because it creates or deletes the object.
+    fn without_replacement(planned: Value) -> Self {
+        Self {
+            planned,
+            requires_replace: Vec::new(),
+            uncertain: BTreeSet::new(),
+        }
+    }
+}
+
 impl Call<'_> {
     /// The planned object, the paths that force a replacement, and the attributes for which that is
     /// not known.
@@ -332,18 +359,12 @@ impl Call<'_> {
             ..
         }: &PlanRequest,
         imported: Option<&Value>,
-    ) -> (Value, Vec<Path>, BTreeSet<String>) {
-        let (mock, mut replacing, mut uncertain) = (&self.mock, Vec::new(), BTreeSet::new());
+    ) -> MockPlan {
+        let mock = &self.mock;
         if config.is_null() {
-            return (
-                if self.is_kubernetes && kubernetes::is_kept(prior) {
-                    prior.clone()
-                } else {
-                    Value::Null
-                },
-                replacing,
-                uncertain,
-            );
+            let is_kept = self.is_kubernetes && kubernetes::is_kept(prior);
+            let planned = if is_kept { prior.clone() } else { Value::Null };
+            return MockPlan::without_replacement(planned);
         }
         let desired = mock.desired(config);
         if prior.is_null() {
@@ -352,9 +373,12 @@ impl Call<'_> {
             } else {
                 mock.plan_create(&desired)
             };
-            return (planned, replacing, uncertain);
+            return MockPlan::without_replacement(planned);
         }
-        let (changes, mut rules) = (mock.changes(prior, &desired), mock.rules());
+        let changes = mock.changes(prior, &desired);
+        let mut rules = mock.rules();
+        let mut replacing = Vec::new();
+        let mut uncertain = BTreeSet::new();
         if self.is_kubernetes {
             kubernetes::add_rules(&mut rules, prior, config);
             replacing = kubernetes::renamed(prior, config);
@@ -371,9 +395,8 @@ impl Call<'_> {
                 Some(true) => replacing.push(change.path.clone()),
                 Some(false) => {}
                 None if self.is_kubernetes => {
-                    uncertain.insert(
-                        Vec::from_iter(change.name.split('.').take(MANIFEST_DEPTH)).join("."),
-                    );
+                    let names: Vec<_> = change.name.split('.').take(MANIFEST_DEPTH).collect();
+                    uncertain.insert(names.join("."));
                 }
                 None => drop(uncertain.insert(change.attribute.clone())),
             }
@@ -390,11 +413,16 @@ impl Call<'_> {
                 .filter(|name| rules.replaces(name) != Some(false))
                 .map(str::to_owned),
         );
-        let planned = match self.is_kubernetes && !changes.is_empty() {
-            true => kubernetes::complete(mock, prior, &desired, None),
-            false => mock.plan_update(prior, &desired, &changes),
+        let planned = if self.is_kubernetes && !changes.is_empty() {
+            kubernetes::complete(mock, prior, &desired, None)
+        } else {
+            mock.plan_update(prior, &desired, &changes)
         };
-        (planned, replacing, uncertain)
+        MockPlan {
+            planned,
+            requires_replace: replacing,
+            uncertain,
+        }
     }
 }
 
@@ -412,11 +440,13 @@ impl Provider for MockProvider {
     }
 
     async fn validate(&self, subject: Subject<'_>, config: &Value) -> Called<()> {
-        let is_kubernetes = matches!(subject, Subject::Body(Kind::Resource, type_name) if kubernetes::is_object(&self.schema, type_name));
-        let missing = kubernetes::missing_field(config).filter(|_| is_kubernetes);
-        Ok(missing.map_or(Reply::of(()), |field| {
-            Reply::error(format!("the manifest needs {field}"))
-        }))
+        if let Subject::Body(Kind::Resource, type_name) = subject
+            && kubernetes::is_object(&self.schema, type_name)
+            && let Some(field) = kubernetes::missing_field(config)
+        {
+            return Ok(Reply::error(format!("the manifest needs {field}")));
+        }
+        Ok(Reply::of(()))
     }
 
     async fn configure(&self, config: &Value) -> Called<()> {

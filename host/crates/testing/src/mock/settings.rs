@@ -119,19 +119,18 @@ impl Settings {
                 .find(|section| section.field() == field);
             for (name, value, entry) in fields(value, &place)? {
                 match (section, field) {
-                    (Some(section), _) => drop(
-                        settings
-                            .types
-                            .insert((section, name.to_owned()), Override::decode(value, entry)?),
-                    ),
+                    (Some(section), _) => {
+                        let given = Override::decode(value, entry)?;
+                        settings.types.insert((section, name.to_owned()), given);
+                    }
                     (None, "addresses") => settings
                         .addresses
                         .push((pattern(name, &entry)?, Override::decode(value, entry)?)),
-                    (None, "functions") => drop(
+                    (None, "functions") => {
                         settings
                             .functions
-                            .insert(name.to_owned(), results(value, &entry)?),
-                    ),
+                            .insert(name.to_owned(), results(value, &entry)?);
+                    }
                     (None, _) => return Err(invalid(&place, "there is no such setting")),
                 }
             }

@@ -65,7 +65,8 @@ impl TerraformMock {
         object: &Value,
         lacks_value: fn(&Value) -> bool,
     ) -> Result<Value, Diagnostic> {
-        let (given, mismatch) = (self.given().values, Cell::new(None));
+        let given = self.given().values;
+        let mismatch = Cell::new(None);
         let value = |slot: &Slot<'_>| {
             let kind = slot.attribute.value_type();
             let value = lacks_value(slot.value).then(|| complete(slot.given, &kind, slot.seed))?;
@@ -90,7 +91,8 @@ impl TerraformMock {
         type_name: &str,
         request: &PlanRequest,
     ) -> Result<PlannedObject, Diagnostic> {
-        let (shape, proposed) = (self.shape(Kind::Resource, type_name)?, &request.proposed);
+        let shape = self.shape(Kind::Resource, type_name)?;
+        let proposed = &request.proposed;
         let planned = if request.config.is_null() {
             Value::Null
         } else if !request.prior.is_null() {

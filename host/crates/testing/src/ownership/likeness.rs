@@ -34,13 +34,14 @@ pub(super) fn compare(
     if let [Some(own), Some(known)] = [object, known].map(names::of_manifest) {
         return (own == known).then_some(Certainty::Likely);
     }
-    let (own_names, known_names) = (names_of(object), names_of(known));
+    let own_names = names_of(object);
+    let known_names = names_of(known);
     let shares_name = own_names.iter().any(|name| known_names.contains(name));
     if storage == Storage::LocalFile {
         return shares_name.then_some(Certainty::Likely);
     }
-    let [own_link, known_link] =
-        [object, known].map(|value| Link::of((&schema.block).into(), value));
+    let own_link = Link::of((&schema.block).into(), object);
+    let known_link = Link::of((&schema.block).into(), known);
     if own_link
         .zip(known_link)
         .is_some_and(|(own, known)| own.overlaps(&known))
@@ -156,9 +157,10 @@ fn parts_of_id<'v>(
         if let (Some(own), Some(known)) = (own.as_str(), known.as_str())
             && is_part_of(id, known.trim_matches('/'), separators)
         {
-            *parts.entry(known).or_default() |= own
+            let agrees = own
                 .trim_matches('/')
                 .eq_ignore_ascii_case(known.trim_matches('/'));
+            *parts.entry(known).or_default() |= agrees;
         }
     }
     // An attribute that the service fills in may get the same text.

@@ -27,7 +27,7 @@ pub(super) async fn find(
         return Some(planned.clone());
     }
     let own_name = format!("{}_name", names::noun(subject.type_name));
-    let mut attributes = Vec::from_iter(names::DISTINGUISHING);
+    let mut attributes = names::DISTINGUISHING.to_vec();
     attributes.push(&own_name);
     let (attribute, name) = attributes.into_iter().find_map(|attribute| {
         let name = planned.attribute(attribute).as_str()?;
@@ -45,10 +45,10 @@ pub(super) async fn find(
     if let Some(region) = planned.attribute("region").as_str()
         && placed_by.contains(&"region")
     {
-        ids = Vec::from_iter(
-            ids.into_iter()
-                .flat_map(|id| [format!("{id}@{region}"), id]),
-        );
+        ids = ids
+            .into_iter()
+            .flat_map(|id| [format!("{id}@{region}"), id])
+            .collect();
     }
     for id in ids {
         if let Some(found) = import(provider, subject, &id).await
@@ -81,10 +81,12 @@ async fn has_listed_key(
     prior: &Value,
     planned: &Value,
 ) -> Option<bool> {
+    if !data_source.blocks.contains_key("key") {
+        return None;
+    }
     let paths = planned
         .attribute("key")
-        .as_list()
-        .filter(|_| data_source.blocks.contains_key("key"))?
+        .as_list()?
         .iter()
         .map(|key| key.attribute("path"));
     let own = prior.attribute("key").as_list().unwrap_or_default();
@@ -109,7 +111,8 @@ async fn has_listed_key(
 
 /// The name itself, and the usual ways to combine it with that of its container.
 fn likely_ids(type_name: &str, name: &str, planned: &Value) -> Vec<String> {
-    let (noun, mut ids) = (names::noun(type_name), vec![name.to_owned()]);
+    let noun = names::noun(type_name);
+    let mut ids = vec![name.to_owned()];
     let text = |attribute| {
         planned
             .attribute(attribute)
@@ -156,9 +159,11 @@ async fn import(provider: &dyn Provider, subject: &NewObject<'_>, id: &str) -> O
 }
 
 fn successful<T>(reply: Reply<T>) -> Option<T> {
-    reply
-        .value
-        .filter(|_| reply.diagnostics.iter().all(|diagnostic| !diagnostic.error))
+    if reply.diagnostics.iter().any(|diagnostic| diagnostic.error) {
+        None
+    } else {
+        reply.value
+    }
 }
 
 /// The configuration of a data source that looks for the planned object by the attribute

@@ -137,7 +137,10 @@ impl CreateGuard for Ownership {
             .as_ref()
             .and_then(|package| package.get(Kind::Data, type_name));
         let overrides = providers.location_overrides(subject.package, type_name);
-        let placed_by = Vec::from_iter(overrides.iter().filter_map(LocationOverride::attribute));
+        let placed_by: Vec<_> = overrides
+            .iter()
+            .filter_map(LocationOverride::attribute)
+            .collect();
         let found = lookup::find(provider, subject, data_source, &placed_by).await;
         let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);

@@ -52,7 +52,8 @@ impl File {
             .scope()
             .read_text(&root.directory().join(path), SOURCE_BYTES as u64)
             .map_err(|error| Error::file("read", path, &error))?;
-        let (name, mut sources) = (path.display().to_string(), SourceMap::new());
+        let name = path.display().to_string();
+        let mut sources = SourceMap::new();
         let runs = match test_run::parse(&name, &text, &mut sources) {
             Ok(file) => file.runs,
             Err(error) => return Err(Error::new(vec![error], sources)),
@@ -106,11 +107,14 @@ impl FileRun<'_> {
     /// Reports each run as it ends, and then what has gone wrong in the clean-up, without a name.
     pub(crate) async fn run(&self, report: &mut dyn FnMut(TestReport)) {
         let needs = self.needs();
-        let _turn = match needs.creates_objects {
-            true => Some(self.real_objects.lock().await),
-            false => None,
+        let _turn = if needs.creates_objects {
+            Some(self.real_objects.lock().await)
+        } else {
+            None
         };
-        let (mut states, mut outputs) = (BTreeMap::new(), Entries::new());
+
+        let mut states = BTreeMap::new();
+        let mut outputs = Entries::new();
         let mut obstacle = self.obstacle(&needs);
         for (index, block) in self.file.runs.iter().enumerate() {
             let interrupted = (self.options.interrupt.level() > 0).then_some("interrupted");
@@ -122,19 +126,18 @@ impl FileRun<'_> {
                 ));
                 continue;
             }
-            let (begun, mut result) = (
-                Instant::now(),
-                TestReport::new(&self.file.path, &block.name, Outcome::Passed),
-            );
+            let begun = Instant::now();
+            let mut result = TestReport::new(&self.file.path, &block.name, Outcome::Passed);
             let inputs = self.file.inputs(index, &outputs);
             match self
-                .run_one((index, block), inputs, &needs, &mut states, &mut result)
+                .run_one(index, block, inputs, &needs, &mut states, &mut result)
                 .await
             {
                 Ok(own) => _ = outputs.insert(block.name.clone(), Value::object(own)),
                 Err(errors) => {
                     result.fail(Failure::new("it failed").with_errors(errors));
-                    (result.has_error, obstacle) = (true, Some("an earlier run has an error"));
+                    result.has_error = true;
+                    obstacle = Some("an earlier run has an error");
                 }
             }
             for failure in &mut result.failures {
@@ -148,7 +151,8 @@ impl FileRun<'_> {
 
     async fn run_one(
         &self,
-        (index, block): (usize, &Run),
+        index: usize,
+        block: &Run,
         inputs: Inputs,
         needs: &Needs,
         states: &mut BTreeMap<String, State>,
@@ -161,7 +165,9 @@ impl FileRun<'_> {
         };
         let state = states.entry(key).or_insert(state);
         state.session.unmocked = needs.unmocked.get(index).cloned().unwrap_or_default();
-        state.last_applied = block.applies.then_some(index).or(state.last_applied);
+        if block.applies {
+            state.last_applied = Some(index);
+        }
         let step = RunStep {
             block,
             inputs,
@@ -223,8 +229,9 @@ impl FileRun<'_> {
     /// A test in this language cannot say that its names are unique, and Terraform takes that for granted.
     /// The objects of the states that can be read are still protected.
     fn new_state(&self, needs: &Needs) -> Result<State, Error> {
-        let unmocked = BTreeSet::from_iter(needs.unmocked.iter().flatten().cloned());
-        let (mut durable, mut ownership) = (None, None);
+        let unmocked: BTreeSet<_> = needs.unmocked.iter().flatten().cloned().collect();
+        let mut durable = None;
+        let mut ownership = None;
         if needs.creates_objects {
             let mut deployed = deployed_objects(self.root, [].into_iter(), true, "")?;
             deployed.asks_providers = true;
@@ -283,7 +290,7 @@ fn state_key(block: &Run) -> String {
             .source
             .split('/')
             .filter(|part| !["", "."].contains(part));
-        format!("module {}", Vec::from_iter(parts).join("/"))
+        format!("module {}", parts.collect::<Vec<_>>().join("/"))
     });
     block.state_key.clone().or(of_module).unwrap_or_default()
 }

@@ -47,10 +47,11 @@ impl RunStep<'_> {
             Command::Plan
         };
         let attempt = self.execute(&workspace, command).await?;
-        let kept = attempt.plan.clone().filter(|_| self.keeps_plan);
-        report
-            .plans
-            .extend(kept.map(|plan| ("plan".to_owned(), plan)));
+        if self.keeps_plan
+            && let Some(plan) = &attempt.plan
+        {
+            report.plans.push(("plan".to_owned(), plan.clone()));
+        }
 
         let mut met = BTreeSet::new();
         let unexpected = unexpected(&test, attempt.errors.clone(), &mut met);
@@ -70,7 +71,7 @@ impl RunStep<'_> {
         } else {
             self.failed_checks(&workspace, &attempt).await?
         };
-        let mut failures = self::unexpected(&test, Vec::from_iter(checks), &mut met);
+        let mut failures = self::unexpected(&test, checks.into_iter().collect(), &mut met);
         let missing = self.missing(&test, &met);
         if !missing.is_empty() {
             return Err(vec![Error::new(
@@ -103,7 +104,11 @@ impl RunStep<'_> {
             let first = failures.iter().flat_map(|error| &error.diagnostics).next();
             let lines = first.map(|first| format!("{}\n{}", first.summary, first.detail));
             let lines = lines.unwrap_or_default();
-            let summary = Vec::from_iter(lines.lines().filter(|line| !line.is_empty()).take(2));
+            let summary: Vec<_> = lines
+                .lines()
+                .filter(|line| !line.is_empty())
+                .take(2)
+                .collect();
             report.fail(Failure::new(summary.join(": ")).with_errors(failures));
         }
         Ok(outputs)
@@ -141,7 +146,11 @@ impl RunStep<'_> {
             uncertain: &BTreeMap::new(),
             has_unique_names: true,
             session: self.session,
-            durable: self.durable.filter(|_| command == Command::Apply),
+            durable: if command == Command::Apply {
+                self.durable
+            } else {
+                None
+            },
         };
         let mut attempt = Attempt::default();
         execution
@@ -153,13 +162,13 @@ impl RunStep<'_> {
     /// An evaluation ends at its first errors, before it may have reached the other conditions that are
     /// expected to fail. So this plans again without those that have.
     async fn find_other_failures(&self, met: &mut BTreeSet<usize>) {
-        let (mut inputs, mut known) = (self.inputs.clone(), 0);
+        let mut inputs = self.inputs.clone();
+        let mut known = 0;
         while known < met.len() && met.len() < self.block.expected_failures.len() {
             known = met.len();
-            inputs
-                .run
-                .iter_mut()
-                .for_each(|run| run.unchecked = Vec::from_iter(met.clone()));
+            if let Some(run) = &mut inputs.run {
+                run.unchecked = met.iter().copied().collect();
+            }
             if let Ok(workspace) = self.open(&inputs)
                 && let Ok(attempt) = self.execute(&workspace, Command::Plan).await
                 && let Some(test) = workspace.root().test_run()
@@ -218,7 +227,11 @@ impl RunStep<'_> {
         workspace: &Workspace,
         attempt: &Attempt,
     ) -> Result<pravo_terraform::test_run::Verdict, Error> {
-        let plan = attempt.plan.as_ref().filter(|_| !attempt.is_applied);
+        let plan = if attempt.is_applied {
+            None
+        } else {
+            attempt.plan.as_ref()
+        };
         let objects = workspace.objects(&*workspace.view()?, plan.map(|plan| plan.inner()))?;
         workspace.judge_test_run(&objects).await
     }
