@@ -1,8 +1,9 @@
 //! Destroys the real objects of a test.
 //!
 //! The specification only supplies the providers' configurations and the destroy-time provisioners.
-//! If that of the last step no longer works, the earlier ones are tried, and finally none, which
-//! leaves the configurations in the state. The engine refuses any that points to another location.
+//! If the last step's specification no longer works, those of the earlier steps are tried. The last
+//! resort is an empty specification, with which the configurations in the state are used. The
+//! engine refuses any configuration that points to another location.
 
 use std::collections::HashSet;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -31,14 +32,15 @@ impl Leftover {
         Ok(prepare(&session, &self.0, &session.state.open(root)?).await?)
     }
 
-    /// Destroys its objects. With `retry_all`, interrupted creates are assumed to have left
-    /// nothing.
+    /// Destroys the objects that the test has left behind. With `retry_all`, interrupted creates
+    /// are assumed to have left nothing.
     pub async fn clean_up(&self, root: &Loader, retry_all: bool) -> Result<(), Failure> {
         run(&self.session(root)?, &self.0, retry_all)
             .await
             .map(drop)
     }
 
+    /// Rebuilds the test's session from its stored manifest.
     fn session(&self, root: &Loader) -> Result<Session, Error> {
         let durable = &self.0;
         let manifest = durable.manifest();
@@ -50,6 +52,7 @@ impl Leftover {
         let unmocked = manifest.unmocked.clone();
         let project = manifest.project.clone();
         drop(manifest);
+
         let session = Session::new(
             root,
             Installation::load(root, &directory)?,
@@ -60,7 +63,8 @@ impl Leftover {
     }
 }
 
-/// Cleans up at the end of a test, which fails if anything is left.
+/// Cleans up at the end of a test. Fails the test if an object is left, and sets `has_leftovers` if
+/// the clean-up itself fails.
 pub(crate) async fn after_test(
     session: &Session,
     durable: &Durable,
@@ -82,7 +86,8 @@ pub(crate) async fn after_test(
     }
 }
 
-/// Removes the test's directory if nothing is left.
+/// Destroys the test's objects, and then removes the test's directory. After a failure, the
+/// directory stays for `pravo test --clean-up`.
 async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<Inventory, Failure> {
     let failure = |errors: Vec<Error>| {
         let directory = durable
@@ -103,6 +108,8 @@ async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<In
     Ok(inventory)
 }
 
+/// Destroys every object in the test's state, except those that a state of the root also manages.
+/// Tries one specification after another until nothing remains.
 async fn destroy_all(
     session: &Session,
     durable: &Durable,
@@ -119,6 +126,8 @@ async fn destroy_all(
         .forget_skipped(&state)
         .await
         .map_err(|error| vec![error])?;
+
+    // The inputs of the latest step come first, and the empty specification last.
     let mut attempts = durable
         .manifest()
         .applied
@@ -143,6 +152,7 @@ async fn destroy_all(
                 )])
                 .collect());
         };
+
         match destroy(session, &inputs, retry_all).await {
             // Another specification would destroy the object without its provisioner.
             Err(error)
@@ -158,6 +168,7 @@ async fn destroy_all(
     }
 }
 
+/// Inputs that load a specification without any resources or providers.
 fn empty_specification(durable: &Durable) -> Inputs {
     Inputs {
         directory: Some(durable.directory.clone()),
@@ -166,13 +177,14 @@ fn empty_specification(durable: &Durable) -> Inputs {
     }
 }
 
-/// Decides what is deleted. The root's states are read again, because it may have been deployed
-/// since the test began.
+/// Makes the test's records deletable, and decides which of them are deleted. The root's states are
+/// read again, because the root may have been deployed since the test began.
 async fn prepare(session: &Session, durable: &Durable, state: &State) -> Result<Inventory, Error> {
     make_deletable(session, durable, state).await?;
     if remaining(state)?.is_empty() {
         return Ok(Inventory::default());
     }
+
     let manifest = durable.manifest();
     let help = "make it readable, then run pravo test --clean-up";
     let others = deployed_objects(
@@ -187,6 +199,7 @@ async fn prepare(session: &Session, durable: &Durable, state: &State) -> Result<
     Inventory::of(&*state.view()?, &*workspace.providers(), &others)
 }
 
+/// Plans and applies one destroy of the test's state, with the specification that `inputs` select.
 async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<(), Error> {
     // The interrupt that has ended the test must not stop this too.
     let workspace = session
@@ -199,6 +212,7 @@ async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<
     options.adopt = true;
     let pending = workspace.lock()?.plan(&options).await?;
     workspace.warn_of_skipped_provisioners(pending.plan());
+
     if let Some(kept) = pending
         .plan()
         .document()
@@ -211,6 +225,9 @@ async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<
             format!("the provider of {} would keep its object", kept.address),
         ));
     }
+
+    // Apply what can be applied even if some deletions are blocked. The blocked ones are then
+    // reported in preference to the apply's own result.
     let blocked = Error::new(
         pending
             .plan()
@@ -229,6 +246,7 @@ async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<
     }
 }
 
+/// Replaces the help for an interrupted create with advice that suits `pravo test`.
 fn with_own_advice(error: Diagnostic) -> Diagnostic {
     if error.code == "state.uncertain" {
         error.with_help("delete it if it exists, then run pravo test --clean-up --retry-all")
@@ -237,6 +255,7 @@ fn with_own_advice(error: Diagnostic) -> Diagnostic {
     }
 }
 
+/// The addresses that may still have an object: recorded resources and interrupted operations.
 fn remaining(state: &State) -> Result<std::collections::BTreeSet<Address>, Error> {
     let view = state.view()?;
     let recorded = view
@@ -262,11 +281,14 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
         .chain(view.intents()?.into_iter().map(|one| one.address))
         .collect();
     drop(view);
+
     let mut changes: Vec<Change> = records
         .iter()
         .filter_map(|record| not_kept(session, record))
         .map(|record| Change::Put(Box::new(record)))
         .collect();
+
+    // A later step may have reused a released record's address, so look for a free one.
     for Released {
         mut record,
         instance,
@@ -289,6 +311,7 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
             not_kept(session, &record).unwrap_or(record),
         )));
     }
+
     if !changes.is_empty() {
         let writer = state.write("test")?;
         writer.commit(changes).await?;
@@ -297,7 +320,8 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
     durable.update(|manifest| manifest.released.clear())
 }
 
-/// The record with `keep` or `skip_destroy` set to false, if its type has one of them.
+/// Returns a copy of the record with `keep` or `skip_destroy` set to false in all its objects.
+/// Returns `None` if an object lacks that attribute, or if nothing changes.
 fn not_kept(session: &Session, record: &Record) -> Option<Record> {
     let schema = session
         .installation
@@ -311,6 +335,7 @@ fn not_kept(session: &Session, record: &Record) -> Option<Record> {
     });
     let name = if may_keep { "keep" } else { "skip_destroy" };
     let mut changed = record.clone();
+
     for object in changed.object.iter_mut().chain(
         changed
             .deposed

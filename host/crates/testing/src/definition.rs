@@ -44,7 +44,7 @@ pub(crate) struct Step {
     pub(crate) name: Option<String>,
     pub(crate) error: Option<Expected>,
     pub(crate) warnings: Option<Vec<Expected>>,
-    /// Including those of the test.
+    /// The step's own inputs, merged over those of the test.
     #[serde(skip)]
     pub(crate) inputs: Inputs,
 }
@@ -74,6 +74,7 @@ pub(crate) struct Inputs {
 }
 
 impl Test {
+    /// Decodes and validates a test and its steps. Each step inherits the test's inputs.
     pub(crate) fn of(file: &TestFile, written: &WrittenTest) -> Result<Self, Error> {
         let invalid = |span: Option<Span>| {
             move |summary: String| {
@@ -94,6 +95,7 @@ impl Test {
         Ok(test)
     }
 
+    /// Refuses `real` or `mocked` if the field does not apply to the test's kind of providers.
     fn checked(self) -> Result<Self, String> {
         let uses_mocks = self.providers == ProviderKind::Mock;
         if uses_mocks && !self.mocked.is_empty() {
@@ -107,6 +109,7 @@ impl Test {
 }
 
 impl Step {
+    /// Decodes and validates a step. `shared` are the inputs of its test.
     fn of(fields: &Value, shared: &Inputs) -> Result<Self, String> {
         let step = Self {
             inputs: shared.clone().overridden(decode(fields)?),
@@ -141,6 +144,8 @@ impl Step {
 }
 
 impl Inputs {
+    /// Adds a step's `own` inputs to these inputs of its test. The step wins where both set a
+    /// value.
     fn overridden(mut self, own: Self) -> Self {
         self.tags.extend(own.tags);
         self.variables.extend(own.variables);
@@ -157,6 +162,7 @@ impl Inputs {
     }
 }
 
+/// Merges JSON objects recursively. Any other value in `own` replaces the one in `base`.
 fn merge(base: &mut Json, own: Json) {
     match (base, own) {
         (Json::Object(base), Json::Object(own)) => own

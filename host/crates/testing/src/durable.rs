@@ -20,6 +20,7 @@ const MANIFEST: &str = "test.json";
 const FORMAT: u32 = 1;
 const MAX_MANIFEST_BYTES: u64 = 256 << 20;
 
+/// The contents of a test's `test.json`: all that a clean-up needs besides the state.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Manifest {
     format: u32,
@@ -38,12 +39,14 @@ pub(crate) struct Manifest {
     pub(crate) released: Vec<Released>,
 }
 
+/// A record that a step has dropped without deleting its object, with its provider instance.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(crate) struct Released {
     pub(crate) record: Record,
     pub(crate) instance: Option<InstanceRecord>,
 }
 
+/// The locked directory of a test with real objects, and its manifest.
 pub(crate) struct Durable {
     pub(crate) directory: PathBuf,
     manifest: Mutex<Manifest>,
@@ -55,6 +58,7 @@ pub(crate) struct Durable {
 pub struct Leftover(pub(crate) Durable);
 
 impl Durable {
+    /// Creates and locks a private directory below `.pravo/tests`, and writes `manifest` to it.
     pub(crate) fn create(root: &Loader, manifest: Manifest) -> Result<Self, Error> {
         let parent = root.directory().join(DIRECTORY);
         let create = || {
@@ -70,6 +74,7 @@ impl Durable {
         };
         let (directory, lock) =
             create().map_err(|error| Error::file("create a directory in", &parent, &error))?;
+
         let durable = Self {
             directory,
             manifest: Mutex::new(Manifest {
@@ -82,7 +87,8 @@ impl Durable {
         Ok(durable)
     }
 
-    /// Returns `None` if its test is still running, or has created nothing.
+    /// Locks and reads the directory of an earlier test. Returns `None` if that test is still
+    /// running, or has created nothing.
     fn open(directory: PathBuf) -> io::Result<Option<Self>> {
         let read = || {
             let lock = File::open(&directory)?;
@@ -113,6 +119,7 @@ impl Durable {
         self.manifest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Changes the manifest, and writes it to the disk.
     pub(crate) fn update(&self, change: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
         let mut manifest = self.manifest();
         let path = self.directory.join(MANIFEST);
@@ -140,6 +147,7 @@ impl Durable {
                 .iter()
                 .any(|one| one.code == "plan.kept" && one.path == change.address.as_str())
         };
+
         for change in document
             .changes
             .iter()
@@ -156,6 +164,7 @@ impl Durable {
                 released.push(Released { record, instance });
             }
         }
+
         self.update(|manifest| {
             manifest.released.extend(released);
             if let Some(inputs) = inputs {
@@ -206,7 +215,8 @@ impl Manifest {
         }
     }
 
-    /// Errors do not quote the file, because tags and records may be secret.
+    /// Parses a stored manifest. Errors do not quote the file, because tags and records may be
+    /// secret.
     fn decode(bytes: &[u8]) -> io::Result<Self> {
         let manifest = serde_json::from_slice::<Self>(bytes)
             .ok()
@@ -247,7 +257,7 @@ impl Leftover {
             .collect()
     }
 
-    /// Its file and its name.
+    /// The test's file and name, as `FILE: NAME`.
     pub fn name(&self) -> String {
         let manifest = self.0.manifest();
         format!("{}: {}", manifest.file, manifest.test)

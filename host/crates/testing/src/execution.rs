@@ -15,6 +15,7 @@ use crate::found::Doubts;
 use crate::session::Session;
 use crate::takeover;
 
+/// One step that is ready to be planned, and applied unless its command is `plan`.
 pub(crate) struct Execution<'a> {
     pub(crate) command: Command,
     pub(crate) inputs: &'a Inputs,
@@ -36,7 +37,8 @@ pub(crate) struct Attempt {
 }
 
 impl Attempt {
-    /// The changes that were applied although a mock could not know whether they were replacements.
+    /// Takes the changes that were applied although a mock could not know whether they were
+    /// replacements. There are none if the step has not been applied.
     pub(crate) fn take_uncertain(&mut self) -> BTreeMap<Address, String> {
         if self.is_applied {
             std::mem::take(&mut self.doubts.changes)
@@ -47,6 +49,7 @@ impl Attempt {
 }
 
 impl Execution<'_> {
+    /// Runs the step, and stores its plan and all its errors in `attempt`.
     pub(crate) async fn run(
         &self,
         workspace: &Workspace,
@@ -58,6 +61,8 @@ impl Execution<'_> {
         }
     }
 
+    /// Plans the step, reviews the plan, and applies it if the command asks for that and the plan
+    /// has no errors. Errors within the plan go into `attempt` instead of the result.
     async fn execute(
         &self,
         workspace: &Workspace,
@@ -73,11 +78,14 @@ impl Execution<'_> {
         if self.command == Command::Plan {
             return self.review(workspace, &workspace.plan(&options).await?, attempt);
         }
+
         let pending = workspace.lock()?.plan(&options).await?;
         self.review(workspace, pending.plan(), attempt)?;
         if !attempt.errors.is_empty() {
             return Ok(());
         }
+
+        // What the clean-up needs must be on the disk before any object is created.
         if let Some(durable) = self.durable {
             durable.before_apply(Some(self.inputs), workspace, pending.plan())?;
         }
@@ -94,13 +102,15 @@ impl Execution<'_> {
                 .into_inner()
                 .unwrap_or_else(PoisonError::into_inner),
         );
+
         if let Some(durable) = self.durable {
             durable.after_apply(&*workspace.view()?)?;
         }
         require_complete(applied?).map(drop)
     }
 
-    /// Policies are relative to the root, but the loader may be in a fixture's directory.
+    /// Resolves the path of a policy. Policies are relative to the root, but the loader may be in a
+    /// fixture's directory.
     fn policy_path(&self, policy: &std::path::Path) -> std::path::PathBuf {
         let root = self.session.root.directory();
         if self.session.installation.loader.directory() == root {
@@ -110,6 +120,8 @@ impl Execution<'_> {
         }
     }
 
+    /// Stores the plan, its errors and the mocks' doubts in `attempt`. Fails if the plan would take
+    /// over an existing object, or if a guard cannot be decided because of the doubts.
     fn review(
         &self,
         workspace: &Workspace,
@@ -125,8 +137,8 @@ impl Execution<'_> {
         self.refuse_takeover(workspace, plan)
     }
 
-    /// A plan that passes its policies and `prevent_destroy` as an update might not pass as a
-    /// replacement.
+    /// Fails if a policy or `prevent_destroy` applies to a change that might be a replacement. A
+    /// plan that passes those guards as an update might not pass as a replacement.
     fn refuse_undecided_guards(&self, workspace: &Workspace, doubts: &Doubts) -> Result<(), Error> {
         let has_policies =
             !self.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
@@ -142,6 +154,7 @@ impl Execution<'_> {
                 undecided = Some(("prevent_destroy", reason));
             }
         })?;
+
         let Some((guard, reason)) = undecided else {
             return Ok(());
         };
@@ -160,6 +173,8 @@ impl Execution<'_> {
         }
     }
 
+    /// Collects the changes of the latest plan that might be replacements, and every resource that
+    /// depends on one of them, directly or indirectly.
     fn doubts(&self, workspace: &Workspace) -> Result<Doubts, Error> {
         let mut doubts = Doubts {
             earlier: self.uncertain.clone(),
@@ -171,6 +186,7 @@ impl Execution<'_> {
                 .changes
                 .insert(change.address, format!("{summary}; {help}"));
         }
+
         let view = workspace.view()?;
         let mut open: Vec<_> = doubts.changes.clone().into_iter().collect();
         while let Some((address, reason)) = open.pop() {
@@ -202,7 +218,7 @@ fn errors_in(plan: &CheckedPlan) -> Vec<Error> {
         .collect()
 }
 
-/// A condition that is false is only a warning in a `check` block.
+/// Collects the plan's warnings about false conditions, which come from `check` blocks.
 pub(crate) fn failed_checks(plan: &CheckedPlan) -> Error {
     Error::new(
         plan.document()

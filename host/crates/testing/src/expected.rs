@@ -7,6 +7,7 @@ use pravo_workspace::Error;
 use regex::Regex;
 use serde::Deserialize;
 
+/// Describes an error or a warning that a step expects. Every field that is set must match.
 #[derive(Default, Deserialize)]
 pub(crate) struct Expected {
     code: Option<String>,
@@ -16,7 +17,7 @@ pub(crate) struct Expected {
 }
 
 impl Expected {
-    /// Refuses one that every diagnostic would match.
+    /// Refuses an invalid regular expression, and an expectation that every diagnostic would match.
     pub(crate) fn check(&self) -> Result<(), String> {
         self.matches
             .as_deref()
@@ -38,6 +39,7 @@ impl Expected {
             .any(|diagnostic| self.matches(diagnostic))
     }
 
+    /// Whether `diagnostic` fits every field that is set. `path` also matches the paths below it.
     pub(crate) fn matches(&self, diagnostic: &Diagnostic) -> bool {
         let parts = [&diagnostic.summary, &diagnostic.detail, &diagnostic.help];
         let message = parts

@@ -13,8 +13,9 @@ use pravo_workspace::{CheckedPlan, Error, Workspace};
 /// The changes of which a mock cannot know whether they are replacements, and their dependents.
 #[derive(Default)]
 pub(crate) struct Doubts {
-    /// Each with an explanation.
+    /// The addresses of the uncertain changes, each with an explanation.
     pub(crate) changes: BTreeMap<Address, String>,
+    /// The resources that depend on those changes, each with the change's explanation.
     pub(crate) dependents: BTreeMap<Address, String>,
     /// Such changes that earlier steps have applied. Their objects may have been replaced since
     /// those steps' results.
@@ -33,8 +34,8 @@ pub(crate) fn nothing() -> StepResult {
     }
 }
 
-/// Evaluates only the values that the file mentions. If `is_applied`, the objects come from the
-/// state, and otherwise from the plan.
+/// Builds the value that a step's `expect` is compared with. Evaluates only the parts that the test
+/// file mentions. If `is_applied`, the objects come from the state, and otherwise from the plan.
 pub(crate) async fn collect(
     file: &TestFile,
     workspace: &Workspace,
@@ -45,8 +46,9 @@ pub(crate) async fn collect(
     let planned = if is_applied { None } else { Some(plan.inner()) };
     let mut objects = workspace.objects(&*workspace.view()?, planned)?;
     let mut undecided = doubts.of_plan(plan);
-    // This happens before the evaluation, so that whatever refers to these attributes is unknown
-    // too.
+
+    // An object that may have been replaced has unknown computed attributes. They are marked before
+    // the evaluation, so that whatever refers to them is unknown too.
     for (address, reason) in doubts.earlier.iter().chain(&doubts.changes) {
         let Some(object) = objects.get_mut(address) else {
             continue;
@@ -58,6 +60,7 @@ pub(crate) async fn collect(
                 .extend(places_of(address).map(|place| (place.then(step.clone()), reason.clone())));
         }
     }
+
     let document = plan.document();
     let mut sensitive = Vec::new();
     let resources = resources(document, &objects);
@@ -81,6 +84,7 @@ pub(crate) async fn collect(
             ),
         ),
     ];
+
     if file.mentions("resources") {
         sensitive.extend(resources.iter().flat_map(|(address, resource)| {
             marks_below(&["resources", address], &resource.sensitive)
@@ -102,6 +106,7 @@ pub(crate) async fn collect(
             fields.push((name, output.value));
         }
     }
+
     let mut result = StepResult {
         found: Output {
             value: Value::object(fields),
@@ -116,6 +121,7 @@ pub(crate) async fn collect(
     Ok(result)
 }
 
+/// Lists the names of each object's attributes, for each path at which the result shows the object.
 fn attributes(objects: &KnownObjects) -> Vec<(Path, Vec<Name>)> {
     let named = objects.iter().filter_map(|(address, object)| {
         Some((
@@ -149,6 +155,7 @@ pub(crate) fn is_settled(plan: &CheckedPlan) -> bool {
         && plan.held_back().is_empty()
 }
 
+/// Builds the field `resources` of a result: an entry for each object, whether or not it changes.
 fn resources(plan: &PlanDocument, objects: &KnownObjects) -> BTreeMap<String, Output> {
     let mut resources: BTreeMap<String, Output> = objects
         .iter()
@@ -290,7 +297,8 @@ fn summary(plan: &PlanDocument) -> Value {
 }
 
 impl Doubts {
-    /// The actions and numbers that a replacement would change.
+    /// The paths in the result whose values depend on whether the uncertain changes are
+    /// replacements, each with an explanation.
     fn of_plan(&self, plan: &CheckedPlan) -> Vec<(Path, String)> {
         let mut paths = Vec::new();
         for (address, reason) in self.changes.iter().chain(&self.dependents) {
@@ -322,7 +330,8 @@ fn path(names: &[&str]) -> Path {
     )
 }
 
-/// Where a result has the attributes of a resource.
+/// The two paths at which a result shows a resource's attributes: below `values`, and below
+/// `resources`.
 fn places_of(address: &Address) -> [Path; 2] {
     let step = |segment| match segment {
         Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
@@ -340,6 +349,7 @@ fn places_of(address: &Address) -> [Path; 2] {
     ]
 }
 
+/// Replaces the part of `value` at `path` with an unknown value, if that part exists.
 fn make_unknown(value: &mut Value, path: &[PathStep]) {
     let Some((first, rest)) = path.split_first() else {
         *value = Value::Unknown;

@@ -19,11 +19,14 @@ use crate::ownership::Ownership;
 pub struct Inventory {
     /// The records whose objects are destroyed.
     pub deleted: BTreeSet<Address>,
-    /// Each with the record of another state that has the same object.
+    /// The records whose objects are left alone, each with the record of another state that has the
+    /// same object.
     pub skipped: BTreeMap<Address, String>,
 }
 
 impl Inventory {
+    /// Sorts the resources of a test's state, including interrupted creates, by whether `others`
+    /// has their objects too.
     pub(crate) fn of(
         state: &dyn StateView,
         providers: &dyn Providers,
@@ -65,6 +68,8 @@ impl Inventory {
     }
 }
 
+/// Describes the record of another state that manages one of this record's objects, if there is
+/// one.
 fn owner<'o>(record: &Record, providers: &dyn Providers, others: &'o Ownership) -> Option<&'o str> {
     let package = &record.binding.package;
     let type_name = &record.type_name;

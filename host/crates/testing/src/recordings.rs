@@ -38,6 +38,7 @@ impl Recordings {
         })
     }
 
+    /// How the providers of a step reach their services: by recording, or by replaying a recording.
     pub(crate) fn access(&self, step: usize) -> Result<Access, Error> {
         let StepFiles { recording, sent } = self.files(step);
         if self.is_recording {
@@ -91,6 +92,8 @@ impl Recordings {
                 };
                 pravo_files::replace(&recording, &bytes)?;
             }
+
+            // Remove the recordings of steps that the test no longer has.
             let mut surplus = (steps..)
                 .map(|step| self.files(step))
                 .take_while(|files| files.recording.exists());
@@ -118,7 +121,8 @@ struct StepFiles {
     sent: PathBuf,
 }
 
-/// Different names never share a directory, even on a file system that ignores case.
+/// The name of the directory for a test's recordings. Different tests never share a directory, even
+/// on a file system that ignores case.
 fn directory_name(test: &str) -> String {
     let plain = |c: char| {
         if c.is_ascii_alphanumeric() {

@@ -23,7 +23,7 @@ pub struct TestReport {
     /// Empty if the file could not be read.
     pub name: String,
     pub outcome: Outcome,
-    /// At most one of a step, and those of the clean-up.
+    /// At most one failure from a step, followed by the failures of the clean-up.
     pub failures: Vec<Failure>,
     /// The plan of each step with the step's label, if plans were asked for.
     pub plans: Vec<(String, CheckedPlan)>,
@@ -91,6 +91,7 @@ impl From<Error> for Failure {
     }
 }
 
+/// Formats the start of `span` as `FILE:LINE:COLUMN`.
 pub(crate) fn locate(sources: &SourceMap, span: Option<Span>) -> Option<String> {
     let (source, position) = sources.locate(span?)?;
     Some(format!(

@@ -35,6 +35,8 @@ pub(crate) struct TestRun<'a> {
 }
 
 impl TestRun<'_> {
+    /// Runs the test and reports its outcome. An `installation` that could not be loaded fails the
+    /// test.
     pub(crate) async fn run(&self, installation: Result<Installation, Error>) -> TestReport {
         let begun = Instant::now();
         let mut report = TestReport::new(self.path, &self.written.name, Outcome::Passed);
@@ -50,6 +52,8 @@ impl TestRun<'_> {
         }
     }
 
+    /// Sets up the test's state, runs the steps, cleans up, and saves new recordings. Failures of
+    /// steps go into `report`; an error means that the setup or the saving has failed.
     async fn run_with(
         &self,
         installation: Installation,
@@ -69,6 +73,9 @@ impl TestRun<'_> {
                 blake3::hash(format!("{}\n{name}", self.path).as_bytes()).to_hex()
             )
         });
+
+        // A test with real objects keeps its state on the disk, so that it can be cleaned up after
+        // a kill.
         let directory = installation.loader.directory();
         let manifest = || {
             Manifest::new(
@@ -94,6 +101,7 @@ impl TestRun<'_> {
             ownership,
             ..Session::new(self.root, installation, unmocked, state)
         };
+
         self.steps(&session, durable.as_ref(), recordings.as_ref(), report)
             .await;
         if let Some(durable) = &durable {
@@ -109,6 +117,7 @@ impl TestRun<'_> {
         Ok(())
     }
 
+    /// Reads the objects of the root's real states, which the test must not take over.
     fn ownership(&self) -> Result<Arc<Ownership>, Error> {
         let help = "make it readable, or set unique_names: true if none of its objects can have a \
                     name that the test uses";
@@ -119,6 +128,7 @@ impl TestRun<'_> {
         Ok(Arc::new(ownership))
     }
 
+    /// Runs the steps in order, until one fails. If all pass, fails the test for unused overrides.
     async fn steps(
         &self,
         session: &Session,
@@ -148,6 +158,7 @@ impl TestRun<'_> {
             {
                 report.plans.push((step.label(index), plan));
             }
+
             match result {
                 Ok(result) => results.push(result),
                 Err(failure) => {
@@ -160,6 +171,7 @@ impl TestRun<'_> {
                 }
             }
         }
+
         if let unused @ [_, ..] = &*session.mocks.unused_overrides() {
             let failure = Failure::new("an override has no effect")
                 .with_errors(unused.iter().cloned().map(Error::of));
@@ -170,6 +182,7 @@ impl TestRun<'_> {
         }
     }
 
+    /// Runs one step, and compares its requests with its recording if it has one.
     async fn step(
         &self,
         run: &StepRun<'_>,

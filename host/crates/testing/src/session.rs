@@ -50,7 +50,8 @@ impl Installation {
         })
     }
 
-    /// The import paths of the providers that a test runs.
+    /// The import paths of the providers that a test runs without mocks. Fails if the test names a
+    /// provider that is not in the lock file.
     pub(crate) fn unmocked(&self, test: &Test) -> Result<BTreeSet<String>, Error> {
         let locked: BTreeSet<String> = self.schemas.packages().map(str::to_owned).collect();
         let find = |name: &String| {
@@ -76,12 +77,15 @@ impl Installation {
                     )
                 })
         };
+
         let named = test
             .real
             .iter()
             .chain(&test.mocked)
             .map(find)
             .collect::<Result<_, _>>()?;
+
+        // A test with mocks names its real providers, and any other test names its mocked ones.
         Ok(if test.providers == ProviderKind::Mock {
             named
         } else {
@@ -132,6 +136,7 @@ impl Session {
         self.mocks
             .set(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?)
             .map_err(Error::of)?;
+
         let overlay = inputs
             .files
             .iter()
@@ -152,6 +157,7 @@ impl Session {
             is_clean_up,
             create_guard: self.ownership.clone().map(|ownership| ownership as _),
         };
+
         Ok(self
             .installation
             .loader
@@ -181,11 +187,13 @@ impl Session {
         self.check_package_clauses(inputs, &source)
     }
 
-    /// A file without a package clause is left out if another file has one.
+    /// Refuses a file in `inputs` without a package clause if another file of the specification has
+    /// one, because the loader would silently leave that file out.
     fn check_package_clauses(&self, inputs: &Inputs, source: &Path) -> Result<(), Error> {
         let Some((name, _)) = inputs.files.iter().find(|(_, text)| clause(text).is_none()) else {
             return Ok(());
         };
+
         let entries = source
             .read_dir()
             .map_err(|error| Error::file("read", source, &error))?
@@ -209,6 +217,7 @@ impl Session {
         else {
             return Ok(());
         };
+
         let error = Diagnostic::error(
             "test.file",
             format!("files: {name:?} would be ignored, because it has no package clause"),
@@ -240,6 +249,7 @@ pub(crate) fn deployed_objects<'i>(
         let errors = unreadable.into_iter().map(|error| error.with_help(help));
         return Err(Error::new(errors.collect(), SourceMap::new()));
     }
+
     let mut ownership = Ownership::default();
     ownership.has_unique_names = has_unique_names;
     for deployed in objects {
@@ -248,12 +258,14 @@ pub(crate) fn deployed_objects<'i>(
     Ok(ownership)
 }
 
+/// The root's parameters, with the variables, tags and policies of a step.
 fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
     let mut parameters = root.parameters().clone();
     let files = inputs.run.iter().flat_map(|run| &run.variable_files);
     let files =
         files.map(|path| VariableOption::File(VariableFile::new(root.directory().join(path))));
     parameters.variables.splice(..0, files);
+
     let tag = |(name, value): (&String, &Json)| {
         format!(
             "{name}={}",
@@ -263,6 +275,7 @@ fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
         )
     };
     parameters.tags.extend(inputs.tags.iter().map(tag));
+
     let policies = inputs.policies.iter();
     parameters.policies = policies.map(|path| root.directory().join(path)).collect();
     if !inputs.variables.is_empty() {
@@ -277,7 +290,8 @@ fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
     parameters
 }
 
-/// A directory that a test names. For a pull request, it must be in the checkout.
+/// Resolves a directory that a test names; the default is the root. For a pull request, the
+/// directory must be in the checkout.
 fn resolve(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
     let Some(directory) = directory else {
         return Ok(root.directory().to_owned());

@@ -42,6 +42,8 @@ pub(crate) struct StepRun<'a> {
 }
 
 impl StepRun<'_> {
+    /// Runs the step, checks its errors, its `expect` and its warnings, and returns the result that
+    /// later steps can refer to.
     pub(crate) async fn run(
         &self,
         access: Access,
@@ -63,6 +65,7 @@ impl StepRun<'_> {
             }
         };
         self.check_variables(&workspace)?;
+
         let execution = Execution {
             command: self.step.command,
             inputs: &self.step.inputs,
@@ -78,6 +81,7 @@ impl StepRun<'_> {
         let Some(plan) = &attempt.plan else {
             return self.without_plan(expects);
         };
+
         let is_needed = expects || self.file.mentions("result");
         let result = if is_needed {
             found::collect(
@@ -94,6 +98,7 @@ impl StepRun<'_> {
         if expects {
             self.compare(&result, &attempt.doubts)?;
         }
+
         // What counts after an apply is whether the checks hold for the resulting objects.
         let has_applied_cleanly = attempt.is_applied && attempt.errors.is_empty();
         let failed_checks = if self.step.command == Command::Plan {
@@ -108,7 +113,8 @@ impl StepRun<'_> {
         Ok(result)
     }
 
-    /// A file of variables may set some that are not declared, which in a test is a mistake.
+    /// Refuses a variable that the root does not declare. An ordinary file of variables may set
+    /// such a variable, but in a test that is a mistake.
     fn check_variables(&self, workspace: &Workspace) -> Result<(), Error> {
         let is_declared = |name: &str| {
             workspace
@@ -131,6 +137,8 @@ impl StepRun<'_> {
         }
     }
 
+    /// Compares the errors of `attempt` with the step's `error` field. An error in the test's setup
+    /// always fails the step.
     fn check_errors(&self, attempt: &Attempt) -> Result<(), Failure> {
         let failure = |summary: String, found: &[Error]| {
             Err(Failure::new(summary).with_errors(found.to_vec()))
@@ -147,12 +155,14 @@ impl StepRun<'_> {
             )
         };
         let errors: Vec<Error> = attempt.errors.iter().map(only_errors).collect();
+
         // An error about a tag has a position unless the specification has no such tag.
         let is_unknown_tag =
             |error: &Diagnostic| error.code == "cue.tag" && error.labels.is_empty();
         let is_setup = |error: &Diagnostic| {
             is_unknown_tag(error) || SETUP_ERRORS.iter().any(|code| error.code.starts_with(code))
         };
+
         if errors
             .iter()
             .flat_map(|error| &error.diagnostics)
@@ -195,6 +205,8 @@ impl StepRun<'_> {
         Ok(())
     }
 
+    /// Compares the warnings of `plan` with the step's `warnings` field. A failed check must be
+    /// listed there, and an empty list allows no warnings at all.
     fn check_warnings(
         &self,
         plan: Option<&CheckedPlan>,
@@ -219,6 +231,7 @@ impl StepRun<'_> {
                 std::slice::from_ref(checks),
             );
         }
+
         let Some(expected) = &self.step.warnings else {
             return Ok(());
         };
@@ -247,6 +260,8 @@ impl StepRun<'_> {
         }
     }
 
+    /// Finishes a step that has failed as expected before it had a plan. `expects` says whether the
+    /// step has an `expect`, which then cannot be checked.
     fn without_plan(&self, expects: bool) -> Result<StepResult, Failure> {
         self.check_warnings(None, None)?;
         if expects {
@@ -258,6 +273,7 @@ impl StepRun<'_> {
         }
     }
 
+    /// Compares `result` with the step's `expect`, and fails with the mismatches in source order.
     fn compare(&self, result: &StepResult, doubts: &Doubts) -> Result<(), Failure> {
         let mut mismatches = self
             .file
@@ -287,7 +303,8 @@ impl StepRun<'_> {
     }
 }
 
-/// The text of a diagnostic shows neither its code nor its path.
+/// Lists the codes and paths of the diagnostics for a failure message, because their text shows
+/// neither.
 fn codes(found: &[Error]) -> String {
     let described: Vec<_> = found
         .iter()
@@ -301,6 +318,7 @@ fn codes(found: &[Error]) -> String {
     }
 }
 
+/// Plans again after an apply, with a full refresh, and fails unless that plan is empty.
 async fn check_second_plan(workspace: &Workspace) -> Result<CheckedPlan, Failure> {
     let mut options = PlanOptions::default();
     options.refresh = Some(Refresh::All);

@@ -30,7 +30,8 @@ const STACK: usize = 8 << 20;
 #[doc(hidden)]
 pub struct Options {
     pub files: Vec<PathBuf>,
-    /// Runs Terraform's tests, which are in the root and in this directory, instead of those in CUE.
+    /// Runs Terraform's tests, which are in the root and in this directory, instead of the tests in
+    /// CUE.
     pub terraform_directory: Option<PathBuf>,
     /// A regular expression for the names of tests.
     pub pattern: Option<String>,
@@ -118,7 +119,8 @@ impl Suite {
         })
     }
 
-    /// Terraform's test files, each with the names of its runs. Fails for the first that has errors.
+    /// Terraform's test files, each with the names of its runs. Fails with the error of the first
+    /// file that has one.
     pub fn terraform_files(&self) -> Result<Vec<(&str, Vec<&str>)>, Error> {
         let mut files = Vec::new();
         for Entry { path, test } in &self.entries {
@@ -154,6 +156,7 @@ impl Suite {
             if !is_top && entries.iter().any(|entry| is_source(entry.path())) {
                 continue;
             }
+
             for entry in entries {
                 let name = entry.file_name();
                 if entry.file_type().is_ok_and(|kind| kind.is_dir())
@@ -165,6 +168,7 @@ impl Suite {
                 }
             }
         }
+
         let warning = |path: PathBuf| {
             Diagnostic::warning("test.misplaced", format!("{} is not run", path.display()))
         };
@@ -189,6 +193,8 @@ impl Suite {
         self.run_all(&real, threads, &mut report);
     }
 
+    /// Runs `entries` on up to `threads` threads, or on one by default. Passes their reports to
+    /// `report` in the order of the entries.
     fn run_all(
         &self,
         entries: &[&Entry],
@@ -198,6 +204,8 @@ impl Suite {
         let next = &AtomicUsize::new(0);
         let runtime = &Handle::current();
         let (sender, receiver) = mpsc::channel();
+
+        // Each worker claims the next entry until none is left.
         let work = move |sender: mpsc::Sender<_>| {
             let claimed = std::iter::repeat_with(|| next.fetch_add(1, Ordering::Relaxed))
                 .map_while(|index| Some((index, entries.get(index)?)));
@@ -207,6 +215,7 @@ impl Suite {
                 _ = sender.send((index, None));
             });
         };
+
         thread::scope(|scope| {
             let spawn = |sender| {
                 thread::Builder::new()
@@ -217,11 +226,15 @@ impl Suite {
             let started = (0..threads.map_or(1, NonZeroUsize::get).min(entries.len()))
                 .filter_map(|_| spawn(sender.clone()))
                 .count();
+
+            // If no thread could be started, this one does the work. Either way, this thread's
+            // sender must be gone before the loop below, which ends with the last sender.
             if started == 0 {
                 work(sender)
             } else {
                 drop(sender)
             }
+
             // The reports of an entry end with `None`, and wait for those of the entries before it.
             let mut waiting = BTreeMap::<usize, VecDeque<_>>::new();
             let mut current = 0;
@@ -237,6 +250,7 @@ impl Suite {
         });
     }
 
+    /// Runs one test in CUE, or all the runs of one `.tftest.hcl` file.
     async fn run_entry(&self, Entry { path, test }: &Entry, report: &mut dyn FnMut(TestReport)) {
         let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
         let failed = |summary: &str, error: Option<&Error>| {
@@ -272,6 +286,7 @@ impl Suite {
         }
     }
 
+    /// Runs or skips one test in CUE. Returns `None` if the file has no test at the selected index.
     async fn run_cue(
         &self,
         path: &str,
@@ -301,6 +316,7 @@ impl Suite {
         Some(run.run(installation).await)
     }
 
+    /// Attaches the progress observer for the test with this `number`.
     fn observed(&self, mut installation: Installation, number: usize) -> Installation {
         if let Some(observers) = &self.options.observers {
             let observer = observers(number, self.entries.len());
@@ -360,7 +376,8 @@ fn cue_entries(root: &Loader, named: &[PathBuf], pattern: &Regex) -> Result<Vec<
     Ok(entries)
 }
 
-/// If any files are named, only those.
+/// Reads Terraform's test files in the root and in `directory`. If any files are `named`, reads
+/// only those.
 fn terraform_entries(
     root: &Loader,
     directory: &Path,
@@ -382,6 +399,7 @@ fn terraform_entries(
         );
         return Err(Error::of(error.with_help(help)));
     }
+
     paths.retain(|path| named.is_empty() || named.iter().any(|name| real(name) == real(path)));
     let entry = |path: PathBuf| Entry {
         test: tftest::File::read(root, &path).map(Kind::Terraform),
@@ -420,6 +438,7 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
                 .map(|name| directory.join(name)),
         );
     }
+
     let help =
         format!("tests are in files named *{SUFFIX}, in the root's directory or in {DIRECTORY}/");
     let missing =
@@ -430,6 +449,7 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
             root.directory().display()
         )));
     }
+
     let real = |path: &Path| root.directory().join(path).canonicalize().ok();
     let find = |name: &PathBuf| {
         let found = real(name)
@@ -448,6 +468,7 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
     }
 }
 
+/// Loads a test file in CUE, and decodes the tests whose names match `pattern`.
 fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<Selected>, Error> {
     let reader =
         Reader::within(root.directory(), Tags::default(), root.scope())?.with_store(root.modules());

@@ -26,6 +26,8 @@ const PATCHING: [&str; 6] = [
 /// Types whose create overwrites a file.
 const FILES: [&str; 2] = ["local_file", "local_sensitive_file"];
 
+/// Fails with an error for each change by a real provider that would, or might, take over an
+/// existing object.
 pub(crate) fn refuse(
     session: &Session,
     workspace: &Workspace,
@@ -49,7 +51,9 @@ pub(crate) fn refuse(
     if !has_unique_names {
         errors.extend(real.filter_map(unknown_file));
     }
-    // These are planned only after the first round has changed something.
+
+    // Held-back resources are planned only after the first round has changed something, so look for
+    // their imports in the specification.
     if !plan.held_back().is_empty() {
         pravo_engine::for_each_body(&workspace.loaded().front_end(), |body| {
             let is_imported = body.meta.import.is_some() || body.meta.import_identity.is_some();
@@ -65,7 +69,8 @@ pub(crate) fn refuse(
     }
 }
 
-/// A file whose name is not known may overwrite any other.
+/// Returns an error if the change creates a file whose name is not known yet, which may overwrite
+/// any other file.
 fn unknown_file(change: &ResourceChange) -> Option<Diagnostic> {
     let is_unknown = creates(change)
         && FILES.contains(&change.type_name.as_str())
@@ -101,6 +106,8 @@ fn refusal(address: &Address, why: &str) -> Diagnostic {
     )
 }
 
+/// Explains why `change` would take over an existing object, or returns `None` if nothing suggests
+/// that it would.
 fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -> Option<String> {
     if change.import.is_some() {
         return Some("it is imported".to_owned());
@@ -108,6 +115,7 @@ fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -
     if !creates(change) {
         return None;
     }
+
     let may_be_set = |name: &str| matches!(change.after.attribute(name), Value::Bool(true));
     let schema = workspace.providers().schema(&change.provider).ok();
     let preexisting = schema
@@ -127,6 +135,7 @@ fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -
             .symlink_metadata()
             .is_ok()
     };
+
     if preexisting.is_some_and(|name| may_be_set(name))
         || FILES.contains(&change.type_name.as_str()) && file.is_some_and(exists)
     {

@@ -12,7 +12,7 @@ use super::object::{Member, join, members};
 /// In `updates`, every attribute that nothing else names.
 pub(super) const ALL_OTHERS: &str = "*";
 
-/// One difference.
+/// One difference between an object and its configuration.
 pub(super) struct Change {
     pub(super) path: Path,
     /// The attribute of the schema that it is in, as names joined by dots.
@@ -48,13 +48,15 @@ impl Change {
     }
 }
 
-/// The differences. A computed attribute that is not configured has none.
+/// Lists the differences between the `prior` object and `config`. A computed attribute that is not
+/// configured never differs.
 pub(super) fn between(shape: Shape<'_>, prior: &Value, config: &Value) -> Vec<Change> {
     let mut found = Vec::new();
     in_object(shape, prior, config, &Change::root(), &mut found);
     found
 }
 
+/// Adds the differences between two objects to `found`. `at` is the position of the objects.
 fn in_object(
     shape: Shape<'_>,
     prior: &Value,
@@ -81,6 +83,8 @@ fn in_object(
     }
 }
 
+/// Adds the differences between two collections of nested objects to `found`. `at` is the position
+/// of the collection.
 fn in_nested(
     nesting: Nesting,
     shape: Shape<'_>,
@@ -91,6 +95,8 @@ fn in_nested(
 ) {
     let old = prior.as_list().unwrap_or_default();
     let new = config.as_list().unwrap_or_default();
+
+    // Pair each old element with the new element that takes its place.
     let pairs: Vec<(Option<PathStep>, &Value, &Value)> = match nesting {
         Nesting::Single | Nesting::Group => vec![(None, prior, config)],
         Nesting::Map => keys(prior, config)
@@ -121,6 +127,9 @@ fn in_nested(
                 .collect()
         }
     };
+
+    // If elements were added or removed but no attribute differs, the collection itself is the
+    // difference.
     let before = found.len();
     let mut is_reshaped = old.len() != new.len() || prior.is_null() != config.is_null();
     for (step, old, new) in pairs {
@@ -136,6 +145,8 @@ fn in_nested(
     }
 }
 
+/// Adds the differences between two unequal values to `found`: the entries that differ if both are
+/// maps, and otherwise the value as a whole.
 fn in_value(prior: &Value, config: &Value, at: Change, found: &mut Vec<Change>) {
     let before = found.len();
     if let (Value::Map(_) | Value::Null, Value::Map(_) | Value::Null) = (prior, config) {
@@ -180,6 +191,7 @@ pub(super) struct Rules {
     pub(super) updates: Vec<String>,
 }
 
+/// Whether the dotted name `inner` is `outer`, or lies below `outer`.
 fn covers(outer: &str, inner: &str) -> bool {
     inner
         .strip_prefix(outer)
@@ -187,8 +199,8 @@ fn covers(outer: &str, inner: &str) -> bool {
 }
 
 impl Rules {
-    /// Whether a change forces a replacement, if that is known. The longest name that covers it
-    /// decides.
+    /// Whether a change to the attribute `name` forces a replacement, if that is known. The longest
+    /// rule that covers the name decides.
     pub(super) fn replaces(&self, name: &str) -> Option<bool> {
         // A change is only reported as a whole if its parts cannot be compared, so any of them may
         // differ.

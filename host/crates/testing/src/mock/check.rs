@@ -25,6 +25,7 @@ where
     if settings.types.is_empty() && settings.functions.is_empty() {
         return Ok(());
     }
+
     let schemas: Vec<_> = schemas()
         .collect::<Result<_, _>>()
         .map_err(|failure| Diagnostic::error("provider.unavailable", failure.message))?;
@@ -48,6 +49,7 @@ where
             .reduce(Result::or)
             .transpose()?;
     }
+
     let functions = || {
         schemas
             .iter()
@@ -80,6 +82,7 @@ pub(super) fn fits(
     };
     let shape = Shape::from(block);
     let place = |field: &str| below(&given.place, field);
+
     let for_resources = [
         ("known", given.known.is_some()),
         ("imported", !given.imported.is_null()),
@@ -97,6 +100,7 @@ pub(super) fn fits(
             ),
         ));
     }
+
     if let Some(call) = given
         .fail
         .keys()
@@ -108,10 +112,12 @@ pub(super) fn fits(
         );
         return Err(error.with_help(format!("use one of: {}", section.calls().join(", "))));
     }
+
     computed_values(shape, &given.values, &place("values"))?;
     if section == Section::Resources && kubernetes::is_object(schema, type_name) {
         kubernetes::check_values(&given.values, &place("values"))?;
     }
+
     let sets_more_than_id = given
         .values
         .as_map()
@@ -128,9 +134,13 @@ pub(super) fn fits(
              `fail`",
         ));
     }
+
     if !given.imported.is_null() {
         complete(&given.imported, &block.value_type(), &place("imported"))?;
     }
+
+    // `replaces` and `updates` must name real attributes, and must not contradict each other or the
+    // schema.
     given
         .replaces
         .iter()
@@ -167,6 +177,8 @@ fn find<'s>(shape: Shape<'s>, name: &str, place: &Path) -> Result<Member<'s>, Di
     })
 }
 
+/// Checks that an override's `values` set only computed attributes, with values of the right types.
+/// `place` is the position of `values` in the test, for errors.
 fn computed_values(shape: Shape<'_>, values: &Value, place: &Path) -> Result<(), Diagnostic> {
     for (name, value, place) in fields(values, place)? {
         let found = find(shape, name, &place)?;
@@ -186,8 +198,8 @@ fn computed_values(shape: Shape<'_>, values: &Value, place: &Path) -> Result<(),
     Ok(())
 }
 
-/// Checks names that are joined by dots. Anything may follow the name of a map or a dynamic
-/// attribute.
+/// Checks that the dotted `path` names an attribute of `shape`. Anything may follow the name of a
+/// map, an object or a dynamic attribute.
 fn attribute_path(shape: Shape<'_>, path: &str, place: &Path) -> Result<(), Diagnostic> {
     let (name, rest) = path
         .split_once('.')
@@ -216,6 +228,7 @@ pub(super) fn complete(value: &Value, kind: &Type, place: &Path) -> Result<Value
     let element = |(index, (value, kind)): (u64, (&Value, &Type))| {
         complete(value, kind, &place.then(PathStep::Index(index)))
     };
+
     match (kind, value) {
         (Type::List(inner) | Type::Set(inner), Value::List(elements)) => {
             let elements = (0..)

@@ -51,6 +51,7 @@ pub(super) fn is_object(schema: &ProviderSchema, type_name: &str) -> bool {
             .is_some_and(|features| features.identifies_objects)
 }
 
+/// Refuses an override's `values` unless it has only the struct `object`.
 pub(super) fn check_values(values: &Value, place: &Path) -> Result<(), Diagnostic> {
     match fields(values, place)?
         .into_iter()
@@ -65,15 +66,17 @@ pub(super) fn check_values(values: &Value, place: &Path) -> Result<(), Diagnosti
     }
 }
 
+/// The value at a dotted path.
 fn field<'v>(value: &'v Value, path: &str) -> &'v Value {
     path.split('.').fold(value, part)
 }
 
+/// The string at a dotted path, unless it is missing or empty.
 fn text<'v>(value: &'v Value, path: &str) -> Option<&'v str> {
     field(value, path).as_str().filter(|text| !text.is_empty())
 }
 
-/// Empty for the core group.
+/// The API group in a manifest's `apiVersion`. It is empty for the core group.
 fn group(manifest: &Value) -> Option<&str> {
     Some(
         text(manifest, "apiVersion")?
@@ -82,7 +85,7 @@ fn group(manifest: &Value) -> Option<&str> {
     )
 }
 
-/// `Kind[.group]`.
+/// The manifest's kind and API group, as `Kind[.group]`.
 fn qualified_kind(manifest: &Value) -> Option<String> {
     let kind = text(manifest, "kind")?;
     let group = group(manifest)?;
@@ -120,6 +123,7 @@ fn contents(manifest: &Value) -> Option<String> {
     }
 }
 
+/// Whether a deletion leaves the object in place: `keep` decides, or else Helm's annotation.
 pub(super) fn is_kept(object: &Value) -> bool {
     let policy = field(object, "manifest.metadata.annotations")
         .attribute("helm.sh/resource-policy")
@@ -130,7 +134,8 @@ pub(super) fn is_kept(object: &Value) -> bool {
         .unwrap_or_else(|| policy.is_some_and(|policy| policy.trim().eq_ignore_ascii_case("keep")))
 }
 
-/// The configuration with its computed attributes. `seed` is `None` in a plan.
+/// Adds the computed attributes `id`, `object` and `contains` to `config`. `seed` is `None` in a
+/// plan.
 pub(super) fn complete(
     mock: &MockType<'_>,
     prior: &Value,
@@ -149,6 +154,8 @@ pub(super) fn complete(
             .find_map(|(value, path)| text(value, path))
             .unwrap_or("default")
     });
+
+    // An existing object keeps its ID. A new one gets `Kind[.group]/[namespace/]name`.
     let id = match (
         prior.attribute("id"),
         qualified_kind(manifest),
@@ -165,6 +172,8 @@ pub(super) fn complete(
         }
         _ => Value::Unknown,
     };
+
+    // `object` stays unknown in the plan of a create, unless the test has set `known`.
     let mut object = Value::Unknown;
     if manifest.is_wholly_known() && (seed.is_some() || !prior.is_null() || mock.is_known()) {
         let uid = text(prior, "object.metadata.uid")
@@ -181,6 +190,7 @@ pub(super) fn complete(
         merge(&mut object, mock.given.values.attribute("object"));
         merge(&mut object, manifest);
     }
+
     let mut entries = config.as_map().cloned().unwrap_or_default();
     entries.extend([
         ("id".into(), id),
@@ -193,7 +203,8 @@ pub(super) fn complete(
     Value::Map(entries)
 }
 
-/// The fields in which a manifest names, or may name, another object.
+/// The paths of the fields in which the configured manifest names, or may name, another object than
+/// `prior`. Such a change is a replacement.
 pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
     let old = prior.attribute("object");
     let new = config.attribute("manifest");
@@ -220,7 +231,8 @@ pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
         .collect()
 }
 
-/// Adds what the API server allows for the common built-in kinds.
+/// Adds to `rules` which fields the API server can change in place, and which it cannot, for the
+/// common built-in kinds.
 pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
     const CONTENT: &[&str] = &["data", "binaryData", "stringData", "immutable"];
     let manifest = prior.attribute("manifest");
@@ -292,6 +304,7 @@ pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
         | "PodDisruptionBudget.policy" => (&[], &["spec"]),
         _ => (&[], &[]),
     };
+
     let in_manifest = |name: &&str| format!("manifest.{name}");
     rules.replaces.extend(replaces.iter().map(in_manifest));
     rules.updates.extend(
@@ -300,6 +313,8 @@ pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
             .chain(&["apiVersion", "kind", "metadata"])
             .map(in_manifest),
     );
+
+    // The attributes outside the manifest never force a replacement.
     rules.updates.extend(
         prior
             .as_map()

@@ -34,6 +34,7 @@ impl Seed {
         Self(digest.0.finalize().into())
     }
 
+    /// Derives a seed for a part of the object.
     pub(super) fn and(self, part: impl Hash) -> Self {
         Self::of((self.0, part))
     }
@@ -76,8 +77,8 @@ pub(super) struct Origin<'a> {
 }
 
 impl Origin<'_> {
-    /// A list has one element. Booleans and dynamic values are null, because either choice would
-    /// look like a real answer.
+    /// Makes up a value of type `kind` for the attribute `name`. A list gets one element. Booleans
+    /// and dynamic values are null, because either choice would look like a real answer.
     pub(super) fn value(self, name: &str, kind: &Type, seed: Seed) -> Value {
         match kind {
             Type::Bool | Type::Dynamic => Value::Null,
@@ -108,12 +109,14 @@ impl Origin<'_> {
         }
     }
 
+    /// Makes up a string in the format that the attribute's name suggests, such as an ARN or a URL.
     fn string(self, name: &str, seed: Seed) -> String {
         let Self { type_name, region } = self;
         let has = |word: &str| name.split('_').any(|part| part == word);
         let token = format!("mock-{}", seed.hex(12));
         let [a, b, c, ..] = seed.0;
         let last_word = name.rsplit('_').next().unwrap_or(name);
+
         match (name, last_word) {
             ("account_id" | "owner_id", _) if type_name.starts_with("aws_") => ACCOUNT.to_owned(),
             ("partition", _) if type_name.starts_with("aws_") => "aws".to_owned(),

@@ -253,7 +253,8 @@ impl Mocks {
     }
 }
 
-/// The engine would combine the calls for a `bulk` type, and a mock needs the address of each.
+/// Turns off `bulk` for all resource types. The engine would combine the calls for such a type, and
+/// a mock needs the address of each.
 fn without_bulk(mut schema: Arc<ProviderSchema>) -> Arc<ProviderSchema> {
     if schema.resources.values().any(|resource| resource.bulk) {
         Arc::make_mut(&mut schema)

@@ -22,7 +22,7 @@ pub(super) enum Member<'s> {
 }
 
 impl<'s> Member<'s> {
-    /// The schema of its objects, if they have one.
+    /// The nesting and the schema of the objects in this member, if it has nested objects.
     pub(super) fn nested(self) -> Option<(Nesting, Shape<'s>)> {
         match self {
             Self::Attribute(Attribute {
@@ -76,7 +76,8 @@ pub(super) struct Slot<'a> {
 /// Returns a new value for a computed attribute, or `None` to keep it.
 type Fill<'f> = &'f dyn Fn(&Slot<'_>) -> Option<Value>;
 
-/// Visits the computed attributes of an object and of the objects in it.
+/// Copies `object`, and lets `fill` replace each computed attribute, including those of nested
+/// objects. `path` is the object's dotted path, and `given` holds the test's values for it.
 pub(super) fn rewrite(
     shape: Shape<'_>,
     object: &Value,
@@ -116,6 +117,7 @@ pub(super) fn rewrite(
         };
         Some(each(nesting, value, element))
     };
+
     Value::Map(
         entries
             .iter()
@@ -182,7 +184,8 @@ impl MockType<'_> {
         desired
     }
 
-    /// Policies often check these, so made-up ones would not do.
+    /// Computes `tags_all` as the AWS provider does, because policies often check it. Returns
+    /// `None` if the type has no such attribute, or if the configuration or the test sets it.
     fn all_tags(&self, config: &Value) -> Option<Value> {
         let is_strings = |name| {
             self.shape.attribute(name).filter(|found| {
@@ -201,6 +204,7 @@ impl MockType<'_> {
         {
             return None;
         }
+
         let own = config.attribute("tags");
         let defaults = self
             .provider
@@ -219,6 +223,8 @@ impl MockType<'_> {
         })
     }
 
+    /// Plans a new object. Its computed attributes are unknown, unless the test gives their values
+    /// and sets `known`.
     pub(super) fn plan_create(&self, desired: &Value) -> Value {
         let is_known = |slot: &Slot<'_>| self.is_known() && slot.given.is_some();
         self.rewrite(desired, Seed::of(()), &|slot| {
@@ -232,7 +238,8 @@ impl MockType<'_> {
         })
     }
 
-    /// Keeps the computed values. Only those of new nested objects are unknown.
+    /// Plans an update, which keeps the computed values of `prior`. Only those of new nested
+    /// objects are unknown.
     pub(super) fn plan_update(&self, prior: &Value, desired: &Value, changes: &[Change]) -> Value {
         let proposed = self.rewrite(
             &proposed_new(self.shape, prior, desired),
@@ -248,6 +255,8 @@ impl MockType<'_> {
                 )
             },
         );
+
+        // A top-level attribute without a change keeps exactly its prior value.
         let is_changed = |name: &Name| {
             changes.iter().any(|change| {
                 change.path.steps().first() == Some(&PathStep::Attribute(name.clone()))

@@ -25,6 +25,7 @@ impl Originals {
         })
     }
 
+    /// Returns the real provider of a package, and starts it on first use.
     pub(super) async fn get(&self, package: &str) -> Result<Arc<dyn Provider>, ProviderFailure> {
         let mut started = self.started.lock().await;
         if let Some(provider) = started.get(package) {

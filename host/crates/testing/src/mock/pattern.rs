@@ -57,7 +57,7 @@ impl Pattern {
     }
 }
 
-/// Replaces the wildcards outside quotes.
+/// Replaces each wildcard segment outside quotes with the field [`ANY`].
 fn name_wildcards(text: &str) -> String {
     let mut named = String::new();
     let mut rest = text;
@@ -77,6 +77,8 @@ fn name_wildcards(text: &str) -> String {
         if first == '"' {
             is_quoted = !is_quoted;
         }
+
+        // A backslash is copied together with the character that it escapes.
         let mut characters = rest.chars();
         named.extend(characters.by_ref().take(if first == '\\' { 2 } else { 1 }));
         rest = characters.as_str();

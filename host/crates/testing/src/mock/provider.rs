@@ -50,6 +50,7 @@ pub(super) fn error(summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("mock.failed", summary)
 }
 
+/// Converts a mock's answer to a provider's reply.
 pub(super) fn reply<T>(answer: Answer<T>) -> Reply<T> {
     let convert = |Diagnostic { summary, help, .. }| ProviderDiagnostic {
         error: true,
@@ -84,7 +85,8 @@ impl MockProvider {
         }
     }
 
-    /// Finds the overrides for the call in progress. `name` is its name in `fail`.
+    /// Starts a call: notes its address, and merges the overrides that apply. Fails if the test's
+    /// `fail` setting lists the call's `name`.
     fn begin<'a>(&'a self, section: Section, type_name: &'a str, name: &str) -> Answer<Call<'a>> {
         let address = self
             .address
@@ -98,6 +100,7 @@ impl MockProvider {
             session.called.insert(address.clone());
             Arc::clone(&session.settings)
         };
+
         let mut given = Override::default();
         for applying in settings.overrides(section, type_name, &address) {
             check::fits(applying, &self.schema, section, type_name)?;
@@ -106,6 +109,7 @@ impl MockProvider {
         if let Some(message) = given.fail.get(name) {
             return Err(error(message));
         }
+
         let provider = self.config.get().unwrap_or(&Value::Null);
         let origin = Origin {
             type_name,
@@ -132,7 +136,8 @@ impl MockProvider {
         })
     }
 
-    /// Counting by address keeps the values independent of the order of calls.
+    /// The seed for the current object at `address`, or for a new object if `creates` is set.
+    /// Objects are counted by address, which keeps the values independent of the order of calls.
     fn seed(&self, address: &Address, creates: bool) -> Seed {
         let mut session = self.mocks.session();
         let created = session.created.entry(address.clone()).or_default();
@@ -142,6 +147,7 @@ impl MockProvider {
         Seed::of((address.as_str(), *created))
     }
 
+    /// Plans one object, and notes in the session whether its change might be a replacement.
     fn plan_one(&self, type_name: &str, request: &PlanRequest) -> Answer<PlannedObject> {
         let call = self.begin(Section::Resources, type_name, "plan")?;
         let imported = self.mocks.session().imported.get(&call.address).cloned();
@@ -167,6 +173,7 @@ impl MockProvider {
         })
     }
 
+    /// Creates, updates or deletes one object, and makes up the values that its plan left unknown.
     fn apply_one(
         &self,
         type_name: &str,
@@ -182,6 +189,7 @@ impl MockProvider {
                 .begin(Section::Resources, type_name, "delete")
                 .map(|_| current(Value::Null));
         }
+
         let Call {
             address,
             mock,
@@ -200,6 +208,7 @@ impl MockProvider {
         if let (Some(_), Value::Map(entries)) = (&self.builtin, &mut value) {
             entries.insert("output".into(), planned.attribute("input").clone());
         }
+
         // The private bytes list the computed attributes that are configured, so that a plan can
         // tell when one no longer is.
         let private = configured_computed(mock.shape, config, "")
@@ -210,7 +219,8 @@ impl MockProvider {
         Ok(CurrentObject { value, private })
     }
 
-    /// `key` holds the attributes that the ID or the identity gives.
+    /// Makes up an imported object from the test's `imported` values and from `key`, which holds
+    /// the attributes that the ID or the identity gives.
     fn import_one(&self, type_name: &str, key: &Value) -> Answer<CurrentObject> {
         let Call {
             address,
@@ -227,6 +237,7 @@ impl MockProvider {
             .session()
             .imported
             .insert(address.clone(), found.clone());
+
         if !is_kubernetes {
             return Ok(current(mock.fill(&mock.desired(&found), seed)));
         }
@@ -268,6 +279,8 @@ impl MockProvider {
             .map_or(Type::Dynamic, |found| found.block.value_type())
     }
 
+    /// Converts a stored object of another type for a move. Keeps the attributes that fit
+    /// `type_name`, and makes up the other computed ones.
     fn convert(&self, type_name: &str, stored: &StoredObject) -> Answer<CurrentObject> {
         let Call { address, mock, .. } = self.begin(Section::Resources, type_name, "import")?;
         let old = json::parse(&stored.json)
@@ -281,7 +294,8 @@ impl MockProvider {
         )))
     }
 
-    /// The same arguments give the same result at any address, as they do with a real provider.
+    /// Answers the read of a data source, or the opening of an ephemeral resource. The same
+    /// arguments give the same result at any address, as they do with a real provider.
     fn query(
         &self,
         section: Section,
@@ -308,6 +322,8 @@ impl MockProvider {
         Ok(without_write_only(mock.shape, &result))
     }
 
+    /// The first result that the test gives for the function `name` with these arguments, checked
+    /// against the function's result type.
     fn given_result(&self, name: &str, arguments: &[Value]) -> Option<Answer<Value>> {
         let settings = Arc::clone(&self.mocks.session().settings);
         let found = settings.functions.get(name)?.iter().find(|entry| {
@@ -345,8 +361,7 @@ impl MockPlan {
 }
 
 impl Call<'_> {
-    /// The planned object, the paths that force a replacement, and the attributes for which that is
-    /// not known.
+    /// Plans the creation, update, replacement or deletion of one object.
     ///
     /// `imported` is what is known of an object that has just been imported. Its other attributes
     /// are made up, so a difference in them is no reason to replace it.
@@ -366,6 +381,7 @@ impl Call<'_> {
             let planned = if is_kept { prior.clone() } else { Value::Null };
             return MockPlan::without_replacement(planned);
         }
+
         let desired = mock.desired(config);
         if prior.is_null() {
             let planned = if self.is_kubernetes {
@@ -375,6 +391,7 @@ impl Call<'_> {
             };
             return MockPlan::without_replacement(planned);
         }
+
         let changes = mock.changes(prior, &desired);
         let mut rules = mock.rules();
         let mut replacing = Vec::new();
@@ -401,6 +418,7 @@ impl Call<'_> {
                 None => drop(uncertain.insert(change.attribute.clone())),
             }
         }
+
         // If a computed attribute is no longer configured, the real provider may keep its value or
         // return to a default.
         let configured = configured_computed(mock.shape, &desired, "");
@@ -413,6 +431,7 @@ impl Call<'_> {
                 .filter(|name| rules.replaces(name) != Some(false))
                 .map(str::to_owned),
         );
+
         let planned = if self.is_kubernetes && !changes.is_empty() {
             kubernetes::complete(mock, prior, &desired, None)
         } else {

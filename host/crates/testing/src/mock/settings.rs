@@ -26,6 +26,7 @@ pub(super) enum Section {
     Actions,
 }
 
+/// What a test says about the mock of one type, or of the addresses that match a pattern.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Override {
     /// Its position in the test.

@@ -1,5 +1,5 @@
-//! The mock that a `.tftest.hcl` file asks for. Tests rely on Terraform's values: zero, false, empty
-//! collections and arbitrary strings. It never replaces an object.
+//! The mock that a `.tftest.hcl` file asks for. Tests rely on Terraform's values: zero, false,
+//! empty collections and arbitrary strings. It never replaces an object.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -43,6 +43,7 @@ impl TerraformMock {
         }
     }
 
+    /// What the test file says about the object at this mock's address.
     fn given(&self) -> MockedObject {
         let run = self.mocks.session().run.clone();
         let found = run.zip(self.address.as_ref());
@@ -58,7 +59,8 @@ impl TerraformMock {
             .ok_or_else(|| error(format!("there is no type {type_name}")))
     }
 
-    /// Gives a value to the computed attributes that pass a test.
+    /// Gives a value to each computed attribute for which `lacks_value` holds. Fails if a value
+    /// from the test has the wrong type.
     fn fill(
         &self,
         shape: Shape<'_>,
@@ -114,7 +116,8 @@ impl TerraformMock {
     }
 }
 
-/// Converts what the test gives, and makes up the rest. `None` if it does not fit the type.
+/// Converts the value that the test gives to the type `kind`, and makes up what is missing. Returns
+/// `None` if the given value does not fit the type.
 fn complete(given: Option<&Value>, kind: &Type, seed: Seed) -> Option<Value> {
     let elements = |given: &[Value], kinds: &mut dyn Iterator<Item = &Type>| {
         let typed = given.iter().zip(kinds).enumerate();
@@ -122,6 +125,7 @@ fn complete(given: Option<&Value>, kind: &Type, seed: Seed) -> Option<Value> {
             .map(|(index, (one, kind))| complete(Some(one), kind, seed.and(index)))
             .collect::<Option<Vec<_>>>()
     };
+
     Some(match (kind, given) {
         (_, Some(Value::Null)) | (Type::Dynamic, None) => Value::Null,
         (Type::Bool, None) => false.into(),

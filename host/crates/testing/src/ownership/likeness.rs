@@ -17,8 +17,9 @@ use super::{Certainty, names};
 /// What separates the segments of an ID.
 const SEPARATORS: &[char] = &['/', '.', ':', ',', '|', '@'];
 
-/// How sure it is that two objects of a type are the same. `None` if they differ. The configuration
-/// of `object` must be complete, so that whatever is unknown in it is up to the service.
+/// How sure it is that `object` and `known`, which have the same type, are the same object. Returns
+/// `None` if they differ. The configuration of `object` must be complete, so that whatever is
+/// unknown in it is up to the service.
 pub(super) fn compare(
     schema: &ResourceSchema,
     storage: Storage,
@@ -34,12 +35,14 @@ pub(super) fn compare(
     if let [Some(own), Some(known)] = [object, known].map(names::of_manifest) {
         return (own == known).then_some(Certainty::Likely);
     }
+
     let own_names = names_of(object);
     let known_names = names_of(known);
     let shares_name = own_names.iter().any(|name| known_names.contains(name));
     if storage == Storage::LocalFile {
         return shares_name.then_some(Certainty::Likely);
     }
+
     let own_link = Link::of((&schema.block).into(), object);
     let known_link = Link::of((&schema.block).into(), known);
     if own_link
@@ -48,9 +51,13 @@ pub(super) fn compare(
     {
         return Some(Certainty::Likely);
     }
+
+    // What remains is to guess from the arguments that the known object's ID is made of.
     let id = known.attribute("id").as_str().unwrap_or_default();
     let parts = parts_of_id(schema, id, SEPARATORS, object, known);
-    // Without a name, the ID may be several arguments joined with characters that they also contain.
+
+    // Without a name, the ID may be several arguments joined with characters that they also
+    // contain.
     let is_composed = || {
         let parts = parts_of_id(
             schema,
@@ -86,6 +93,8 @@ pub(super) fn compare(
     }
 }
 
+/// Whether two objects agree in all the attributes of the type's declared identity, and at least
+/// one of those is set. Paths are compared by their components.
 fn has_same_identity(schema: &ResourceSchema, one: &Value, other: &Value) -> bool {
     fn steps(path: &str) -> impl Iterator<Item = Component<'_>> {
         Path::new(path)
@@ -149,6 +158,7 @@ fn parts_of_id<'v>(
             attribute.required || attribute.optional && name.as_str() != "id"
         })
         .map(|(name, _)| (object.attribute(name), known.attribute(name)));
+
     let mut parts = BTreeMap::new();
     for (own, known) in configurable
         .clone()
@@ -163,6 +173,7 @@ fn parts_of_id<'v>(
             *parts.entry(known).or_default() |= agrees;
         }
     }
+
     // An attribute that the service fills in may get the same text.
     for (_, known) in configurable.filter(|(own, _)| own.is_unknown()) {
         if let Some(agrees) = known

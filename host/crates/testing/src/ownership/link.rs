@@ -10,7 +10,8 @@ use pravo_model::contract::shape::Shape;
 pub(super) struct Link(BTreeMap<String, Vec<Value>>);
 
 impl Link {
-    /// `None` if the service adds anything to the object, or if that has more than plain values.
+    /// Views `object` as a link. Returns `None` if the service adds anything to the object, if the
+    /// object has nested blocks, or if fewer than two of its arguments are required or set.
     pub(super) fn of(shape: Shape<'_>, object: &Value) -> Option<Self> {
         let arguments = || shape.attributes().filter(|(name, _)| *name != "id");
         let is_link = arguments()

@@ -12,8 +12,8 @@ use pravo_model::schema::{Block, ResourceSchema};
 
 use super::names;
 
-/// The attributes of an existing object that has the name of the planned one. `placed_by` are the
-/// attributes that override the location of its provider.
+/// Looks for an existing object that has the name of the planned one, and returns its attributes.
+/// `placed_by` are the attributes that override the location of the provider.
 pub(super) async fn find(
     provider: &dyn Provider,
     subject: &NewObject<'_>,
@@ -26,6 +26,8 @@ pub(super) async fn find(
     {
         return Some(planned.clone());
     }
+
+    // Find the attribute that names the planned object.
     let own_name = format!("{}_name", names::noun(subject.type_name));
     let mut attributes = names::DISTINGUISHING.to_vec();
     attributes.push(&own_name);
@@ -33,6 +35,8 @@ pub(super) async fn find(
         let name = planned.attribute(attribute).as_str()?;
         (!name.is_empty()).then_some((attribute, name))
     })?;
+
+    // Try the data source first, and then an import with each likely ID.
     if let Some(config) =
         data_source.and_then(|schema| arguments(&schema.block, attribute, placed_by, planned))
         && let Ok(reply) = provider.read_data(subject.type_name, &config).await
@@ -40,6 +44,7 @@ pub(super) async fn find(
     {
         return Some(found);
     }
+
     let mut ids = likely_ids(subject.type_name, name, planned);
     // This is how the AWS provider imports from a region other than its own.
     if let Some(region) = planned.attribute("region").as_str()
@@ -73,7 +78,8 @@ pub(super) fn is_elsewhere(placed_by: &[&str], one: &Value, other: &Value) -> bo
     })
 }
 
-/// For a resource that lists keys, as `consul_keys` does, whether a new one already has a value.
+/// For a resource that lists keys, as `consul_keys` does, asks the data source whether a key that
+/// `planned` adds already has a value. Returns `None` if there is no answer.
 async fn has_listed_key(
     provider: &dyn Provider,
     subject: &NewObject<'_>,
@@ -99,6 +105,7 @@ async fn has_listed_key(
     let config = Shape::from(data_source).complete(&Value::object(
         tree.chain([("key", Value::set(keys.collect()))]),
     ));
+
     let found = successful(provider.read_data(subject.type_name, &config).await.ok()?)?;
     Some(
         found
@@ -109,7 +116,8 @@ async fn has_listed_key(
     )
 }
 
-/// The name itself, and the usual ways to combine it with that of its container.
+/// The import IDs that an object called `name` may have: the name itself, and the usual ways to
+/// combine it with the name of its container.
 fn likely_ids(type_name: &str, name: &str, planned: &Value) -> Vec<String> {
     let noun = names::noun(type_name);
     let mut ids = vec![name.to_owned()];
@@ -137,6 +145,8 @@ fn likely_ids(type_name: &str, name: &str, planned: &Value) -> Vec<String> {
     ids
 }
 
+/// Imports and reads the object with this ID, without recording it. Returns `None` unless the
+/// answer looks like a real object.
 async fn import(provider: &dyn Provider, subject: &NewObject<'_>, id: &str) -> Option<Value> {
     let imported = successful(provider.import(subject.type_name, id).await.ok()?)
         .filter(|imported| !imported.value.is_null())?;

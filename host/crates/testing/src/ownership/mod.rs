@@ -67,6 +67,8 @@ impl Ownership {
             .map(|(_, owner)| owner)
     }
 
+    /// The recorded object that is most likely the same as `object`: the certainty, and the
+    /// description of its record.
     fn best_match(
         &self,
         type_name: &str,
@@ -90,6 +92,7 @@ impl Ownership {
             .filter(|(certainty, _)| self.counts(*certainty))
     }
 
+    /// Whether a match of this certainty is enough to refuse a create or to skip a deletion.
     fn counts(&self, certainty: Certainty) -> bool {
         certainty > Certainty::Possible || !self.has_unique_names
     }
@@ -101,6 +104,7 @@ impl CreateGuard for Ownership {
         likeness::names_of(prior) != likeness::names_of(planned)
     }
 
+    /// Refuses a create whose object another state manages, or which the provider reports to exist.
     async fn check(
         &self,
         providers: &dyn Providers,
@@ -122,6 +126,7 @@ impl CreateGuard for Ownership {
         if let Some((certainty, owner)) = self.best_match(type_name, schema, storage, &object) {
             return Err(refusal(subject, certainty, &format!("it matches {owner}")));
         }
+
         let package = providers.schema(package).ok();
         // A provider that identifies its objects reports an existing one in the plan.
         let features = package
@@ -133,6 +138,7 @@ impl CreateGuard for Ownership {
         {
             return Ok(());
         }
+
         let data_source = package
             .as_ref()
             .and_then(|package| package.get(Kind::Data, type_name));
@@ -143,6 +149,7 @@ impl CreateGuard for Ownership {
             .collect();
         let found = lookup::find(provider, subject, data_source, &placed_by).await;
         let compare = |object| likeness::compare(schema, storage, object, found.as_ref()?);
+
         let mut created = self.created.lock().unwrap_or_else(PoisonError::into_inner);
         // The settings of an object, such as `aws_s3_bucket_acl`, exist as soon as the object does.
         // The same name at another location belongs to somebody else.
@@ -161,6 +168,7 @@ impl CreateGuard for Ownership {
                 "one with its name already exists",
             ));
         }
+
         created.push((type_name.to_owned(), object));
         Ok(())
     }
@@ -174,7 +182,8 @@ fn family(type_name: &str) -> String {
         .replace("_sensitive_", "_")
 }
 
-/// Only accounts prove that two locations differ, because a server can have several addresses.
+/// How sure it is that two objects are at the same location. Returns `None` if they are not. Only
+/// accounts prove that two locations differ, because a server can have several addresses.
 fn compare_locations(one: &LocatedObject, other: &LocatedObject) -> Option<Certainty> {
     let (Some(one), Some(other)) = (&one.location, &other.location) else {
         return Some(Certainty::Certain);

@@ -25,8 +25,8 @@ pub(crate) struct RunInputs {
     pub(super) unchecked: Vec<usize>,
 }
 
-/// The outputs of earlier runs. They are stored without their types, which is enough to configure the
-/// providers of a clean-up.
+/// The outputs of earlier runs. They are stored without their types, which is enough to configure
+/// the providers of a clean-up.
 #[derive(Clone, Debug)]
 struct Outputs(Entries);
 
@@ -81,7 +81,8 @@ impl RunInputs {
     }
 }
 
-/// The variable files that are read without being named, next to a test file outside the root directory.
+/// Lists the `.tfvars` files next to a test file that are read without being named, in ascending
+/// order of precedence. There are none for a test file in the root directory.
 pub(super) fn variable_files(root: &Loader, test: &Path) -> Result<Vec<PathBuf>, Error> {
     let Some(directory) = test
         .parent()

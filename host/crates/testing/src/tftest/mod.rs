@@ -1,5 +1,5 @@
-//! Runs a `.tftest.hcl` file. Its runs are steps that share sessions, mocks and the clean-up with those of
-//! tests in CUE. `pravo_terraform::test_run` says what its blocks mean.
+//! Runs a `.tftest.hcl` file. Its runs are steps, which use the same sessions, mocks and clean-up
+//! as the steps of tests in CUE. `pravo_terraform::test_run` says what the file's blocks mean.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -104,7 +104,8 @@ pub(crate) struct FileRun<'a> {
 }
 
 impl FileRun<'_> {
-    /// Reports each run as it ends, and then what has gone wrong in the clean-up, without a name.
+    /// Executes the file's runs in order, and reports each as it ends. A failed clean-up is
+    /// reported last, without a name.
     pub(crate) async fn run(&self, report: &mut dyn FnMut(TestReport)) {
         let needs = self.needs();
         let _turn = if needs.creates_objects {
@@ -126,6 +127,7 @@ impl FileRun<'_> {
                 ));
                 continue;
             }
+
             let begun = Instant::now();
             let mut result = TestReport::new(&self.file.path, &block.name, Outcome::Passed);
             let inputs = self.file.inputs(index, &outputs);
@@ -146,9 +148,12 @@ impl FileRun<'_> {
             result.elapsed = begun.elapsed();
             report(result);
         }
+
         self.clean_up(states.into_values().collect(), report).await;
     }
 
+    /// Executes the run at `index` in its state, which is created on first use. Returns the run's
+    /// outputs.
     async fn run_one(
         &self,
         index: usize,
@@ -178,6 +183,7 @@ impl FileRun<'_> {
         step.run(report).await
     }
 
+    /// The reason to skip all the file's runs, if there is one.
     fn obstacle(&self, needs: &Needs) -> Option<&'static str> {
         let has_real_providers = needs.unmocked.iter().any(|packages| !packages.is_empty());
         if has_real_providers && !self.root.is_reviewed() {
@@ -191,7 +197,8 @@ impl FileRun<'_> {
         }
     }
 
-    /// A run whose module cannot be read needs nothing, since it fails before it plans.
+    /// Works out what the file's runs need of real providers. A run whose module cannot be read
+    /// needs nothing, since it fails before it plans.
     fn needs(&self) -> Needs {
         let mut needs = Needs::default();
         for (index, block) in self.file.runs.iter().enumerate() {
@@ -226,8 +233,10 @@ impl FileRun<'_> {
         })
     }
 
-    /// A test in this language cannot say that its names are unique, and Terraform takes that for granted.
-    /// The objects of the states that can be read are still protected.
+    /// Creates an empty state, which is on the disk if the file creates real objects.
+    ///
+    /// A `.tftest.hcl` file cannot say that its names are unique, and Terraform takes that for
+    /// granted. The objects of the root's readable states are still protected.
     fn new_state(&self, needs: &Needs) -> Result<State, Error> {
         let unmocked: BTreeSet<_> = needs.unmocked.iter().flatten().cloned().collect();
         let mut durable = None;
@@ -246,6 +255,7 @@ impl FileRun<'_> {
             );
             durable = Some(Durable::create(self.root, manifest)?);
         }
+
         let state = match &durable {
             Some(durable) => ScratchState::Directory(durable.directory.clone()),
             None => ScratchState::Memory(MemoryStore::new()?),
@@ -260,7 +270,8 @@ impl FileRun<'_> {
         })
     }
 
-    /// What a later run has created may depend on what an earlier one has, so it goes first.
+    /// Destroys the real objects of all states. The state that was applied last goes first, because
+    /// its objects may depend on those of earlier runs.
     async fn clean_up(&self, mut states: Vec<State>, report: &mut dyn FnMut(TestReport)) {
         states.sort_by_key(|state| std::cmp::Reverse(state.last_applied));
         let mut result = TestReport::new(&self.file.path, "", Outcome::Passed);
@@ -283,7 +294,8 @@ impl FileRun<'_> {
     }
 }
 
-/// Runs share a state if they have the same module, however its path is spelled.
+/// The key of the state that a run uses. Runs without a `state_key` share a state if they have the
+/// same module, however its path is spelled.
 fn state_key(block: &Run) -> String {
     let of_module = block.module.as_ref().map(|module| {
         let parts = module

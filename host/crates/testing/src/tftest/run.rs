@@ -29,7 +29,8 @@ pub(super) struct RunStep<'a> {
 type Errors = Vec<Error>;
 
 impl RunStep<'_> {
-    /// Returns the run's outputs. An assertion that is false goes into `report`, and is no error.
+    /// Executes the run, and returns its outputs. An assertion that is false goes into `report`,
+    /// and is no error.
     pub(super) async fn run(&self, report: &mut TestReport) -> Result<Entries, Errors> {
         let workspace = self.open(&self.inputs).map_err(|error| vec![error])?;
         let test = workspace.root().test_run().cloned().ok_or_else(|| {
@@ -41,6 +42,7 @@ impl RunStep<'_> {
         workspace
             .check_terraform_code()
             .map_err(|error| vec![error])?;
+
         let command = if self.block.applies {
             Command::Apply
         } else {
@@ -53,6 +55,8 @@ impl RunStep<'_> {
             report.plans.push(("plan".to_owned(), plan.clone()));
         }
 
+        // Every error must be listed in `expect_failures`, and every entry there must fail. `met`
+        // holds the positions of the entries that have failed.
         let mut met = BTreeSet::new();
         let unexpected = unexpected(&test, attempt.errors.clone(), &mut met);
         if !unexpected.is_empty() {
@@ -80,6 +84,7 @@ impl RunStep<'_> {
             )]);
         }
 
+        // Evaluate the assertions and the outputs.
         let mut outputs = Entries::new();
         if !is_stopped || !self.block.assertions.is_empty() {
             let verdict = self
@@ -100,6 +105,7 @@ impl RunStep<'_> {
             }
             outputs = verdict.outputs;
         }
+
         if !failures.is_empty() {
             let first = failures.iter().flat_map(|error| &error.diagnostics).next();
             let lines = first.map(|first| format!("{}\n{}", first.summary, first.detail));
@@ -159,8 +165,9 @@ impl RunStep<'_> {
         Ok(attempt)
     }
 
-    /// An evaluation ends at its first errors, before it may have reached the other conditions that are
-    /// expected to fail. So this plans again without those that have.
+    /// Adds the other entries of `expect_failures` that fail to `met`. An evaluation ends at its
+    /// first errors, possibly before it reaches those conditions, so this plans again without the
+    /// conditions that have failed already.
     async fn find_other_failures(&self, met: &mut BTreeSet<usize>) {
         let mut inputs = self.inputs.clone();
         let mut known = 0;
@@ -183,7 +190,8 @@ impl RunStep<'_> {
         }
     }
 
-    /// What counts after an apply is whether the checks hold for the resulting objects.
+    /// Returns the failed `check` blocks as errors. After an apply, they come from a new plan,
+    /// because what counts is whether the checks hold for the resulting objects.
     async fn failed_checks(
         &self,
         workspace: &Workspace,
@@ -211,6 +219,7 @@ impl RunStep<'_> {
         Ok(checks)
     }
 
+    /// Returns an error for each entry of `expect_failures` whose position is not in `met`.
     fn missing(&self, test: &TestRun, met: &BTreeSet<usize>) -> Vec<Diagnostic> {
         let expected = test.block.expected_failures.iter().enumerate();
         expected
@@ -222,6 +231,8 @@ impl RunStep<'_> {
             .collect()
     }
 
+    /// Evaluates the run's assertions and outputs: against the state after an apply, and otherwise
+    /// against the plan.
     async fn judge(
         &self,
         workspace: &Workspace,
@@ -237,7 +248,8 @@ impl RunStep<'_> {
     }
 }
 
-/// Removes the errors that `expect_failures` names, and adds the positions of those entries to `met`.
+/// Removes the errors that `expect_failures` names, and adds the positions of those entries to
+/// `met`.
 fn unexpected(test: &TestRun, mut errors: Errors, met: &mut BTreeSet<usize>) -> Errors {
     for error in &mut errors {
         error.diagnostics.retain(|diagnostic| {
