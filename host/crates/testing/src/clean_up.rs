@@ -19,29 +19,29 @@ use pravo_workspace::values::some_of;
 use pravo_workspace::{AutoApprove, Error, Interrupt, Loader, PlanOptions, require_complete};
 use serde_json::Value as Json;
 
-use crate::definition::Inputs;
-use crate::durable::{Durable, Leftover, Released};
+use crate::definition::StepInputs;
+use crate::durable::{Leftover, ReleasedRecord, TestDirectory};
 use crate::inventory::Inventory;
 use crate::report::{Failure, TestReport};
-use crate::session::{Installation, Session, deployed_objects};
+use crate::session::{Installation, TestSession, deployed_objects};
 
 impl Leftover {
     /// What a clean-up would do. No object is changed.
     pub async fn inventory(&self, root: &Loader) -> Result<Inventory, Failure> {
         let session = self.session(root)?;
-        Ok(prepare(&session, &self.0, &session.state.open(root)?).await?)
+        Ok(prepare_inventory(&session, &self.0, &session.state.open(root)?).await?)
     }
 
     /// Destroys the objects that the test has left behind. With `retry_all`, interrupted creates
     /// are assumed to have left nothing.
     pub async fn clean_up(&self, root: &Loader, retry_all: bool) -> Result<(), Failure> {
-        run(&self.session(root)?, &self.0, retry_all)
+        destroy_and_remove(&self.session(root)?, &self.0, retry_all)
             .await
             .map(drop)
     }
 
     /// Rebuilds the test's session from its stored manifest.
-    fn session(&self, root: &Loader) -> Result<Session, Error> {
+    fn session(&self, root: &Loader) -> Result<TestSession, Error> {
         let durable = &self.0;
         let manifest = durable.manifest();
         let directory: std::path::PathBuf = root
@@ -53,25 +53,25 @@ impl Leftover {
         let project = manifest.project.clone();
         drop(manifest);
 
-        let session = Session::new(
+        let session = TestSession::new(
             root,
             Installation::load(root, &directory)?,
             unmocked,
             ScratchState::Directory(durable.directory.clone()),
         );
-        Ok(Session { project, ..session })
+        Ok(TestSession { project, ..session })
     }
 }
 
 /// Cleans up at the end of a test. Fails the test if an object is left, and sets `has_leftovers` if
 /// the clean-up itself fails.
 pub(crate) async fn after_test(
-    session: &Session,
-    durable: &Durable,
+    session: &TestSession,
+    durable: &TestDirectory,
     has_leftovers: &AtomicBool,
     report: &mut TestReport,
 ) {
-    match run(session, durable, false).await {
+    match destroy_and_remove(session, durable, false).await {
         Ok(inventory) => {
             for (address, owner) in inventory.skipped {
                 report.fail(Failure::new(format!(
@@ -88,7 +88,11 @@ pub(crate) async fn after_test(
 
 /// Destroys the test's objects, and then removes the test's directory. After a failure, the
 /// directory stays for `pravo test --clean-up`.
-async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<Inventory, Failure> {
+async fn destroy_and_remove(
+    session: &TestSession,
+    durable: &TestDirectory,
+    retry_all: bool,
+) -> Result<Inventory, Failure> {
     let failure = |errors: Vec<Error>| {
         let directory = durable
             .directory
@@ -111,15 +115,15 @@ async fn run(session: &Session, durable: &Durable, retry_all: bool) -> Result<In
 /// Destroys every object in the test's state, except those that a state of the root also manages.
 /// Tries one specification after another until nothing remains.
 async fn destroy_all(
-    session: &Session,
-    durable: &Durable,
+    session: &TestSession,
+    durable: &TestDirectory,
     retry_all: bool,
 ) -> Result<Inventory, Vec<Error>> {
     let state = session
         .state
         .open(&session.root)
         .map_err(|error| vec![error])?;
-    let inventory = prepare(session, durable, &state)
+    let inventory = prepare_inventory(session, durable, &state)
         .await
         .map_err(|error| vec![error])?;
     inventory
@@ -139,7 +143,7 @@ async fn destroy_all(
         }));
     let mut first_error = None;
     loop {
-        let left = remaining(&state).map_err(|error| vec![error])?;
+        let left = remaining_addresses(&state).map_err(|error| vec![error])?;
         if left.is_empty() {
             return Ok(inventory);
         }
@@ -169,19 +173,23 @@ async fn destroy_all(
 }
 
 /// Inputs that load a specification without any resources or providers.
-fn empty_specification(durable: &Durable) -> Inputs {
-    Inputs {
+fn empty_specification(durable: &TestDirectory) -> StepInputs {
+    StepInputs {
         directory: Some(durable.directory.clone()),
         files: [("empty.cue".into(), "package pravo_clean_up".into())].into(),
-        ..Inputs::default()
+        ..StepInputs::default()
     }
 }
 
 /// Makes the test's records deletable, and decides which of them are deleted. The root's states are
 /// read again, because the root may have been deployed since the test began.
-async fn prepare(session: &Session, durable: &Durable, state: &State) -> Result<Inventory, Error> {
+async fn prepare_inventory(
+    session: &TestSession,
+    durable: &TestDirectory,
+    state: &State,
+) -> Result<Inventory, Error> {
     make_deletable(session, durable, state).await?;
-    if remaining(state)?.is_empty() {
+    if remaining_addresses(state)?.is_empty() {
         return Ok(Inventory::default());
     }
 
@@ -200,7 +208,7 @@ async fn prepare(session: &Session, durable: &Durable, state: &State) -> Result<
 }
 
 /// Plans and applies one destroy of the test's state, with the specification that `inputs` select.
-async fn destroy(session: &Session, inputs: &Inputs, retry_all: bool) -> Result<(), Error> {
+async fn destroy(session: &TestSession, inputs: &StepInputs, retry_all: bool) -> Result<(), Error> {
     // The interrupt that has ended the test must not stop this too.
     let workspace = session
         .loader(inputs, Access::Real, true)?
@@ -256,7 +264,7 @@ fn with_own_advice(error: Diagnostic) -> Diagnostic {
 }
 
 /// The addresses that may still have an object: recorded resources and interrupted operations.
-fn remaining(state: &State) -> Result<std::collections::BTreeSet<Address>, Error> {
+fn remaining_addresses(state: &State) -> Result<std::collections::BTreeSet<Address>, Error> {
     let view = state.view()?;
     let recorded = view
         .heads()?
@@ -270,7 +278,11 @@ fn remaining(state: &State) -> Result<std::collections::BTreeSet<Address>, Error
 
 /// Puts the released records back, and turns off the attributes with which a deletion would leave
 /// an object in place.
-async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> Result<(), Error> {
+async fn make_deletable(
+    session: &TestSession,
+    durable: &TestDirectory,
+    state: &State,
+) -> Result<(), Error> {
     let view = state.view()?;
     durable.after_apply(&*view)?;
     let records = view.records()?;
@@ -284,12 +296,12 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
 
     let mut changes: Vec<Change> = records
         .iter()
-        .filter_map(|record| not_kept(session, record))
+        .filter_map(|record| without_keep_flag(session, record))
         .map(|record| Change::Put(Box::new(record)))
         .collect();
 
     // A later step may have reused a released record's address, so look for a free one.
-    for Released {
+    for ReleasedRecord {
         mut record,
         instance,
     } in durable.manifest().released.clone()
@@ -308,7 +320,7 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
             ));
         }
         changes.push(Change::Put(Box::new(
-            not_kept(session, &record).unwrap_or(record),
+            without_keep_flag(session, &record).unwrap_or(record),
         )));
     }
 
@@ -322,7 +334,7 @@ async fn make_deletable(session: &Session, durable: &Durable, state: &State) -> 
 
 /// Returns a copy of the record with `keep` or `skip_destroy` set to false in all its objects.
 /// Returns `None` if an object lacks that attribute, or if nothing changes.
-fn not_kept(session: &Session, record: &Record) -> Option<Record> {
+fn without_keep_flag(session: &TestSession, record: &Record) -> Option<Record> {
     let schema = session
         .installation
         .schemas

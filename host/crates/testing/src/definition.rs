@@ -13,11 +13,11 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 use serde_json::{Map, Value as Json};
 
-use crate::expected::Expected;
+use crate::expected::ExpectedDiagnostic;
 use crate::tftest::RunInputs;
 
 #[derive(Deserialize)]
-pub(crate) struct Test {
+pub(crate) struct TestDefinition {
     pub(crate) providers: ProviderKind,
     #[serde(default)]
     pub(crate) real: Vec<String>,
@@ -27,7 +27,7 @@ pub(crate) struct Test {
     pub(crate) unique_names: bool,
     pub(crate) directory: Option<PathBuf>,
     #[serde(skip)]
-    pub(crate) steps: Vec<Step>,
+    pub(crate) steps: Vec<StepDefinition>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
@@ -39,19 +39,19 @@ pub(crate) enum ProviderKind {
 }
 
 #[derive(Deserialize)]
-pub(crate) struct Step {
-    pub(crate) command: Command,
+pub(crate) struct StepDefinition {
+    pub(crate) command: StepCommand,
     pub(crate) name: Option<String>,
-    pub(crate) error: Option<Expected>,
-    pub(crate) warnings: Option<Vec<Expected>>,
+    pub(crate) error: Option<ExpectedDiagnostic>,
+    pub(crate) warnings: Option<Vec<ExpectedDiagnostic>>,
     /// The step's own inputs, merged over those of the test.
     #[serde(skip)]
-    pub(crate) inputs: Inputs,
+    pub(crate) inputs: StepInputs,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Command {
+pub(crate) enum StepCommand {
     Plan,
     Apply,
     Destroy,
@@ -60,7 +60,7 @@ pub(crate) enum Command {
 /// What a step's specification is evaluated with. This is also stored for the clean-up.
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-pub(crate) struct Inputs {
+pub(crate) struct StepInputs {
     pub(crate) tags: Map<String, Json>,
     pub(crate) variables: Map<String, Json>,
     pub(crate) roots: Map<String, Json>,
@@ -73,7 +73,7 @@ pub(crate) struct Inputs {
     pub(crate) run: Option<RunInputs>,
 }
 
-impl Test {
+impl TestDefinition {
     /// Decodes and validates a test and its steps. Each step inherits the test's inputs.
     pub(crate) fn of(file: &TestFile, written: &WrittenTest) -> Result<Self, Error> {
         let invalid = |span: Option<Span>| {
@@ -87,10 +87,10 @@ impl Test {
         let mut test: Self = decode(&written.fields)
             .and_then(Self::checked)
             .map_err(invalid(written.span))?;
-        let shared: Inputs = decode(&written.fields).map_err(invalid(written.span))?;
+        let shared: StepInputs = decode(&written.fields).map_err(invalid(written.span))?;
         for step in &written.steps {
             test.steps
-                .push(Step::of(&step.fields, &shared).map_err(invalid(step.span))?);
+                .push(StepDefinition::of(&step.fields, &shared).map_err(invalid(step.span))?);
         }
         Ok(test)
     }
@@ -108,9 +108,9 @@ impl Test {
     }
 }
 
-impl Step {
+impl StepDefinition {
     /// Decodes and validates a step. `shared` are the inputs of its test.
-    fn of(fields: &Value, shared: &Inputs) -> Result<Self, String> {
+    fn of(fields: &Value, shared: &StepInputs) -> Result<Self, String> {
         let step = Self {
             inputs: shared.clone().overridden(decode(fields)?),
             ..decode(fields)?
@@ -118,7 +118,7 @@ impl Step {
         step.error
             .iter()
             .chain(step.warnings.iter().flatten())
-            .try_for_each(Expected::check)?;
+            .try_for_each(ExpectedDiagnostic::check)?;
         match step
             .inputs
             .files
@@ -143,7 +143,7 @@ impl Step {
     }
 }
 
-impl Inputs {
+impl StepInputs {
     /// Adds a step's `own` inputs to these inputs of its test. The step wins where both set a
     /// value.
     fn overridden(mut self, own: Self) -> Self {

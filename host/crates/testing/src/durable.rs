@@ -13,7 +13,7 @@ use pravo_model::state::{InstanceRecord, Record, StateView};
 use pravo_workspace::{CheckedPlan, Error, Loader, Workspace};
 use serde::{Deserialize, Serialize};
 
-use crate::definition::Inputs;
+use crate::definition::StepInputs;
 
 const DIRECTORY: &str = ".pravo/tests";
 const MANIFEST: &str = "test.json";
@@ -22,7 +22,7 @@ const MAX_MANIFEST_BYTES: u64 = 256 << 20;
 
 /// The contents of a test's `test.json`: all that a clean-up needs besides the state.
 #[derive(Debug, Default, Serialize, Deserialize)]
-pub(crate) struct Manifest {
+pub(crate) struct TestManifest {
     format: u32,
     pub(crate) file: String,
     pub(crate) test: String,
@@ -34,32 +34,32 @@ pub(crate) struct Manifest {
     pub(crate) unique_names: bool,
     /// The inputs of the steps that have begun to apply, without repetitions and with the latest
     /// first.
-    pub(crate) applied: Vec<Inputs>,
+    pub(crate) applied: Vec<StepInputs>,
     /// The records that were dropped while their objects were left in place.
-    pub(crate) released: Vec<Released>,
+    pub(crate) released: Vec<ReleasedRecord>,
 }
 
 /// A record that a step has dropped without deleting its object, with its provider instance.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(crate) struct Released {
+pub(crate) struct ReleasedRecord {
     pub(crate) record: Record,
     pub(crate) instance: Option<InstanceRecord>,
 }
 
 /// The locked directory of a test with real objects, and its manifest.
-pub(crate) struct Durable {
+pub(crate) struct TestDirectory {
     pub(crate) directory: PathBuf,
-    manifest: Mutex<Manifest>,
+    manifest: Mutex<TestManifest>,
     /// The directory, locked for as long as a process works in it.
     _lock: File,
 }
 
 /// A test that has ended without destroying its objects.
-pub struct Leftover(pub(crate) Durable);
+pub struct Leftover(pub(crate) TestDirectory);
 
-impl Durable {
+impl TestDirectory {
     /// Creates and locks a private directory below `.pravo/tests`, and writes `manifest` to it.
-    pub(crate) fn create(root: &Loader, manifest: Manifest) -> Result<Self, Error> {
+    pub(crate) fn create(root: &Loader, manifest: TestManifest) -> Result<Self, Error> {
         let parent = root.directory().join(DIRECTORY);
         let create = || {
             fs::create_dir_all(&parent)?;
@@ -77,7 +77,7 @@ impl Durable {
 
         let durable = Self {
             directory,
-            manifest: Mutex::new(Manifest {
+            manifest: Mutex::new(TestManifest {
                 format: FORMAT,
                 ..manifest
             }),
@@ -96,7 +96,7 @@ impl Durable {
                 Err(fs::TryLockError::WouldBlock) => return Ok(None),
                 other => other?,
             }
-            let manifest = Manifest::decode(&pravo_files::read_bytes(
+            let manifest = TestManifest::decode(&pravo_files::read_bytes(
                 &directory.join(MANIFEST),
                 MAX_MANIFEST_BYTES,
             )?)?;
@@ -115,12 +115,12 @@ impl Durable {
         })
     }
 
-    pub(crate) fn manifest(&self) -> MutexGuard<'_, Manifest> {
+    pub(crate) fn manifest(&self) -> MutexGuard<'_, TestManifest> {
         self.manifest.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Changes the manifest, and writes it to the disk.
-    pub(crate) fn update(&self, change: impl FnOnce(&mut Manifest)) -> Result<(), Error> {
+    pub(crate) fn update(&self, change: impl FnOnce(&mut TestManifest)) -> Result<(), Error> {
         let mut manifest = self.manifest();
         let path = self.directory.join(MANIFEST);
         change(&mut manifest);
@@ -134,7 +134,7 @@ impl Durable {
     /// without deleting their objects.
     pub(crate) fn before_apply(
         &self,
-        inputs: Option<&Inputs>,
+        inputs: Option<&StepInputs>,
         workspace: &Workspace,
         plan: &CheckedPlan,
     ) -> Result<(), Error> {
@@ -161,7 +161,7 @@ impl Durable {
                     .into_iter()
                     .find(|(address, _)| *address == record.instance)
                     .map(|(_, instance)| instance);
-                released.push(Released { record, instance });
+                released.push(ReleasedRecord { record, instance });
             }
         }
 
@@ -195,7 +195,7 @@ impl Durable {
     }
 }
 
-impl Manifest {
+impl TestManifest {
     pub(crate) fn new(
         file: &str,
         test: &str,
@@ -245,7 +245,7 @@ impl Leftover {
                 .collect::<io::Result<BTreeSet<_>>>()
         });
         let open = |directory: PathBuf| {
-            Durable::open(directory.clone())
+            TestDirectory::open(directory.clone())
                 .map_err(|error| Error::file("read", &directory, &error))
                 .transpose()
         };
@@ -279,18 +279,22 @@ mod tests {
     fn the_promise_of_unique_names_is_read() {
         let stored =
             include_bytes!("../../../../tests/fixtures/format-1-unique-names.test-manifest");
-        assert!(Manifest::decode(stored).unwrap().unique_names);
+        assert!(TestManifest::decode(stored).unwrap().unique_names);
     }
 
     #[test]
     fn the_run_of_a_terraform_test_is_read() {
         let stored = include_bytes!("../../../../tests/fixtures/format-1-run.test-manifest");
-        assert!(Manifest::decode(stored).unwrap().applied[0].run.is_some());
+        assert!(
+            TestManifest::decode(stored).unwrap().applied[0]
+                .run
+                .is_some()
+        );
     }
 
     #[test]
     fn format_1_is_read() {
-        let manifest = Manifest::decode(include_bytes!(
+        let manifest = TestManifest::decode(include_bytes!(
             "../../../../tests/fixtures/format-1.test-manifest"
         ))
         .unwrap();
@@ -299,6 +303,6 @@ mod tests {
             ("a_test.cue", 3)
         );
         assert_eq!(manifest.released[0].record.type_name, "local_file");
-        assert!(Manifest::decode(br#"{"format": 2}"#).is_err());
+        assert!(TestManifest::decode(br#"{"format": 2}"#).is_err());
     }
 }

@@ -9,34 +9,34 @@ use pravo_model::Address;
 use pravo_terraform::test_run::FAILED_CONDITION;
 use pravo_workspace::{CheckedPlan, Error, PlanOptions, Reviewer, Workspace, require_complete};
 
-use crate::definition::{Command, Inputs};
-use crate::durable::Durable;
-use crate::found::Doubts;
-use crate::session::Session;
+use crate::definition::{StepCommand, StepInputs};
+use crate::durable::TestDirectory;
+use crate::found::ReplacementDoubts;
+use crate::session::TestSession;
 use crate::takeover;
 
 /// One step that is ready to be planned, and applied unless its command is `plan`.
-pub(crate) struct Execution<'a> {
-    pub(crate) command: Command,
-    pub(crate) inputs: &'a Inputs,
+pub(crate) struct StepExecution<'a> {
+    pub(crate) command: StepCommand,
+    pub(crate) inputs: &'a StepInputs,
     /// The changes of earlier steps of which a mock could not know whether they were replacements.
     pub(crate) uncertain: &'a BTreeMap<Address, String>,
     pub(crate) has_unique_names: bool,
-    pub(crate) session: &'a Session,
+    pub(crate) session: &'a TestSession,
     /// Present if the test creates real objects.
-    pub(crate) durable: Option<&'a Durable>,
+    pub(crate) durable: Option<&'a TestDirectory>,
 }
 
 /// What has happened in a step, whether or not it was expected.
 #[derive(Default)]
-pub(crate) struct Attempt {
+pub(crate) struct StepAttempt {
     pub(crate) plan: Option<CheckedPlan>,
-    pub(crate) doubts: Doubts,
+    pub(crate) doubts: ReplacementDoubts,
     pub(crate) is_applied: bool,
     pub(crate) errors: Vec<Error>,
 }
 
-impl Attempt {
+impl StepAttempt {
     /// Takes the changes that were applied although a mock could not know whether they were
     /// replacements. There are none if the step has not been applied.
     pub(crate) fn take_uncertain(&mut self) -> BTreeMap<Address, String> {
@@ -48,13 +48,13 @@ impl Attempt {
     }
 }
 
-impl Execution<'_> {
+impl StepExecution<'_> {
     /// Runs the step, and stores its plan and all its errors in `attempt`.
     pub(crate) async fn run(
         &self,
         workspace: &Workspace,
         options: PlanOptions,
-        attempt: &mut Attempt,
+        attempt: &mut StepAttempt,
     ) {
         if let Err(error) = self.execute(workspace, options, attempt).await {
             attempt.errors.push(error);
@@ -67,7 +67,7 @@ impl Execution<'_> {
         &self,
         workspace: &Workspace,
         mut options: PlanOptions,
-        attempt: &mut Attempt,
+        attempt: &mut StepAttempt,
     ) -> Result<(), Error> {
         options.policies = self
             .inputs
@@ -75,7 +75,7 @@ impl Execution<'_> {
             .iter()
             .map(|policy| self.policy_path(policy))
             .collect();
-        if self.command == Command::Plan {
+        if self.command == StepCommand::Plan {
             return self.review(workspace, &workspace.plan(&options).await?, attempt);
         }
 
@@ -89,7 +89,7 @@ impl Execution<'_> {
         if let Some(durable) = self.durable {
             durable.before_apply(Some(self.inputs), workspace, pending.plan())?;
         }
-        let rounds = Rounds {
+        let rounds = FollowUpReviewer {
             run: self,
             workspace,
             errors: Mutex::default(),
@@ -126,7 +126,7 @@ impl Execution<'_> {
         &self,
         workspace: &Workspace,
         plan: &CheckedPlan,
-        attempt: &mut Attempt,
+        attempt: &mut StepAttempt,
     ) -> Result<(), Error> {
         attempt.plan = Some(plan.clone());
         attempt.errors.extend(errors_in(plan));
@@ -139,7 +139,11 @@ impl Execution<'_> {
 
     /// Fails if a policy or `prevent_destroy` applies to a change that might be a replacement. A
     /// plan that passes those guards as an update might not pass as a replacement.
-    fn refuse_undecided_guards(&self, workspace: &Workspace, doubts: &Doubts) -> Result<(), Error> {
+    fn refuse_undecided_guards(
+        &self,
+        workspace: &Workspace,
+        doubts: &ReplacementDoubts,
+    ) -> Result<(), Error> {
         let has_policies =
             !self.inputs.policies.is_empty() || !workspace.loaded().settings().policies.is_empty();
         let mut undecided = None;
@@ -175,10 +179,10 @@ impl Execution<'_> {
 
     /// Collects the changes of the latest plan that might be replacements, and every resource that
     /// depends on one of them, directly or indirectly.
-    fn doubts(&self, workspace: &Workspace) -> Result<Doubts, Error> {
-        let mut doubts = Doubts {
+    fn doubts(&self, workspace: &Workspace) -> Result<ReplacementDoubts, Error> {
+        let mut doubts = ReplacementDoubts {
             earlier: self.uncertain.clone(),
-            ..Doubts::default()
+            ..ReplacementDoubts::default()
         };
         for change in self.session.mocks.uncertain_changes() {
             let Diagnostic { summary, help, .. } = change.diagnostic();
@@ -232,13 +236,13 @@ pub(crate) fn failed_checks(plan: &CheckedPlan) -> Error {
 }
 
 /// Checks the further rounds of an apply in the same way as the first.
-struct Rounds<'a> {
-    run: &'a Execution<'a>,
+struct FollowUpReviewer<'a> {
+    run: &'a StepExecution<'a>,
     workspace: &'a Workspace,
     errors: Mutex<Vec<Error>>,
 }
 
-impl Rounds<'_> {
+impl FollowUpReviewer<'_> {
     fn add(&self, errors: impl IntoIterator<Item = Error>) {
         self.errors
             .lock()
@@ -248,7 +252,7 @@ impl Rounds<'_> {
 }
 
 #[async_trait]
-impl Reviewer for Rounds<'_> {
+impl Reviewer for FollowUpReviewer<'_> {
     fn show(&self, _reason: pravo_workspace::FollowUp, plan: &CheckedPlan) {
         self.add(errors_in(plan));
     }

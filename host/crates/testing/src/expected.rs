@@ -9,14 +9,14 @@ use serde::Deserialize;
 
 /// Describes an error or a warning that a step expects. Every field that is set must match.
 #[derive(Default, Deserialize)]
-pub(crate) struct Expected {
+pub(crate) struct ExpectedDiagnostic {
     code: Option<String>,
     path: Option<String>,
     contains: Option<String>,
     matches: Option<String>,
 }
 
-impl Expected {
+impl ExpectedDiagnostic {
     /// Refuses an invalid regular expression, and an expectation that every diagnostic would match.
     pub(crate) fn check(&self) -> Result<(), String> {
         self.matches
@@ -80,7 +80,7 @@ impl Expected {
     }
 }
 
-impl fmt::Display for Expected {
+impl fmt::Display for ExpectedDiagnostic {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let fields: Vec<_> = self
             .fields()
@@ -101,7 +101,7 @@ mod tests {
             Error::message("b", "other"),
         ];
         let matches = |json: &str| {
-            serde_json::from_str::<Expected>(json)
+            serde_json::from_str::<ExpectedDiagnostic>(json)
                 .unwrap()
                 .is_among(&found)
         };
@@ -115,6 +115,6 @@ mod tests {
         ] {
             assert!(!matches(other), "{other}");
         }
-        assert!(Expected::default().check().is_err());
+        assert!(ExpectedDiagnostic::default().check().is_err());
     }
 }

@@ -12,7 +12,7 @@ use pravo_workspace::{CheckedPlan, Error, Workspace};
 
 /// The changes of which a mock cannot know whether they are replacements, and their dependents.
 #[derive(Default)]
-pub(crate) struct Doubts {
+pub(crate) struct ReplacementDoubts {
     /// The addresses of the uncertain changes, each with an explanation.
     pub(crate) changes: BTreeMap<Address, String>,
     /// The resources that depend on those changes, each with the change's explanation.
@@ -41,7 +41,7 @@ pub(crate) async fn collect(
     workspace: &Workspace,
     plan: &CheckedPlan,
     is_applied: bool,
-    doubts: &Doubts,
+    doubts: &ReplacementDoubts,
 ) -> Result<StepResult, Error> {
     let planned = if is_applied { None } else { Some(plan.inner()) };
     let mut objects = workspace.objects(&*workspace.view()?, planned)?;
@@ -53,11 +53,12 @@ pub(crate) async fn collect(
         let Some(object) = objects.get_mut(address) else {
             continue;
         };
-        for name in computed(workspace, object) {
+        for name in regenerated_attributes(workspace, object) {
             let step = PathStep::Attribute(name);
             make_unknown(&mut object.value, std::slice::from_ref(&step));
-            undecided
-                .extend(places_of(address).map(|place| (place.then(step.clone()), reason.clone())));
+            undecided.extend(
+                result_paths_of(address).map(|place| (place.then(step.clone()), reason.clone())),
+            );
         }
     }
 
@@ -130,12 +131,12 @@ fn attributes(objects: &KnownObjects) -> Vec<(Path, Vec<Name>)> {
         ))
     });
     named
-        .flat_map(|(address, names)| places_of(address).map(|place| (place, names.clone())))
+        .flat_map(|(address, names)| result_paths_of(address).map(|place| (place, names.clone())))
         .collect()
 }
 
 /// The attributes that the provider chooses anew if an object is replaced.
-fn computed(workspace: &Workspace, object: &KnownObject) -> Vec<Name> {
+fn regenerated_attributes(workspace: &Workspace, object: &KnownObject) -> Vec<Name> {
     let schema = workspace.providers().schema(&object.provider).ok();
     let attributes = schema
         .iter()
@@ -296,7 +297,7 @@ fn summary(plan: &PlanDocument) -> Value {
     }))
 }
 
-impl Doubts {
+impl ReplacementDoubts {
     /// The paths in the result whose values depend on whether the uncertain changes are
     /// replacements, each with an explanation.
     fn of_plan(&self, plan: &CheckedPlan) -> Vec<(Path, String)> {
@@ -332,7 +333,7 @@ fn path(names: &[&str]) -> Path {
 
 /// The two paths at which a result shows a resource's attributes: below `values`, and below
 /// `resources`.
-fn places_of(address: &Address) -> [Path; 2] {
+fn result_paths_of(address: &Address) -> [Path; 2] {
     let step = |segment| match segment {
         Segment::Field(name) | Segment::Hidden(name, _) => PathStep::Attribute(name.into()),
         Segment::Index(index) => PathStep::Index(index),

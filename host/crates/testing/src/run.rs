@@ -12,13 +12,13 @@ use pravo_workspace::scratch::{Access, ScratchState};
 use pravo_workspace::{Error, Loader};
 
 use crate::clean_up;
-use crate::definition::{ProviderKind, Test};
-use crate::durable::{Durable, Manifest};
-use crate::execution::Attempt;
+use crate::definition::{ProviderKind, TestDefinition};
+use crate::durable::{TestDirectory, TestManifest};
+use crate::execution::StepAttempt;
 use crate::ownership::Ownership;
 use crate::recordings::{self, Recordings};
 use crate::report::{Failure, Outcome, TestReport, locate};
-use crate::session::{Installation, Session, deployed_objects};
+use crate::session::{Installation, TestSession, deployed_objects};
 use crate::step::StepRun;
 use crate::suite::Options;
 
@@ -29,7 +29,7 @@ pub(crate) struct TestRun<'a> {
     pub(crate) path: &'a str,
     pub(crate) file: &'a TestFile,
     pub(crate) written: &'a WrittenTest,
-    pub(crate) test: &'a Test,
+    pub(crate) test: &'a TestDefinition,
     /// Set when a clean-up fails.
     pub(crate) has_leftovers: &'a AtomicBool,
 }
@@ -78,7 +78,7 @@ impl TestRun<'_> {
         // a kill.
         let directory = installation.loader.directory();
         let manifest = || {
-            Manifest::new(
+            TestManifest::new(
                 self.path,
                 name,
                 directory.strip_prefix(root).unwrap_or(directory),
@@ -90,16 +90,16 @@ impl TestRun<'_> {
         let creates_objects = self.options.creates_objects(self.test);
         let ownership = creates_objects.then(|| self.ownership()).transpose()?;
         let durable = creates_objects
-            .then(|| Durable::create(self.root, manifest()))
+            .then(|| TestDirectory::create(self.root, manifest()))
             .transpose()?;
         let state = match &durable {
             Some(durable) => ScratchState::Directory(durable.directory.clone()),
             None => ScratchState::Memory(MemoryStore::new()?),
         };
-        let session = Session {
+        let session = TestSession {
             project,
             ownership,
-            ..Session::new(self.root, installation, unmocked, state)
+            ..TestSession::new(self.root, installation, unmocked, state)
         };
 
         self.steps(&session, durable.as_ref(), recordings.as_ref(), report)
@@ -131,8 +131,8 @@ impl TestRun<'_> {
     /// Runs the steps in order, until one fails. If all pass, fails the test for unused overrides.
     async fn steps(
         &self,
-        session: &Session,
-        durable: Option<&Durable>,
+        session: &TestSession,
+        durable: Option<&TestDirectory>,
         recordings: Option<&Recordings>,
         report: &mut TestReport,
     ) {
@@ -150,7 +150,7 @@ impl TestRun<'_> {
                 session,
                 durable,
             };
-            let mut attempt = Attempt::default();
+            let mut attempt = StepAttempt::default();
             let result = self.step(&run, recordings, &mut attempt).await;
             uncertain.extend(attempt.take_uncertain());
             if let Some(plan) = attempt.plan
@@ -187,7 +187,7 @@ impl TestRun<'_> {
         &self,
         run: &StepRun<'_>,
         recordings: Option<&Recordings>,
-        attempt: &mut Attempt,
+        attempt: &mut StepAttempt,
     ) -> Result<pravo_specification::test::StepResult, Failure> {
         let check_interrupt = || {
             if self.options.interrupt.level() > 0 {

@@ -14,8 +14,8 @@ use pravo_workspace::values::{from_json, some_of};
 use pravo_workspace::{Error, Loader, Parameters, VariableFile, VariableOption};
 use serde_json::Value as Json;
 
-use crate::definition::{Inputs, ProviderKind, Test};
-use crate::mock::{Mocks, Originals, Settings};
+use crate::definition::{ProviderKind, StepInputs, TestDefinition};
+use crate::mock::{Mocks, RealProviders, Settings};
 use crate::ownership::Ownership;
 use crate::tftest::RunInputs;
 
@@ -26,13 +26,13 @@ const LOCK_FILE: &str = "pravo.lock";
 pub(crate) struct Installation {
     pub(crate) loader: Loader,
     pub(crate) schemas: Arc<CachedSchemas>,
-    originals: Option<Arc<Originals>>,
+    originals: Option<Arc<RealProviders>>,
 }
 
 impl Installation {
     /// The test's directory if that has a lock file, and the root otherwise.
-    pub(crate) fn directory_of(root: &Loader, test: &Test) -> Result<PathBuf, Error> {
-        let own = resolve(root, test.directory.as_deref())?;
+    pub(crate) fn directory_of(root: &Loader, test: &TestDefinition) -> Result<PathBuf, Error> {
+        let own = resolve_directory(root, test.directory.as_deref())?;
         Ok(if own.join(LOCK_FILE).exists() {
             own
         } else {
@@ -45,14 +45,14 @@ impl Installation {
         let loader = root.for_directory(directory).with_unapproved_providers();
         Ok(Self {
             schemas: Arc::new(CachedSchemas::for_mocks(&loader)?),
-            originals: Originals::of(&loader),
+            originals: RealProviders::of(&loader),
             loader,
         })
     }
 
     /// The import paths of the providers that a test runs without mocks. Fails if the test names a
     /// provider that is not in the lock file.
-    pub(crate) fn unmocked(&self, test: &Test) -> Result<BTreeSet<String>, Error> {
+    pub(crate) fn unmocked(&self, test: &TestDefinition) -> Result<BTreeSet<String>, Error> {
         let locked: BTreeSet<String> = self.schemas.packages().map(str::to_owned).collect();
         let find = |name: &String| {
             locked
@@ -94,7 +94,7 @@ impl Installation {
     }
 }
 
-pub(crate) struct Session {
+pub(crate) struct TestSession {
     pub(crate) root: Loader,
     pub(crate) installation: Installation,
     pub(crate) mocks: Arc<Mocks>,
@@ -104,7 +104,7 @@ pub(crate) struct Session {
     pub(crate) ownership: Option<Arc<Ownership>>,
 }
 
-impl Session {
+impl TestSession {
     pub(crate) fn new(
         root: &Loader,
         installation: Installation,
@@ -128,11 +128,11 @@ impl Session {
     /// Prepares the mocks, and returns the loader for one step or for the clean-up.
     pub(crate) fn loader(
         &self,
-        inputs: &Inputs,
+        inputs: &StepInputs,
         access: Access,
         is_clean_up: bool,
     ) -> Result<Loader, Error> {
-        let source = resolve(&self.root, inputs.directory.as_deref())?;
+        let source = resolve_directory(&self.root, inputs.directory.as_deref())?;
         self.mocks
             .set(Settings::decode(&from_json(&inputs.mock)).map_err(Error::of)?)
             .map_err(Error::of)?;
@@ -170,9 +170,9 @@ impl Session {
 
     /// Refuses inputs that would have no effect, or would cause an error that a step might mistake
     /// for the one it expects. Call it after [`Self::loader`].
-    pub(crate) fn check_inputs(&self, inputs: &Inputs) -> Result<(), Error> {
+    pub(crate) fn check_inputs(&self, inputs: &StepInputs) -> Result<(), Error> {
         self.mocks.check_mocked(&self.unmocked).map_err(Error::of)?;
-        let source = resolve(&self.root, inputs.directory.as_deref())?;
+        let source = resolve_directory(&self.root, inputs.directory.as_deref())?;
         for policy in &inputs.policies {
             let path = self.root.directory().join(policy);
             if !inputs.files.keys().any(|name| source.join(name) == path) {
@@ -189,8 +189,12 @@ impl Session {
 
     /// Refuses a file in `inputs` without a package clause if another file of the specification has
     /// one, because the loader would silently leave that file out.
-    fn check_package_clauses(&self, inputs: &Inputs, source: &Path) -> Result<(), Error> {
-        let Some((name, _)) = inputs.files.iter().find(|(_, text)| clause(text).is_none()) else {
+    fn check_package_clauses(&self, inputs: &StepInputs, source: &Path) -> Result<(), Error> {
+        let Some((name, _)) = inputs
+            .files
+            .iter()
+            .find(|(_, text)| package_clause(text).is_none())
+        else {
             return Ok(());
         };
 
@@ -211,7 +215,7 @@ impl Session {
         let Some(package) = inputs
             .files
             .values()
-            .filter_map(|text| clause(text))
+            .filter_map(|text| package_clause(text))
             .chain(on_disk)
             .min()
         else {
@@ -232,7 +236,7 @@ impl Session {
 /// that cannot be read is an error with this `help`, unless the test promises unique names.
 pub(crate) fn deployed_objects<'i>(
     root: &Loader,
-    steps: impl Iterator<Item = &'i Inputs>,
+    steps: impl Iterator<Item = &'i StepInputs>,
     has_unique_names: bool,
     help: &str,
 ) -> Result<Ownership, Error> {
@@ -259,7 +263,7 @@ pub(crate) fn deployed_objects<'i>(
 }
 
 /// The root's parameters, with the variables, tags and policies of a step.
-fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
+fn parameters(root: &Loader, inputs: &StepInputs) -> Parameters {
     let mut parameters = root.parameters().clone();
     let files = inputs.run.iter().flat_map(|run| &run.variable_files);
     let files =
@@ -292,7 +296,7 @@ fn parameters(root: &Loader, inputs: &Inputs) -> Parameters {
 
 /// Resolves a directory that a test names; the default is the root. For a pull request, the
 /// directory must be in the checkout.
-fn resolve(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
+fn resolve_directory(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
     let Some(directory) = directory else {
         return Ok(root.directory().to_owned());
     };
@@ -304,7 +308,7 @@ fn resolve(root: &Loader, directory: Option<&Path>) -> Result<PathBuf, Error> {
 }
 
 /// The name in the package clause of a CUE file. `package _` is the same as none.
-fn clause(text: &str) -> Option<String> {
+fn package_clause(text: &str) -> Option<String> {
     let mut sources = SourceMap::new();
     let id = sources.add(Path::new("file.cue"), text.to_owned());
     syntax::parse_file(&sources, id, &syntax::Options::default())

@@ -9,12 +9,12 @@ use pravo_workspace::scratch::Access;
 use pravo_workspace::values::some_of;
 use pravo_workspace::{CheckedPlan, Error, PlanOptions, Refresh, Workspace};
 
-use crate::definition::{Command, Step};
-use crate::durable::Durable;
-use crate::execution::{Attempt, Execution, failed_checks};
-use crate::found::{self, Doubts};
+use crate::definition::{StepCommand, StepDefinition};
+use crate::durable::TestDirectory;
+use crate::execution::{StepAttempt, StepExecution, failed_checks};
+use crate::found::{self, ReplacementDoubts};
 use crate::report::{Failure, locate};
-use crate::session::Session;
+use crate::session::TestSession;
 
 /// The codes of errors that say that a step could not be tried. A test that expects a vague error
 /// must not pass because of one.
@@ -30,15 +30,15 @@ const SETUP_ERRORS: [&str; 6] = [
 pub(crate) struct StepRun<'a> {
     pub(crate) file: &'a TestFile,
     pub(crate) test: &'a WrittenTest,
-    pub(crate) step: &'a Step,
+    pub(crate) step: &'a StepDefinition,
     /// The results of the steps before it.
     pub(crate) earlier: &'a [StepResult],
     /// The changes of those steps of which a mock could not know whether they were replacements.
     pub(crate) uncertain: &'a BTreeMap<Address, String>,
     pub(crate) has_unique_names: bool,
-    pub(crate) session: &'a Session,
+    pub(crate) session: &'a TestSession,
     /// Present if the test creates real objects.
-    pub(crate) durable: Option<&'a Durable>,
+    pub(crate) durable: Option<&'a TestDirectory>,
 }
 
 impl StepRun<'_> {
@@ -47,7 +47,7 @@ impl StepRun<'_> {
     pub(crate) async fn run(
         &self,
         access: Access,
-        attempt: &mut Attempt,
+        attempt: &mut StepAttempt,
     ) -> Result<StepResult, Failure> {
         let expects = self
             .file
@@ -55,7 +55,7 @@ impl StepRun<'_> {
             .map_err(Error::from)?;
         let loader = self.session.loader(&self.step.inputs, access, false)?;
         self.session.check_inputs(&self.step.inputs)?;
-        let workspace = match loader.open_with(self.step.command == Command::Destroy) {
+        let workspace = match loader.open_with(self.step.command == StepCommand::Destroy) {
             Ok(workspace) => workspace,
             Err(error) => {
                 attempt.errors.push(error);
@@ -66,7 +66,7 @@ impl StepRun<'_> {
         };
         self.check_variables(&workspace)?;
 
-        let execution = Execution {
+        let execution = StepExecution {
             command: self.step.command,
             inputs: &self.step.inputs,
             uncertain: self.uncertain,
@@ -101,11 +101,11 @@ impl StepRun<'_> {
 
         // What counts after an apply is whether the checks hold for the resulting objects.
         let has_applied_cleanly = attempt.is_applied && attempt.errors.is_empty();
-        let failed_checks = if self.step.command == Command::Plan {
+        let failed_checks = if self.step.command == StepCommand::Plan {
             Some(failed_checks(plan))
         } else if has_applied_cleanly {
             let second_plan = check_second_plan(&workspace).await?;
-            (self.step.command == Command::Apply).then(|| failed_checks(&second_plan))
+            (self.step.command == StepCommand::Apply).then(|| failed_checks(&second_plan))
         } else {
             None
         };
@@ -139,7 +139,7 @@ impl StepRun<'_> {
 
     /// Compares the errors of `attempt` with the step's `error` field. An error in the test's setup
     /// always fails the step.
-    fn check_errors(&self, attempt: &Attempt) -> Result<(), Failure> {
+    fn check_errors(&self, attempt: &StepAttempt) -> Result<(), Failure> {
         let failure = |summary: String, found: &[Error]| {
             Err(Failure::new(summary).with_errors(found.to_vec()))
         };
@@ -239,7 +239,7 @@ impl StepRun<'_> {
             plan.map(|plan| Error::new(plan.document().warnings.clone(), plan.sources().clone()));
         let mut warnings: Vec<_> = planned.into_iter().collect();
         // The checks of an apply come from a second plan, so `plan` does not have them.
-        if self.step.command == Command::Apply {
+        if self.step.command == StepCommand::Apply {
             warnings.extend(failed_checks);
         }
 
@@ -274,7 +274,7 @@ impl StepRun<'_> {
     }
 
     /// Compares `result` with the step's `expect`, and fails with the mismatches in source order.
-    fn compare(&self, result: &StepResult, doubts: &Doubts) -> Result<(), Failure> {
+    fn compare(&self, result: &StepResult, doubts: &ReplacementDoubts) -> Result<(), Failure> {
         let mut mismatches = self
             .file
             .compare(self.test, self.earlier, result)

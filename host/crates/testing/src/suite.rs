@@ -14,7 +14,7 @@ use pravo_workspace::{Error, Interrupt, Loader, Observer};
 use regex::Regex;
 use tokio::runtime::Handle;
 
-use crate::definition::{ProviderKind, Test};
+use crate::definition::{ProviderKind, TestDefinition};
 use crate::report::{Failure, Outcome, TestReport};
 use crate::run::TestRun;
 use crate::session::Installation;
@@ -44,7 +44,7 @@ pub struct Options {
 }
 
 impl Options {
-    pub(crate) fn creates_objects(&self, test: &Test) -> bool {
+    pub(crate) fn creates_objects(&self, test: &TestDefinition) -> bool {
         match test.providers {
             ProviderKind::Mock => false,
             ProviderKind::Recorded => self.record,
@@ -60,7 +60,7 @@ type Observers = dyn Fn(usize, usize) -> Arc<dyn Observer> + Send + Sync;
 pub struct Suite {
     root: Loader,
     options: Options,
-    entries: Vec<Entry>,
+    entries: Vec<SuiteEntry>,
     /// By directory, so that each schema is read once.
     installations: Mutex<BTreeMap<PathBuf, Result<Installation, Error>>>,
     /// Whether a clean-up has failed. New objects could collide with those that it has left.
@@ -70,22 +70,22 @@ pub struct Suite {
 }
 
 /// A test, or a file that cannot be read.
-struct Entry {
+struct SuiteEntry {
     path: String,
-    test: Result<Kind, Error>,
+    test: Result<TestKind, Error>,
 }
 
-enum Kind {
-    Cue(Box<Selected>),
+enum TestKind {
+    Cue(Box<SelectedCueTest>),
     /// A whole file, whose runs depend on each other.
-    Terraform(tftest::File),
+    Terraform(tftest::TfTestFile),
 }
 
-struct Selected {
+struct SelectedCueTest {
     file: Arc<TestFile>,
     /// Its position in the file.
     index: usize,
-    test: Test,
+    test: TestDefinition,
 }
 
 impl Suite {
@@ -123,8 +123,8 @@ impl Suite {
     /// file that has one.
     pub fn terraform_files(&self) -> Result<Vec<(&str, Vec<&str>)>, Error> {
         let mut files = Vec::new();
-        for Entry { path, test } in &self.entries {
-            if let Kind::Terraform(file) = test.as_ref().map_err(Error::clone)? {
+        for SuiteEntry { path, test } in &self.entries {
+            if let TestKind::Terraform(file) = test.as_ref().map_err(Error::clone)? {
                 files.push((
                     path.as_str(),
                     file.runs.iter().map(|run| &*run.name).collect(),
@@ -181,8 +181,8 @@ impl Suite {
     /// Runs the tests, and reports them in order, with those that create real objects last. This
     /// blocks, and needs Tokio's multi-threaded runtime.
     pub fn run(&self, mut report: impl FnMut(TestReport)) {
-        let creates_objects = |entry: &&Entry| matches!(&entry.test, Ok(Kind::Cue(selected)) if self.options.creates_objects(&selected.test));
-        let (real, others): (Vec<&Entry>, Vec<&Entry>) =
+        let creates_objects = |entry: &&SuiteEntry| matches!(&entry.test, Ok(TestKind::Cue(selected)) if self.options.creates_objects(&selected.test));
+        let (real, others): (Vec<&SuiteEntry>, Vec<&SuiteEntry>) =
             self.entries.iter().partition(creates_objects);
         let threads = self.options.parallelism;
         self.run_all(
@@ -197,7 +197,7 @@ impl Suite {
     /// `report` in the order of the entries.
     fn run_all(
         &self,
-        entries: &[&Entry],
+        entries: &[&SuiteEntry],
         threads: Option<NonZeroUsize>,
         report: &mut impl FnMut(TestReport),
     ) {
@@ -251,7 +251,11 @@ impl Suite {
     }
 
     /// Runs one test in CUE, or all the runs of one `.tftest.hcl` file.
-    async fn run_entry(&self, Entry { path, test }: &Entry, report: &mut dyn FnMut(TestReport)) {
+    async fn run_entry(
+        &self,
+        SuiteEntry { path, test }: &SuiteEntry,
+        report: &mut dyn FnMut(TestReport),
+    ) {
         let number = self.started.fetch_add(1, Ordering::Relaxed) + 1;
         let failed = |summary: &str, error: Option<&Error>| {
             let mut report = TestReport::new(path, "", Outcome::Failed);
@@ -263,11 +267,11 @@ impl Suite {
         };
         match test {
             Err(error) => report(failed("the file has errors", Some(error))),
-            Ok(Kind::Cue(selected)) => {
+            Ok(TestKind::Cue(selected)) => {
                 let result = self.run_cue(path, selected, number).await;
                 report(result.unwrap_or_else(|| failed("the file has errors", None)));
             }
-            Ok(Kind::Terraform(file)) => {
+            Ok(TestKind::Terraform(file)) => {
                 match self.installation_in(self.root.directory().to_owned()) {
                     Ok(installation) => {
                         let run = FileRun {
@@ -290,7 +294,7 @@ impl Suite {
     async fn run_cue(
         &self,
         path: &str,
-        Selected { file, index, test }: &Selected,
+        SelectedCueTest { file, index, test }: &SelectedCueTest,
         number: usize,
     ) -> Option<TestReport> {
         let written = file.tests.get(*index)?;
@@ -325,7 +329,7 @@ impl Suite {
         installation
     }
 
-    fn reason_to_skip(&self, test: &Test) -> Option<&'static str> {
+    fn reason_to_skip(&self, test: &TestDefinition) -> Option<&'static str> {
         let uses_only_mocks = test.providers == ProviderKind::Mock && test.real.is_empty();
         if self.options.interrupt.level() > 0 {
             Some("interrupted")
@@ -352,17 +356,21 @@ impl Suite {
     }
 }
 
-fn cue_entries(root: &Loader, named: &[PathBuf], pattern: &Regex) -> Result<Vec<Entry>, Error> {
+fn cue_entries(
+    root: &Loader,
+    named: &[PathBuf],
+    pattern: &Regex,
+) -> Result<Vec<SuiteEntry>, Error> {
     let mut entries = Vec::new();
     for path in selected_files(root, named)? {
         let tests = match read(root, &path, pattern) {
             Ok(tests) => tests
                 .into_iter()
-                .map(|test| Ok(Kind::Cue(Box::new(test))))
+                .map(|test| Ok(TestKind::Cue(Box::new(test))))
                 .collect(),
             Err(error) => vec![Err(error)],
         };
-        entries.extend(tests.into_iter().map(|test| Entry {
+        entries.extend(tests.into_iter().map(|test| SuiteEntry {
             path: path.display().to_string(),
             test,
         }));
@@ -382,7 +390,7 @@ fn terraform_entries(
     root: &Loader,
     directory: &Path,
     named: &[PathBuf],
-) -> Result<Vec<Entry>, Error> {
+) -> Result<Vec<SuiteEntry>, Error> {
     let real = |path: &PathBuf| root.directory().join(path).canonicalize().ok();
     let mut paths = root.terraform_tests(directory)?;
     if let Some(name) = named
@@ -401,8 +409,8 @@ fn terraform_entries(
     }
 
     paths.retain(|path| named.is_empty() || named.iter().any(|name| real(name) == real(path)));
-    let entry = |path: PathBuf| Entry {
-        test: tftest::File::read(root, &path).map(Kind::Terraform),
+    let entry = |path: PathBuf| SuiteEntry {
+        test: tftest::TfTestFile::read(root, &path).map(TestKind::Terraform),
         path: path.display().to_string(),
     };
     Ok(paths.into_iter().map(entry).collect())
@@ -469,7 +477,7 @@ fn selected_files(root: &Loader, named: &[PathBuf]) -> Result<BTreeSet<PathBuf>,
 }
 
 /// Loads a test file in CUE, and decodes the tests whose names match `pattern`.
-fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<Selected>, Error> {
+fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<SelectedCueTest>, Error> {
     let reader =
         Reader::within(root.directory(), Tags::default(), root.scope())?.with_store(root.modules());
     let file = Arc::new(TestFile::load(
@@ -484,10 +492,10 @@ fn read(root: &Loader, path: &Path, pattern: &Regex) -> Result<Vec<Selected>, Er
         .filter(|(_, written)| pattern.is_match(&written.name));
     matching
         .map(|(index, written)| {
-            Ok(Selected {
+            Ok(SelectedCueTest {
                 file: file.clone(),
                 index,
-                test: Test::of(&file, written)?,
+                test: TestDefinition::of(&file, written)?,
             })
         })
         .collect()

@@ -7,7 +7,7 @@ use pravo_model::plan::{Action, ResourceChange};
 use pravo_model::{Address, Value};
 use pravo_workspace::{CheckedPlan, Error, Workspace};
 
-use crate::session::Session;
+use crate::session::TestSession;
 
 /// Attributes with which Terraform's providers let a create replace an object that exists.
 const OVERWRITING: [&str; 3] = ["allow_overwrite", "overwrite", "overwrite_on_create"];
@@ -29,7 +29,7 @@ const FILES: [&str; 2] = ["local_file", "local_sensitive_file"];
 /// Fails with an error for each change by a real provider that would, or might, take over an
 /// existing object.
 pub(crate) fn refuse(
-    session: &Session,
+    session: &TestSession,
     workspace: &Workspace,
     plan: &CheckedPlan,
     has_unique_names: bool,
@@ -44,7 +44,7 @@ pub(crate) fn refuse(
         .filter_map(|change| {
             Some(refusal(
                 &change.address,
-                &takeover(session, workspace, change)?,
+                &takeover_reason(session, workspace, change)?,
             ))
         })
         .collect();
@@ -108,7 +108,11 @@ fn refusal(address: &Address, why: &str) -> Diagnostic {
 
 /// Explains why `change` would take over an existing object, or returns `None` if nothing suggests
 /// that it would.
-fn takeover(session: &Session, workspace: &Workspace, change: &ResourceChange) -> Option<String> {
+fn takeover_reason(
+    session: &TestSession,
+    workspace: &Workspace,
+    change: &ResourceChange,
+) -> Option<String> {
     if change.import.is_some() {
         return Some("it is imported".to_owned());
     }

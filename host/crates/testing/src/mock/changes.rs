@@ -7,13 +7,13 @@ use pravo_model::contract::shape::Shape;
 use pravo_model::schema::Nesting;
 use pravo_model::{Name, Path, PathStep, Type, Value};
 
-use super::object::{Member, join, members};
+use super::object::{SchemaMember, join, members};
 
 /// In `updates`, every attribute that nothing else names.
 pub(super) const ALL_OTHERS: &str = "*";
 
 /// One difference between an object and its configuration.
-pub(super) struct Change {
+pub(super) struct AttributeChange {
     pub(super) path: Path,
     /// The attribute of the schema that it is in, as names joined by dots.
     pub(super) attribute: String,
@@ -21,7 +21,7 @@ pub(super) struct Change {
     pub(super) name: String,
 }
 
-impl Change {
+impl AttributeChange {
     fn below(&self, step: PathStep) -> Self {
         Self {
             path: self.path.then(step),
@@ -50,33 +50,33 @@ impl Change {
 
 /// Lists the differences between the `prior` object and `config`. A computed attribute that is not
 /// configured never differs.
-pub(super) fn between(shape: Shape<'_>, prior: &Value, config: &Value) -> Vec<Change> {
+pub(super) fn between(shape: Shape<'_>, prior: &Value, config: &Value) -> Vec<AttributeChange> {
     let mut found = Vec::new();
-    in_object(shape, prior, config, &Change::root(), &mut found);
+    diff_object(shape, prior, config, &AttributeChange::root(), &mut found);
     found
 }
 
 /// Adds the differences between two objects to `found`. `at` is the position of the objects.
-fn in_object(
+fn diff_object(
     shape: Shape<'_>,
     prior: &Value,
     config: &Value,
-    at: &Change,
-    found: &mut Vec<Change>,
+    at: &AttributeChange,
+    found: &mut Vec<AttributeChange>,
 ) {
     for (name, member) in members(shape) {
         let prior = prior.attribute(name);
         let config = config.attribute(name);
         match (member, member.nested()) {
             _ if prior == config => {}
-            (Member::Attribute(attribute), _) if attribute.computed && config.is_null() => {}
-            (Member::Attribute(attribute), None)
+            (SchemaMember::Attribute(attribute), _) if attribute.computed && config.is_null() => {}
+            (SchemaMember::Attribute(attribute), None)
                 if !matches!(attribute.value_type(), Type::Set(_)) =>
             {
-                in_value(prior, config, at.member(name), found)
+                diff_value(prior, config, at.member(name), found)
             }
             (_, Some((nesting, inner))) if !config.is_unknown() => {
-                in_nested(nesting, inner, prior, config, at.member(name), found)
+                diff_nested(nesting, inner, prior, config, at.member(name), found)
             }
             _ => found.push(at.member(name)),
         }
@@ -85,13 +85,13 @@ fn in_object(
 
 /// Adds the differences between two collections of nested objects to `found`. `at` is the position
 /// of the collection.
-fn in_nested(
+fn diff_nested(
     nesting: Nesting,
     shape: Shape<'_>,
     prior: &Value,
     config: &Value,
-    at: Change,
-    found: &mut Vec<Change>,
+    at: AttributeChange,
+    found: &mut Vec<AttributeChange>,
 ) {
     let old = prior.as_list().unwrap_or_default();
     let new = config.as_list().unwrap_or_default();
@@ -137,7 +137,7 @@ fn in_nested(
         let element = step.map(|step| at.below(step));
         match (new, element) {
             (Value::Unknown, Some(element)) => found.push(element),
-            (_, element) => in_object(shape, old, new, element.as_ref().unwrap_or(&at), found),
+            (_, element) => diff_object(shape, old, new, element.as_ref().unwrap_or(&at), found),
         }
     }
     if is_reshaped && found.len() == before {
@@ -147,15 +147,20 @@ fn in_nested(
 
 /// Adds the differences between two unequal values to `found`: the entries that differ if both are
 /// maps, and otherwise the value as a whole.
-fn in_value(prior: &Value, config: &Value, at: Change, found: &mut Vec<Change>) {
+fn diff_value(
+    prior: &Value,
+    config: &Value,
+    at: AttributeChange,
+    found: &mut Vec<AttributeChange>,
+) {
     let before = found.len();
     if let (Value::Map(_) | Value::Null, Value::Map(_) | Value::Null) = (prior, config) {
         for key in keys(prior, config).filter(|key| prior.attribute(key) != config.attribute(key)) {
-            let entry = Change {
+            let entry = AttributeChange {
                 name: join(&at.name, key),
                 ..at.below(PathStep::Key(key.clone()))
             };
-            in_value(prior.attribute(key), config.attribute(key), entry, found);
+            diff_value(prior.attribute(key), config.attribute(key), entry, found);
         }
     }
     if found.len() == before {
@@ -186,7 +191,7 @@ fn padded<'v>(
 /// What is known about the effect of changes, as names joined by dots. A name covers everything
 /// below it.
 #[derive(Default)]
-pub(super) struct Rules {
+pub(super) struct ReplacementRules {
     pub(super) replaces: Vec<String>,
     pub(super) updates: Vec<String>,
 }
@@ -198,7 +203,7 @@ fn covers(outer: &str, inner: &str) -> bool {
         .is_some_and(|rest| rest.is_empty() || rest.starts_with('.'))
 }
 
-impl Rules {
+impl ReplacementRules {
     /// Whether a change to the attribute `name` forces a replacement, if that is known. The longest
     /// rule that covers the name decides.
     pub(super) fn replaces(&self, name: &str) -> Option<bool> {

@@ -10,8 +10,8 @@ use pravo_model::{Path, PathStep, Type, Value};
 
 use super::changes::ALL_OTHERS;
 use super::kubernetes;
-use super::object::{Member, member, members};
-use super::settings::{Override, Section, Settings, below, fields, invalid, unknown};
+use super::object::{SchemaMember, member, members};
+use super::settings::{MockOverride, Settings, TypeSection, below, fields, invalid, unknown};
 
 /// Checks the overrides by type and the names of functions. The schemas are only loaded if there
 /// are any.
@@ -72,9 +72,9 @@ where
 
 /// Checks an override against the type that it is used for.
 pub(super) fn fits(
-    given: &Override,
+    given: &MockOverride,
     schema: &ProviderSchema,
-    section: Section,
+    section: TypeSection,
     type_name: &str,
 ) -> Result<(), Diagnostic> {
     let Some(block) = section.get(schema, type_name).map(|found| &found.block) else {
@@ -89,7 +89,7 @@ pub(super) fn fits(
         ("replaces", !given.replaces.is_empty()),
         ("updates", !given.updates.is_empty()),
     ];
-    if section != Section::Resources
+    if section != TypeSection::Resources
         && let Some((field, _)) = for_resources.into_iter().find(|(_, is_set)| *is_set)
     {
         return Err(invalid(
@@ -113,8 +113,8 @@ pub(super) fn fits(
         return Err(error.with_help(format!("use one of: {}", section.calls().join(", "))));
     }
 
-    computed_values(shape, &given.values, &place("values"))?;
-    if section == Section::Resources && kubernetes::is_object(schema, type_name) {
+    check_computed_values(shape, &given.values, &place("values"))?;
+    if section == TypeSection::Resources && kubernetes::is_object(schema, type_name) {
         kubernetes::check_values(&given.values, &place("values"))?;
     }
 
@@ -144,12 +144,12 @@ pub(super) fn fits(
     given
         .replaces
         .iter()
-        .try_for_each(|path| attribute_path(shape, path, &place("replaces")))?;
+        .try_for_each(|path| check_attribute_path(shape, path, &place("replaces")))?;
     given
         .updates
         .iter()
         .filter(|path| *path != ALL_OTHERS)
-        .try_for_each(|path| attribute_path(shape, path, &place("updates")))?;
+        .try_for_each(|path| check_attribute_path(shape, path, &place("updates")))?;
     let docs = schema.docs(Documented::Type(Kind::Resource, type_name));
     let replaces = |path: &&String| {
         given.replaces.contains(path)
@@ -166,7 +166,7 @@ pub(super) fn fits(
     }
 }
 
-fn find<'s>(shape: Shape<'s>, name: &str, place: &Path) -> Result<Member<'s>, Diagnostic> {
+fn find<'s>(shape: Shape<'s>, name: &str, place: &Path) -> Result<SchemaMember<'s>, Diagnostic> {
     member(shape, name).ok_or_else(|| {
         unknown(
             place,
@@ -179,14 +179,14 @@ fn find<'s>(shape: Shape<'s>, name: &str, place: &Path) -> Result<Member<'s>, Di
 
 /// Checks that an override's `values` set only computed attributes, with values of the right types.
 /// `place` is the position of `values` in the test, for errors.
-fn computed_values(shape: Shape<'_>, values: &Value, place: &Path) -> Result<(), Diagnostic> {
+fn check_computed_values(shape: Shape<'_>, values: &Value, place: &Path) -> Result<(), Diagnostic> {
     for (name, value, place) in fields(values, place)? {
         let found = find(shape, name, &place)?;
         match (found, found.nested()) {
-            (Member::Attribute(attribute), _) if attribute.computed => {
+            (SchemaMember::Attribute(attribute), _) if attribute.computed => {
                 drop(complete(value, &attribute.value_type(), &place)?)
             }
-            (_, Some((_, inner))) => computed_values(inner, value, &place)?,
+            (_, Some((_, inner))) => check_computed_values(inner, value, &place)?,
             (_, None) => {
                 return Err(invalid(
                     &place,
@@ -200,14 +200,14 @@ fn computed_values(shape: Shape<'_>, values: &Value, place: &Path) -> Result<(),
 
 /// Checks that the dotted `path` names an attribute of `shape`. Anything may follow the name of a
 /// map, an object or a dynamic attribute.
-fn attribute_path(shape: Shape<'_>, path: &str, place: &Path) -> Result<(), Diagnostic> {
+fn check_attribute_path(shape: Shape<'_>, path: &str, place: &Path) -> Result<(), Diagnostic> {
     let (name, rest) = path
         .split_once('.')
         .map_or((path, None), |(name, rest)| (name, Some(rest)));
     let found = find(shape, name, place)?;
     match (rest, found, found.nested()) {
-        (Some(rest), _, Some((_, inner))) => attribute_path(inner, rest, place),
-        (Some(_), Member::Attribute(attribute), None)
+        (Some(rest), _, Some((_, inner))) => check_attribute_path(inner, rest, place),
+        (Some(_), SchemaMember::Attribute(attribute), None)
             if !matches!(
                 attribute.value_type(),
                 Type::Map(_) | Type::Object(_) | Type::Dynamic

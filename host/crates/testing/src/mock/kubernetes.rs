@@ -6,7 +6,7 @@ use pravo_model::contract::shape::part;
 use pravo_model::schema::ProviderSchema;
 use pravo_model::{Path, PathStep, Value};
 
-use super::changes::Rules;
+use super::changes::ReplacementRules;
 use super::made_up::Seed;
 use super::object::MockType;
 use super::settings::{fields, invalid, merge};
@@ -233,7 +233,7 @@ pub(super) fn renamed(prior: &Value, config: &Value) -> Vec<Path> {
 
 /// Adds to `rules` which fields the API server can change in place, and which it cannot, for the
 /// common built-in kinds.
-pub(super) fn add_rules(rules: &mut Rules, prior: &Value, config: &Value) {
+pub(super) fn add_rules(rules: &mut ReplacementRules, prior: &Value, config: &Value) {
     const CONTENT: &[&str] = &["data", "binaryData", "stringData", "immutable"];
     let manifest = prior.attribute("manifest");
     let is_immutable = manifest.attribute("immutable").as_bool() == Some(true);

@@ -70,13 +70,13 @@ impl Seed {
 
 /// What plausible values are derived from.
 #[derive(Clone, Copy)]
-pub(super) struct Origin<'a> {
+pub(super) struct ValueContext<'a> {
     pub(super) type_name: &'a str,
     /// The provider's region.
     pub(super) region: &'a str,
 }
 
-impl Origin<'_> {
+impl ValueContext<'_> {
     /// Makes up a value of type `kind` for the attribute `name`. A list gets one element. Booleans
     /// and dynamic values are null, because either choice would look like a real answer.
     pub(super) fn value(self, name: &str, kind: &Type, seed: Seed) -> Value {

@@ -37,38 +37,38 @@ use pravo_model::{Address, Value};
 use pravo_terraform::test_run::{MOCK_BINDING, TestRun};
 use pravo_workspace::providers::{BUILTIN_PROVIDER, CachedSchemas};
 
-pub(crate) use self::originals::Originals;
-use self::pattern::Pattern;
+pub(crate) use self::originals::RealProviders;
+use self::pattern::AddressPattern;
 use self::provider::MockProvider;
 pub use self::settings::Settings;
 use self::terraform::TerraformMock;
 
 /// The mock providers of one test. Clones share everything.
 #[derive(Clone)]
-pub struct Mocks(Arc<Shared>);
+pub struct Mocks(Arc<SharedMocks>);
 
 type SchemaSource = Box<dyn Fn(&str) -> Result<Arc<ProviderSchema>, ProviderFailure> + Send + Sync>;
 
 /// Whether a data source is pure, by package and type.
 type Purity = Box<dyn Fn(&str, &str) -> bool + Send + Sync>;
 
-struct Shared {
+struct SharedMocks {
     packages: Vec<String>,
     source: SchemaSource,
     purity: Purity,
     schemas: Mutex<HashMap<String, Arc<ProviderSchema>>>,
-    session: Mutex<Session>,
-    originals: OnceLock<Arc<Originals>>,
+    session: Mutex<MockSession>,
+    originals: OnceLock<Arc<RealProviders>>,
 }
 
 /// What the mocks remember during a test.
 #[derive(Default)]
-struct Session {
+struct MockSession {
     settings: Arc<Settings>,
     /// The run of a `.tftest.hcl` file that is in progress.
     run: Option<Arc<TestRun>>,
     /// The patterns of all steps so far.
-    patterns: BTreeSet<Pattern>,
+    patterns: BTreeSet<AddressPattern>,
     /// The addresses that a mock was called for.
     called: BTreeSet<Address>,
     /// How many objects were created at each address.
@@ -127,7 +127,7 @@ impl Mocks {
     }
 
     fn with_source(packages: Vec<String>, source: SchemaSource, purity: Purity) -> Self {
-        Self(Arc::new(Shared {
+        Self(Arc::new(SharedMocks {
             packages,
             source,
             purity,
@@ -137,7 +137,7 @@ impl Mocks {
         }))
     }
 
-    pub(crate) fn with_originals(self, originals: Option<Arc<Originals>>) -> Self {
+    pub(crate) fn with_originals(self, originals: Option<Arc<RealProviders>>) -> Self {
         if let Some(originals) = originals {
             self.0.originals.get_or_init(|| originals);
         }
@@ -148,7 +148,7 @@ impl Mocks {
         self.session().run = run;
     }
 
-    fn session(&self) -> MutexGuard<'_, Session> {
+    fn session(&self) -> MutexGuard<'_, MockSession> {
         self.0
             .session
             .lock()
@@ -217,7 +217,7 @@ impl Mocks {
                 .iter()
                 .any(|address| pattern.matches(address))
         });
-        let error = |pattern: &Pattern| {
+        let error = |pattern: &AddressPattern| {
             let help = match nearest(pattern.as_str(), session.called.iter().map(Address::as_str)) {
                 Some(address) => format!("did you mean {address}?"),
                 None => "write the address as a plan shows it, or remove the override".to_owned(),

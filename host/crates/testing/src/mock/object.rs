@@ -7,21 +7,21 @@ use pravo_model::contract::shape::{Shape, each, elements, known_part, without_wr
 use pravo_model::schema::{Attribute, AttributeKind, BlockDocs, NestedBlock, Nesting};
 use pravo_model::{Entries, Name, Path, PathStep, Type, Value, json};
 
-use super::changes::{self, Change, Rules};
+use super::changes::{self, AttributeChange, ReplacementRules};
 use super::check;
-use super::made_up::{Origin, Seed};
-use super::settings::{Override, merge};
+use super::made_up::{Seed, ValueContext};
+use super::settings::{MockOverride, merge};
 
 /// The attribute in which the AWS provider combines `tags` with its `default_tags`.
 pub(super) const ALL_TAGS: &str = "tags_all";
 
 #[derive(Clone, Copy)]
-pub(super) enum Member<'s> {
+pub(super) enum SchemaMember<'s> {
     Attribute(&'s Attribute),
     Block(&'s NestedBlock),
 }
 
-impl<'s> Member<'s> {
+impl<'s> SchemaMember<'s> {
     /// The nesting and the schema of the objects in this member, if it has nested objects.
     pub(super) fn nested(self) -> Option<(Nesting, Shape<'s>)> {
         match self {
@@ -35,22 +35,22 @@ impl<'s> Member<'s> {
     }
 }
 
-pub(super) fn members(shape: Shape<'_>) -> impl Iterator<Item = (&Name, Member<'_>)> {
+pub(super) fn members(shape: Shape<'_>) -> impl Iterator<Item = (&Name, SchemaMember<'_>)> {
     let attributes = shape
         .attributes()
-        .map(|(name, attribute)| (name, Member::Attribute(attribute)));
+        .map(|(name, attribute)| (name, SchemaMember::Attribute(attribute)));
     attributes.chain(
         shape
             .blocks()
-            .map(|(name, nested)| (name, Member::Block(nested))),
+            .map(|(name, nested)| (name, SchemaMember::Block(nested))),
     )
 }
 
-pub(super) fn member<'s>(shape: Shape<'s>, name: &str) -> Option<Member<'s>> {
+pub(super) fn member<'s>(shape: Shape<'s>, name: &str) -> Option<SchemaMember<'s>> {
     shape
         .attribute(name)
-        .map(Member::Attribute)
-        .or_else(|| shape.block(name).map(Member::Block))
+        .map(SchemaMember::Attribute)
+        .or_else(|| shape.block(name).map(SchemaMember::Block))
 }
 
 pub(super) fn join(path: &str, name: &str) -> String {
@@ -62,7 +62,7 @@ pub(super) fn join(path: &str, name: &str) -> String {
 }
 
 /// A computed attribute somewhere in an object.
-pub(super) struct Slot<'a> {
+pub(super) struct ComputedSlot<'a> {
     name: &'a str,
     /// Its names from the top of the object, joined by dots.
     pub(super) path: &'a str,
@@ -74,7 +74,7 @@ pub(super) struct Slot<'a> {
 }
 
 /// Returns a new value for a computed attribute, or `None` to keep it.
-type Fill<'f> = &'f dyn Fn(&Slot<'_>) -> Option<Value>;
+type Fill<'f> = &'f dyn Fn(&ComputedSlot<'_>) -> Option<Value>;
 
 /// Copies `object`, and lets `fill` replace each computed attribute, including those of nested
 /// objects. `path` is the object's dotted path, and `given` holds the test's values for it.
@@ -92,8 +92,8 @@ pub(super) fn rewrite(
     let rewritten = |name: &Name, value: &Value| {
         let member = member(shape, name)?;
         let given = given.as_map().and_then(|given| given.get(name));
-        if let Member::Attribute(attribute @ Attribute { computed: true, .. }) = member
-            && let Some(filled) = fill(&Slot {
+        if let SchemaMember::Attribute(attribute @ Attribute { computed: true, .. }) = member
+            && let Some(filled) = fill(&ComputedSlot {
                 name,
                 path: &join(path, name),
                 attribute,
@@ -135,8 +135,8 @@ pub(super) fn rewrite(
 pub(super) struct MockType<'a> {
     pub(super) shape: Shape<'a>,
     pub(super) docs: Option<&'a BlockDocs>,
-    pub(super) origin: Origin<'a>,
-    pub(super) given: Override,
+    pub(super) origin: ValueContext<'a>,
+    pub(super) given: MockOverride,
     /// The provider's configuration.
     pub(super) provider: &'a Value,
 }
@@ -151,7 +151,7 @@ impl MockType<'_> {
     }
 
     /// The value that the test has given, or else a made-up one.
-    fn value(&self, slot: &Slot<'_>) -> Value {
+    fn value(&self, slot: &ComputedSlot<'_>) -> Value {
         let kind = slot.attribute.value_type();
         match (slot.given, &kind) {
             // The overrides have been checked.
@@ -226,7 +226,7 @@ impl MockType<'_> {
     /// Plans a new object. Its computed attributes are unknown, unless the test gives their values
     /// and sets `known`.
     pub(super) fn plan_create(&self, desired: &Value) -> Value {
-        let is_known = |slot: &Slot<'_>| self.is_known() && slot.given.is_some();
+        let is_known = |slot: &ComputedSlot<'_>| self.is_known() && slot.given.is_some();
         self.rewrite(desired, Seed::of(()), &|slot| {
             slot.value.is_null().then(|| {
                 if is_known(slot) {
@@ -240,7 +240,12 @@ impl MockType<'_> {
 
     /// Plans an update, which keeps the computed values of `prior`. Only those of new nested
     /// objects are unknown.
-    pub(super) fn plan_update(&self, prior: &Value, desired: &Value, changes: &[Change]) -> Value {
+    pub(super) fn plan_update(
+        &self,
+        prior: &Value,
+        desired: &Value,
+        changes: &[AttributeChange],
+    ) -> Value {
         let proposed = self.rewrite(
             &proposed_new(self.shape, prior, desired),
             Seed::of(()),
@@ -272,12 +277,12 @@ impl MockType<'_> {
         )
     }
 
-    pub(super) fn changes(&self, prior: &Value, desired: &Value) -> Vec<Change> {
+    pub(super) fn changes(&self, prior: &Value, desired: &Value) -> Vec<AttributeChange> {
         changes::between(self.shape, prior, desired)
     }
 
     /// What the schema and the test say about replacement.
-    pub(super) fn rules(&self) -> Rules {
+    pub(super) fn rules(&self) -> ReplacementRules {
         let documented = self
             .docs
             .into_iter()
@@ -291,7 +296,7 @@ impl MockType<'_> {
             .cloned()
             .chain([ALL_TAGS.to_owned()])
             .collect();
-        Rules {
+        ReplacementRules {
             replaces: documented
                 .chain(self.given.replaces.iter().cloned())
                 .collect(),
@@ -319,7 +324,7 @@ impl MockType<'_> {
     pub(super) fn read(&self, config: &Value, seed: Seed) -> (Value, Vec<String>) {
         let is_list =
             |attribute: &Attribute| matches!(attribute.value_type(), Type::List(_) | Type::Set(_));
-        let is_missing = |slot: &Slot<'_>| {
+        let is_missing = |slot: &ComputedSlot<'_>| {
             slot.given.is_none() && slot.path == slot.name && is_list(slot.attribute)
         };
         let result = self.rewrite(&self.with_defaults(config), seed, &|slot| {
@@ -342,7 +347,10 @@ pub(super) fn configured_computed(
 ) -> BTreeSet<String> {
     let mut found = BTreeSet::new();
     for (name, member) in members(shape).filter(|(name, _)| !config.attribute(name).is_null()) {
-        if matches!(member, Member::Attribute(Attribute { computed: true, .. })) {
+        if matches!(
+            member,
+            SchemaMember::Attribute(Attribute { computed: true, .. })
+        ) {
             found.insert(join(path, name));
         }
         if let Some((nesting, inner)) = member.nested() {

@@ -9,12 +9,12 @@ use pravo_model::provider::{FailureKind, Provider, ProviderBinding, ProviderFail
 use pravo_workspace::{Loader, ProviderSet};
 use tokio::sync::Mutex;
 
-pub(crate) struct Originals {
+pub(crate) struct RealProviders {
     installation: Loader,
     started: Mutex<HashMap<String, Arc<dyn Provider>>>,
 }
 
-impl Originals {
+impl RealProviders {
     /// `None` for a pull request, which may run only mocks.
     pub(crate) fn of(installation: &Loader) -> Option<Arc<Self>> {
         installation.is_reviewed().then(|| {

@@ -8,14 +8,14 @@ const ANY: &str = "$any";
 
 /// Patterns are ordered by precedence: the more segments a pattern spells out, the later it comes.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Pattern {
+pub(super) struct AddressPattern {
     exact: usize,
     text: String,
     /// `None` is a wildcard.
     segments: Vec<Option<Segment>>,
 }
 
-impl Pattern {
+impl AddressPattern {
     pub(super) fn parse(text: &str) -> Result<Self, &'static str> {
         let address = name_wildcards(text)
             .parse::<Address>()
@@ -93,7 +93,7 @@ mod tests {
     #[test]
     fn a_wildcard_is_one_segment() {
         let matches = |pattern: &str, address: &str| {
-            Pattern::parse(pattern)
+            AddressPattern::parse(pattern)
                 .unwrap()
                 .matches(&address.parse().unwrap())
         };
@@ -110,9 +110,9 @@ mod tests {
                 && !matches(r#"a."*""#, "a.b")
         );
         assert!(
-            Pattern::parse("a.b*").is_err()
-                && Pattern::parse("a.*b").is_err()
-                && Pattern::parse("").is_err()
+            AddressPattern::parse("a.b*").is_err()
+                && AddressPattern::parse("a.*b").is_err()
+                && AddressPattern::parse("").is_err()
         );
     }
 }

@@ -14,10 +14,10 @@ use pravo_model::schema::{Documented, Kind, ProviderSchema};
 use pravo_model::{Address, Path, Type, Value, json};
 use pravo_workspace::providers::{BUILTIN_PROVIDER, offline_builtin};
 
-use super::changes::Change;
-use super::made_up::{Origin, Seed};
+use super::changes::AttributeChange;
+use super::made_up::{Seed, ValueContext};
 use super::object::{MockType, configured_computed};
-use super::settings::{Override, Section, below, merge};
+use super::settings::{MockOverride, TypeSection, below, merge};
 use super::{Mocks, UncertainChange, check, kubernetes};
 
 const DEFAULT_REGION: &str = "us-east-1";
@@ -38,7 +38,7 @@ pub(super) struct MockProvider {
 }
 
 /// A call for one address.
-struct Call<'a> {
+struct MockCall<'a> {
     address: Address,
     mock: MockType<'a>,
     is_kubernetes: bool,
@@ -87,7 +87,12 @@ impl MockProvider {
 
     /// Starts a call: notes its address, and merges the overrides that apply. Fails if the test's
     /// `fail` setting lists the call's `name`.
-    fn begin<'a>(&'a self, section: Section, type_name: &'a str, name: &str) -> Answer<Call<'a>> {
+    fn begin<'a>(
+        &'a self,
+        section: TypeSection,
+        type_name: &'a str,
+        name: &str,
+    ) -> Answer<MockCall<'a>> {
         let address = self
             .address
             .clone()
@@ -101,7 +106,7 @@ impl MockProvider {
             Arc::clone(&session.settings)
         };
 
-        let mut given = Override::default();
+        let mut given = MockOverride::default();
         for applying in settings.overrides(section, type_name, &address) {
             check::fits(applying, &self.schema, section, type_name)?;
             given.merge(applying);
@@ -111,7 +116,7 @@ impl MockProvider {
         }
 
         let provider = self.config.get().unwrap_or(&Value::Null);
-        let origin = Origin {
+        let origin = ValueContext {
             type_name,
             region: provider
                 .attribute("region")
@@ -122,8 +127,8 @@ impl MockProvider {
             .kind()
             .and_then(|kind| self.schema.docs(Documented::Type(kind, type_name)));
         let is_kubernetes =
-            section == Section::Resources && kubernetes::is_object(&self.schema, type_name);
-        Ok(Call {
+            section == TypeSection::Resources && kubernetes::is_object(&self.schema, type_name);
+        Ok(MockCall {
             address,
             mock: MockType {
                 shape: Shape::from(&found.block),
@@ -149,7 +154,7 @@ impl MockProvider {
 
     /// Plans one object, and notes in the session whether its change might be a replacement.
     fn plan_one(&self, type_name: &str, request: &PlanRequest) -> Answer<PlannedObject> {
-        let call = self.begin(Section::Resources, type_name, "plan")?;
+        let call = self.begin(TypeSection::Resources, type_name, "plan")?;
         let imported = self.mocks.session().imported.get(&call.address).cloned();
         let MockPlan {
             planned,
@@ -186,16 +191,16 @@ impl MockProvider {
     ) -> Answer<CurrentObject> {
         if planned.is_null() {
             return self
-                .begin(Section::Resources, type_name, "delete")
+                .begin(TypeSection::Resources, type_name, "delete")
                 .map(|_| current(Value::Null));
         }
 
-        let Call {
+        let MockCall {
             address,
             mock,
             is_kubernetes,
         } = self.begin(
-            Section::Resources,
+            TypeSection::Resources,
             type_name,
             if prior.is_null() { "create" } else { "update" },
         )?;
@@ -222,11 +227,11 @@ impl MockProvider {
     /// Makes up an imported object from the test's `imported` values and from `key`, which holds
     /// the attributes that the ID or the identity gives.
     fn import_one(&self, type_name: &str, key: &Value) -> Answer<CurrentObject> {
-        let Call {
+        let MockCall {
             address,
             mock,
             is_kubernetes,
-        } = self.begin(Section::Resources, type_name, "import")?;
+        } = self.begin(TypeSection::Resources, type_name, "import")?;
         let mut found = self.compatible_attributes(type_name, |name, kind| {
             check::complete(key.attribute(name), kind, &Path::root()).ok()
         });
@@ -282,7 +287,8 @@ impl MockProvider {
     /// Converts a stored object of another type for a move. Keeps the attributes that fit
     /// `type_name`, and makes up the other computed ones.
     fn convert(&self, type_name: &str, stored: &StoredObject) -> Answer<CurrentObject> {
-        let Call { address, mock, .. } = self.begin(Section::Resources, type_name, "import")?;
+        let MockCall { address, mock, .. } =
+            self.begin(TypeSection::Resources, type_name, "import")?;
         let old = json::parse(&stored.json)
             .map_err(|problem| error(format!("the record is not JSON: {problem}")))?;
         let kept = self.compatible_attributes(type_name, |name, kind| {
@@ -298,12 +304,12 @@ impl MockProvider {
     /// arguments give the same result at any address, as they do with a real provider.
     fn query(
         &self,
-        section: Section,
+        section: TypeSection,
         type_name: &str,
         name: &str,
         config: &Value,
     ) -> Answer<Value> {
-        let Call { address, mock, .. } = self.begin(section, type_name, name)?;
+        let MockCall { address, mock, .. } = self.begin(section, type_name, name)?;
         let (result, missing) =
             mock.read(config, Seed::of((type_name, mock.origin.region, config)));
         if self.builtin.is_some()
@@ -360,7 +366,7 @@ impl MockPlan {
     }
 }
 
-impl Call<'_> {
+impl MockCall<'_> {
     /// Plans the creation, update, replacement or deletion of one object.
     ///
     /// `imported` is what is known of an object that has just been imported. Its other attributes
@@ -400,7 +406,7 @@ impl Call<'_> {
             kubernetes::add_rules(&mut rules, prior, config);
             replacing = kubernetes::renamed(prior, config);
         }
-        let is_made_up = |change: &Change| {
+        let is_made_up = |change: &AttributeChange| {
             let name = change.attribute.split('.').next().unwrap_or_default();
             imported.is_some_and(|known| {
                 let value = known.attribute(name);
@@ -489,7 +495,7 @@ impl Provider for MockProvider {
             .iter()
             .map(|object| {
                 reply(
-                    self.begin(Section::Resources, type_name, "read")
+                    self.begin(TypeSection::Resources, type_name, "read")
                         .map(|_| object.clone()),
                 )
             })
@@ -502,7 +508,11 @@ impl Provider for MockProvider {
         requests: &[PlanRequest],
     ) -> Result<Vec<Reply<PlannedObject>>, ProviderFailure> {
         match &self.builtin {
-            Some(builtin) if self.begin(Section::Resources, type_name, "plan").is_ok() => {
+            Some(builtin)
+                if self
+                    .begin(TypeSection::Resources, type_name, "plan")
+                    .is_ok() =>
+            {
                 builtin.plan(type_name, requests).await
             }
             _ => Ok(requests
@@ -540,7 +550,12 @@ impl Provider for MockProvider {
     }
 
     async fn read_data(&self, type_name: &str, config: &Value) -> Called<Value> {
-        Ok(reply(self.query(Section::Data, type_name, "read", config)))
+        Ok(reply(self.query(
+            TypeSection::Data,
+            type_name,
+            "read",
+            config,
+        )))
     }
 
     async fn open(&self, type_name: &str, config: &Value) -> Called<OpenedEphemeral> {
@@ -550,7 +565,7 @@ impl Provider for MockProvider {
             renew_after: None,
         };
         Ok(reply(
-            self.query(Section::Ephemerals, type_name, "open", config)
+            self.query(TypeSection::Ephemerals, type_name, "open", config)
                 .map(opened),
         ))
     }
@@ -586,13 +601,15 @@ impl Provider for MockProvider {
 
     async fn plan_action(&self, type_name: &str, _: &Value) -> Called<()> {
         Ok(reply(
-            self.begin(Section::Actions, type_name, "plan").map(drop),
+            self.begin(TypeSection::Actions, type_name, "plan")
+                .map(drop),
         ))
     }
 
     async fn invoke_action(&self, type_name: &str, _: &Value, _: Progress) -> Called<()> {
         Ok(reply(
-            self.begin(Section::Actions, type_name, "invoke").map(drop),
+            self.begin(TypeSection::Actions, type_name, "invoke")
+                .map(drop),
         ))
     }
 

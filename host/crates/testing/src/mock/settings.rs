@@ -6,20 +6,20 @@ use pravo_diag::{Diagnostic, nearest};
 use pravo_model::schema::{Kind, ProviderSchema, ResourceSchema};
 use pravo_model::{Address, Name, Path, PathStep, Value};
 
-use super::pattern::Pattern;
+use super::pattern::AddressPattern;
 
 /// What a step says about the mocks.
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
-    pub(super) types: BTreeMap<(Section, String), Override>,
+    pub(super) types: BTreeMap<(TypeSection, String), MockOverride>,
     /// In ascending order of precedence.
-    pub(super) addresses: Vec<(Pattern, Override)>,
+    pub(super) addresses: Vec<(AddressPattern, MockOverride)>,
     pub(super) functions: BTreeMap<String, Vec<FunctionResult>>,
 }
 
 /// The sorts of types that a provider has.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) enum Section {
+pub(super) enum TypeSection {
     Resources,
     Data,
     Ephemerals,
@@ -28,7 +28,7 @@ pub(super) enum Section {
 
 /// What a test says about the mock of one type, or of the addresses that match a pattern.
 #[derive(Clone, Debug, Default)]
-pub(super) struct Override {
+pub(super) struct MockOverride {
     /// Its position in the test.
     pub(super) place: Path,
     pub(super) values: Value,
@@ -46,7 +46,7 @@ pub(super) struct FunctionResult {
     pub(super) result: Value,
 }
 
-impl Section {
+impl TypeSection {
     const ALL: [Self; 4] = [Self::Resources, Self::Data, Self::Ephemerals, Self::Actions];
 
     /// Its field in `mock`.
@@ -115,18 +115,18 @@ impl Settings {
     pub fn decode(mock: &Value) -> Result<Self, Diagnostic> {
         let mut settings = Self::default();
         for (field, value, place) in fields(mock, &Path::attribute("mock"))? {
-            let section = Section::ALL
+            let section = TypeSection::ALL
                 .into_iter()
                 .find(|section| section.field() == field);
             for (name, value, entry) in fields(value, &place)? {
                 match (section, field) {
                     (Some(section), _) => {
-                        let given = Override::decode(value, entry)?;
+                        let given = MockOverride::decode(value, entry)?;
                         settings.types.insert((section, name.to_owned()), given);
                     }
                     (None, "addresses") => settings
                         .addresses
-                        .push((pattern(name, &entry)?, Override::decode(value, entry)?)),
+                        .push((pattern(name, &entry)?, MockOverride::decode(value, entry)?)),
                     (None, "functions") => {
                         settings
                             .functions
@@ -145,10 +145,10 @@ impl Settings {
     /// The overrides that apply to an address, in ascending order of precedence.
     pub(super) fn overrides(
         &self,
-        section: Section,
+        section: TypeSection,
         type_name: &str,
         address: &Address,
-    ) -> Vec<&Override> {
+    ) -> Vec<&MockOverride> {
         let by_address = self
             .addresses
             .iter()
@@ -162,7 +162,7 @@ impl Settings {
     }
 }
 
-impl Override {
+impl MockOverride {
     fn decode(value: &Value, place: Path) -> Result<Self, Diagnostic> {
         let mut decoded = Self::default();
         for (field, value, place) in fields(value, &place)? {
@@ -226,9 +226,9 @@ pub(super) fn merge(value: &mut Value, other: &Value) {
     }
 }
 
-fn pattern(text: &str, place: &Path) -> Result<Pattern, Diagnostic> {
+fn pattern(text: &str, place: &Path) -> Result<AddressPattern, Diagnostic> {
     let help = r#"write it as a plan shows it, such as web.server, web."a-b" or servers[0], with * for any one label or index"#;
-    Pattern::parse(text).map_err(|reason| {
+    AddressPattern::parse(text).map_err(|reason| {
         invalid(place, format!("this is not an address: {reason}")).with_help(help)
     })
 }

@@ -17,7 +17,7 @@ use pravo_terraform::test_run::MockedObject;
 
 use super::Mocks;
 use super::made_up::Seed;
-use super::object::{Slot, rewrite};
+use super::object::{ComputedSlot, rewrite};
 use super::originals::unavailable;
 use super::provider::{current, error, reply};
 
@@ -69,7 +69,7 @@ impl TerraformMock {
     ) -> Result<Value, Diagnostic> {
         let given = self.given().values;
         let mismatch = Cell::new(None);
-        let value = |slot: &Slot<'_>| {
+        let value = |slot: &ComputedSlot<'_>| {
             let kind = slot.attribute.value_type();
             let value = lacks_value(slot.value).then(|| complete(slot.given, &kind, slot.seed))?;
             if value.is_none() {
@@ -102,7 +102,7 @@ impl TerraformMock {
         } else if self.given().is_known_in_plan {
             self.fill(shape, proposed, Value::is_null)?
         } else {
-            let unknown = |slot: &Slot<'_>| slot.value.is_null().then_some(Value::Unknown);
+            let unknown = |slot: &ComputedSlot<'_>| slot.value.is_null().then_some(Value::Unknown);
             without_write_only(
                 shape,
                 &rewrite(shape, proposed, "", &Value::Null, Seed::of(()), &unknown),

@@ -11,7 +11,7 @@ use pravo_model::Value;
 use pravo_model::provider::Storage;
 use pravo_model::schema::ResourceSchema;
 
-use super::link::Link;
+use super::link::LinkObject;
 use super::{Certainty, names};
 
 /// What separates the segments of an ID.
@@ -43,8 +43,8 @@ pub(super) fn compare(
         return shares_name.then_some(Certainty::Likely);
     }
 
-    let own_link = Link::of((&schema.block).into(), object);
-    let known_link = Link::of((&schema.block).into(), known);
+    let own_link = LinkObject::of((&schema.block).into(), object);
+    let known_link = LinkObject::of((&schema.block).into(), known);
     if own_link
         .zip(known_link)
         .is_some_and(|(own, known)| own.overlaps(&known))

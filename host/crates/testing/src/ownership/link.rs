@@ -7,9 +7,9 @@ use pravo_model::Value;
 use pravo_model::contract::shape::Shape;
 
 /// The arguments that are set, by their names in the singular, each with its values.
-pub(super) struct Link(BTreeMap<String, Vec<Value>>);
+pub(super) struct LinkObject(BTreeMap<String, Vec<Value>>);
 
-impl Link {
+impl LinkObject {
     /// Views `object` as a link. Returns `None` if the service adds anything to the object, if the
     /// object has nested blocks, or if fewer than two of its arguments are required or set.
     pub(super) fn of(shape: Shape<'_>, object: &Value) -> Option<Self> {

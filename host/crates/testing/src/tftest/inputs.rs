@@ -11,7 +11,7 @@ use pravo_workspace::values::{from_json, to_json};
 use pravo_workspace::{Error, Loader};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-use super::File;
+use super::TfTestFile;
 
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 pub(crate) struct RunInputs {
@@ -59,7 +59,7 @@ impl<'de> Deserialize<'de> for Outputs {
 }
 
 impl RunInputs {
-    pub(super) fn new(file: &File, index: usize, earlier: &Entries) -> Self {
+    pub(super) fn new(file: &TfTestFile, index: usize, earlier: &Entries) -> Self {
         Self {
             path: file.path.clone(),
             text: file.text.clone(),

@@ -29,14 +29,14 @@ use pravo_workspace::{Error, Loader, ProviderSet};
 pub(crate) use self::inputs::RunInputs;
 use self::run::RunStep;
 use crate::clean_up;
-use crate::definition::Inputs;
-use crate::durable::{Durable, Manifest};
+use crate::definition::StepInputs;
+use crate::durable::{TestDirectory, TestManifest};
 use crate::report::{Failure, Outcome, TestReport, locate};
-use crate::session::{Installation, Session, deployed_objects};
+use crate::session::{Installation, TestSession, deployed_objects};
 use crate::suite::Options;
 
 /// A test file that has been read.
-pub(crate) struct File {
+pub(crate) struct TfTestFile {
     /// Relative to the root.
     pub(crate) path: String,
     text: String,
@@ -46,7 +46,7 @@ pub(crate) struct File {
     variable_files: Vec<PathBuf>,
 }
 
-impl File {
+impl TfTestFile {
     pub(crate) fn read(root: &Loader, path: &Path) -> Result<Self, Error> {
         let text = root
             .scope()
@@ -67,17 +67,17 @@ impl File {
         })
     }
 
-    fn inputs(&self, index: usize, earlier: &Entries) -> Inputs {
-        Inputs {
+    fn inputs(&self, index: usize, earlier: &Entries) -> StepInputs {
+        StepInputs {
             run: Some(RunInputs::new(self, index, earlier)),
-            ..Inputs::default()
+            ..StepInputs::default()
         }
     }
 }
 
 /// What a file needs of real providers.
 #[derive(Default)]
-struct Needs {
+struct ProviderNeeds {
     /// The packages that are not mocked, for each run.
     unmocked: Vec<BTreeSet<String>>,
     /// Whether an apply may create objects outside its state, or run provisioners.
@@ -85,10 +85,10 @@ struct Needs {
 }
 
 /// The state of one module, or of one `state_key`.
-struct State {
-    session: Session,
+struct RunState {
+    session: TestSession,
     /// Present if the file creates real objects.
-    durable: Option<Durable>,
+    durable: Option<TestDirectory>,
     /// The position of the last run that has applied to it.
     last_applied: Option<usize>,
 }
@@ -96,7 +96,7 @@ struct State {
 pub(crate) struct FileRun<'a> {
     pub(crate) root: &'a Loader,
     pub(crate) options: &'a Options,
-    pub(crate) file: &'a File,
+    pub(crate) file: &'a TfTestFile,
     pub(crate) installation: Installation,
     /// Held while a file has real objects, whose names could collide with those of another.
     pub(crate) real_objects: &'a tokio::sync::Mutex<()>,
@@ -158,9 +158,9 @@ impl FileRun<'_> {
         &self,
         index: usize,
         block: &Run,
-        inputs: Inputs,
-        needs: &Needs,
-        states: &mut BTreeMap<String, State>,
+        inputs: StepInputs,
+        needs: &ProviderNeeds,
+        states: &mut BTreeMap<String, RunState>,
         report: &mut TestReport,
     ) -> Result<Entries, Vec<Error>> {
         let key = state_key(block);
@@ -184,7 +184,7 @@ impl FileRun<'_> {
     }
 
     /// The reason to skip all the file's runs, if there is one.
-    fn obstacle(&self, needs: &Needs) -> Option<&'static str> {
+    fn obstacle(&self, needs: &ProviderNeeds) -> Option<&'static str> {
         let has_real_providers = needs.unmocked.iter().any(|packages| !packages.is_empty());
         if has_real_providers && !self.root.is_reviewed() {
             Some("a pull request may run only mocks")
@@ -199,8 +199,8 @@ impl FileRun<'_> {
 
     /// Works out what the file's runs need of real providers. A run whose module cannot be read
     /// needs nothing, since it fails before it plans.
-    fn needs(&self) -> Needs {
-        let mut needs = Needs::default();
+    fn needs(&self) -> ProviderNeeds {
+        let mut needs = ProviderNeeds::default();
         for (index, block) in self.file.runs.iter().enumerate() {
             let selection = RunInputs::new(self.file, index, &Entries::new()).selection();
             let loader = self.installation.loader.clone().without_state();
@@ -237,7 +237,7 @@ impl FileRun<'_> {
     ///
     /// A `.tftest.hcl` file cannot say that its names are unique, and Terraform takes that for
     /// granted. The objects of the root's readable states are still protected.
-    fn new_state(&self, needs: &Needs) -> Result<State, Error> {
+    fn new_state(&self, needs: &ProviderNeeds) -> Result<RunState, Error> {
         let unmocked: BTreeSet<_> = needs.unmocked.iter().flatten().cloned().collect();
         let mut durable = None;
         let mut ownership = None;
@@ -245,7 +245,7 @@ impl FileRun<'_> {
             let mut deployed = deployed_objects(self.root, [].into_iter(), true, "")?;
             deployed.asks_providers = true;
             ownership = Some(Arc::new(deployed));
-            let manifest = Manifest::new(
+            let manifest = TestManifest::new(
                 &self.file.path,
                 "all runs",
                 Path::new(""),
@@ -253,17 +253,17 @@ impl FileRun<'_> {
                 None,
                 true,
             );
-            durable = Some(Durable::create(self.root, manifest)?);
+            durable = Some(TestDirectory::create(self.root, manifest)?);
         }
 
         let state = match &durable {
             Some(durable) => ScratchState::Directory(durable.directory.clone()),
             None => ScratchState::Memory(MemoryStore::new()?),
         };
-        Ok(State {
-            session: Session {
+        Ok(RunState {
+            session: TestSession {
                 ownership,
-                ..Session::new(self.root, self.installation.clone(), unmocked, state)
+                ..TestSession::new(self.root, self.installation.clone(), unmocked, state)
             },
             durable,
             last_applied: None,
@@ -272,10 +272,10 @@ impl FileRun<'_> {
 
     /// Destroys the real objects of all states. The state that was applied last goes first, because
     /// its objects may depend on those of earlier runs.
-    async fn clean_up(&self, mut states: Vec<State>, report: &mut dyn FnMut(TestReport)) {
+    async fn clean_up(&self, mut states: Vec<RunState>, report: &mut dyn FnMut(TestReport)) {
         states.sort_by_key(|state| std::cmp::Reverse(state.last_applied));
         let mut result = TestReport::new(&self.file.path, "", Outcome::Passed);
-        for State {
+        for RunState {
             mut session,
             durable,
             ..

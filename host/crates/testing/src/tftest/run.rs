@@ -11,17 +11,17 @@ use pravo_terraform::test_run::{FAILED_CONDITION, TestRun};
 use pravo_workspace::scratch::Access;
 use pravo_workspace::{Error, PlanOptions, Refresh, Workspace};
 
-use crate::definition::{Command, Inputs};
-use crate::durable::Durable;
-use crate::execution::{Attempt, Execution, failed_checks};
+use crate::definition::{StepCommand, StepInputs};
+use crate::durable::TestDirectory;
+use crate::execution::{StepAttempt, StepExecution, failed_checks};
 use crate::report::{Failure, TestReport};
-use crate::session::Session;
+use crate::session::TestSession;
 
 pub(super) struct RunStep<'a> {
     pub(super) block: &'a Run,
-    pub(super) inputs: Inputs,
-    pub(super) session: &'a Session,
-    pub(super) durable: Option<&'a Durable>,
+    pub(super) inputs: StepInputs,
+    pub(super) session: &'a TestSession,
+    pub(super) durable: Option<&'a TestDirectory>,
     pub(super) keeps_plan: bool,
 }
 
@@ -44,9 +44,9 @@ impl RunStep<'_> {
             .map_err(|error| vec![error])?;
 
         let command = if self.block.applies {
-            Command::Apply
+            StepCommand::Apply
         } else {
-            Command::Plan
+            StepCommand::Plan
         };
         let attempt = self.execute(&workspace, command).await?;
         if self.keeps_plan
@@ -120,7 +120,7 @@ impl RunStep<'_> {
         Ok(outputs)
     }
 
-    fn open(&self, inputs: &Inputs) -> Result<Workspace, Error> {
+    fn open(&self, inputs: &StepInputs) -> Result<Workspace, Error> {
         let workspace = self.session.loader(inputs, Access::Real, false)?.open()?;
         self.session
             .mocks
@@ -145,20 +145,24 @@ impl RunStep<'_> {
         Ok(options)
     }
 
-    async fn execute(&self, workspace: &Workspace, command: Command) -> Result<Attempt, Errors> {
-        let execution = Execution {
+    async fn execute(
+        &self,
+        workspace: &Workspace,
+        command: StepCommand,
+    ) -> Result<StepAttempt, Errors> {
+        let execution = StepExecution {
             command,
             inputs: &self.inputs,
             uncertain: &BTreeMap::new(),
             has_unique_names: true,
             session: self.session,
-            durable: if command == Command::Apply {
+            durable: if command == StepCommand::Apply {
                 self.durable
             } else {
                 None
             },
         };
-        let mut attempt = Attempt::default();
+        let mut attempt = StepAttempt::default();
         execution
             .run(workspace, self.options()?, &mut attempt)
             .await;
@@ -177,7 +181,7 @@ impl RunStep<'_> {
                 run.unchecked = met.iter().copied().collect();
             }
             if let Ok(workspace) = self.open(&inputs)
-                && let Ok(attempt) = self.execute(&workspace, Command::Plan).await
+                && let Ok(attempt) = self.execute(&workspace, StepCommand::Plan).await
                 && let Some(test) = workspace.root().test_run()
             {
                 let checks = attempt.plan.as_ref().map(failed_checks);
@@ -195,7 +199,7 @@ impl RunStep<'_> {
     async fn failed_checks(
         &self,
         workspace: &Workspace,
-        attempt: &Attempt,
+        attempt: &StepAttempt,
     ) -> Result<Option<Error>, Errors> {
         let has_checks = workspace
             .root()
@@ -236,7 +240,7 @@ impl RunStep<'_> {
     async fn judge(
         &self,
         workspace: &Workspace,
-        attempt: &Attempt,
+        attempt: &StepAttempt,
     ) -> Result<pravo_terraform::test_run::Verdict, Error> {
         let plan = if attempt.is_applied {
             None
