@@ -148,7 +148,7 @@ impl fmt::Display for Key {
 
 impl fmt::Display for ResourceName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str(&Vec::from_iter(self.names()).join("."))
+        f.write_str(&self.names().collect::<Vec<_>>().join("."))
     }
 }
 

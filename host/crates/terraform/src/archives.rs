@@ -66,7 +66,10 @@ impl Archives {
                 }
             }
             // Other letters may precede the encoding, such as the `n` of an escaped line break.
-            for start in (0..4).filter(|_| !has_archive) {
+            if has_archive {
+                continue;
+            }
+            for start in 0..4 {
                 let decoded = self.decode(word.get(start..).unwrap_or_default());
                 self.search(holder, &decoded, depth + 1);
             }
@@ -90,19 +93,26 @@ impl Archives {
     /// Notes the archive at the start of a word, and returns its text.
     fn inflate(&mut self, holder: Option<&Address>, word: &str) -> Option<Vec<u8>> {
         let bytes = self.decode(word);
-        let (mut rest, mut text) = (bytes.as_slice(), Vec::new());
+        let mut rest = bytes.as_slice();
+        let mut text = Vec::new();
         let read = GzDecoder::new(&mut rest)
             .take(MAX_TEXT_BYTES as u64 + 1)
             .read_to_end(&mut text);
         self.spent += text.len();
-        read.ok().filter(|length| *length <= MAX_TEXT_BYTES)?;
-        let archive = STANDARD.encode(bytes.get(..bytes.len() - rest.len())?);
-        let digests = (hash(&text), hash(archive.as_bytes()));
-        if let Some(holder) = holder {
-            self.held.entry(holder.clone()).or_default().insert(digests);
+        if read.ok()? > MAX_TEXT_BYTES {
+            return None;
         }
-        self.all.insert(digests.1);
-        self.by_text.entry(digests.0).or_default().insert(archive);
+        let archive = STANDARD.encode(bytes.get(..bytes.len() - rest.len())?);
+        let text_digest = hash(&text);
+        let archive_digest = hash(archive.as_bytes());
+        if let Some(holder) = holder {
+            self.held
+                .entry(holder.clone())
+                .or_default()
+                .insert((text_digest, archive_digest));
+        }
+        self.all.insert(archive_digest);
+        self.by_text.entry(text_digest).or_default().insert(archive);
         Some(text)
     }
 
@@ -134,7 +144,9 @@ impl Archives {
         {
             let is_held = |archive: &&String| held.contains(&(*text, hash(archive.as_bytes())));
             let mut stored = self.by_text.get(text).into_iter().flatten();
-            if let Some(own) = stored.find(is_held).filter(|_| !is_held(&chosen)) {
+            if let Some(own) = stored.find(is_held)
+                && !is_held(&chosen)
+            {
                 replace(body, chosen, own);
             }
         }

@@ -52,8 +52,11 @@ pub fn fits(value: &model::Value, ty: &Type) -> bool {
 
 /// Adds the types of the computed attributes that are copies of an argument.
 pub(crate) fn with_copies(mut types: DynamicTypes, type_name: &str) -> DynamicTypes {
-    let input = types.get("input").filter(|_| type_name == DATA).cloned();
-    types.extend(input.map(|ty| ("output".into(), ty)));
+    if type_name == DATA
+        && let Some(input) = types.get("input").cloned()
+    {
+        types.insert("output".into(), input);
+    }
     types
 }
 

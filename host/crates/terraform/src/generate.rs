@@ -19,7 +19,8 @@ pub struct Arguments<'a> {
 
 /// The block, which has yet to be indented.
 pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments<'_>) -> String {
-    let (name, provider) = (&resource.name, &resource.provider);
+    let name = &resource.name;
+    let provider = &resource.provider;
     let mut sections = Vec::new();
     if provider.alias.is_some() || name.type_name.split('_').next() != Some(&provider.local) {
         sections.push(format!("provider = {provider}\n"));
@@ -34,7 +35,11 @@ pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments
     sections.push(missing.collect());
     sections.push(body(schema, arguments.config));
     let ty = schema.value_type();
-    let mut ignored = Vec::from_iter(arguments.ignored.iter().map(|path| traversal(path, &ty)));
+    let mut ignored: Vec<_> = arguments
+        .ignored
+        .iter()
+        .map(|path| traversal(path, &ty))
+        .collect();
     ignored.dedup();
     if !ignored.is_empty() {
         sections.push(format!(
@@ -44,7 +49,8 @@ pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments
         ));
     }
     sections.retain(|section| !section.is_empty());
-    let (type_name, name) = (Quoted(&name.type_name), Quoted(&name.name));
+    let type_name = Quoted(&name.type_name);
+    let name = Quoted(&name.name);
     format!(
         "resource {type_name} {name} {{\n{}}}\n",
         sections.join("\n")
@@ -61,7 +67,7 @@ fn body(schema: &Block, config: &Value) -> String {
             of_attribute(&attribute.kind, config.attribute(name))
         )
     });
-    let mut sections = vec![String::from_iter(lines)];
+    let mut sections = vec![lines.collect::<String>()];
     for (name, nested) in schema.blocks.iter().filter(|(name, _)| is_set(name)) {
         let block =
             |label: &str, one| format!("{name}{label} {{\n{}}}\n", body(&nested.block, one));
@@ -143,14 +149,16 @@ fn list(elements: Vec<String>) -> String {
 }
 
 fn object<'a>(entries: impl Iterator<Item = (&'a Name, String)>) -> String {
-    let lines = String::from_iter(entries.map(|(key, text)| {
-        // These would start a loop, or be read as a constant.
-        if is_identifier(key) && !["for", "null", "true", "false"].contains(&key.as_str()) {
-            format!("{key} = {text}\n")
-        } else {
-            format!("{} = {text}\n", Quoted(key))
-        }
-    }));
+    let lines: String = entries
+        .map(|(key, text)| {
+            // These would start a loop, or be read as a constant.
+            if is_identifier(key) && !["for", "null", "true", "false"].contains(&key.as_str()) {
+                format!("{key} = {text}\n")
+            } else {
+                format!("{} = {text}\n", Quoted(key))
+            }
+        })
+        .collect();
     if lines.is_empty() {
         "{}".to_owned()
     } else {

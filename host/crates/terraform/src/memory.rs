@@ -190,7 +190,9 @@ impl Memory {
     /// there it is enough that the team may have upgraded.
     pub(crate) fn has(&self, revision: Revision, is_caught: bool) -> bool {
         let mut contents = self.contents();
-        contents.depends_on_version |= revision == Revision::ShortCircuits;
+        if revision == Revision::ShortCircuits {
+            contents.depends_on_version = true;
+        }
         let is_ahead =
             !contents.has_state || contents.pinned.is_some_and(|pinned| pinned.has(revision));
         contents.peer().has(revision) || !is_caught && is_ahead
@@ -241,7 +243,7 @@ impl Memory {
 
     /// The places at which `base64gzip` has given bytes that the peer's may differ from.
     pub fn doubtful_archives(&self) -> Vec<String> {
-        Vec::from_iter(self.contents().doubtful_archives.iter().cloned())
+        self.contents().doubtful_archives.iter().cloned().collect()
     }
 
     pub(crate) fn stored_type(&self, id: &str, attribute: &str) -> Option<Type> {

@@ -65,7 +65,12 @@ impl Statement {
 
     fn replace(&self, selection: &Selection, old: &Selection, new: &Selection) -> Selection {
         let end = self.depth + old.len();
-        let mut result = Vec::from_iter(selection.iter().take(self.depth).chain(new).cloned());
+        let mut result: Selection = selection
+            .iter()
+            .take(self.depth)
+            .chain(new)
+            .cloned()
+            .collect();
         if let (Some((_, instances @ Instances::All)), Some((_, kept))) =
             (result.last_mut(), selection.get(end - 1))
         {
@@ -82,7 +87,9 @@ pub(crate) fn selection(moved: &Moved, endpoint: &Endpoint) -> Selection {
         .iter()
         .map(|(part, key)| (part.clone(), Instances::One(key.clone())))
         .collect();
-    if let Some((_, last)) = steps.last_mut().filter(|_| moved.moves_all_instances()) {
+    if moved.moves_all_instances()
+        && let Some((_, last)) = steps.last_mut()
+    {
         *last = Instances::All;
     }
     steps
@@ -117,11 +124,10 @@ impl Trie {
     fn overlapping(&self, selection: &[(Part, Instances)], found: &mut Vec<usize>) {
         found.extend(&self.statements);
         let Some(((part, instances), rest)) = selection.split_first() else {
-            return self
-                .children
-                .values()
-                .flat_map(BTreeMap::values)
-                .for_each(|child| child.overlapping(&[], found));
+            for child in self.children.values().flat_map(BTreeMap::values) {
+                child.overlapping(&[], found);
+            }
+            return;
         };
         let Some(children) = self.children.get(part) else {
             return;
@@ -151,11 +157,9 @@ pub struct Moves {
 impl Moves {
     /// Adds a block of the module that the calls lead to.
     pub(crate) fn add(&mut self, calls: &[Name], moved: &Moved) {
-        let (index, from, to) = (
-            self.statements.len(),
-            selection(moved, &moved.from),
-            selection(moved, &moved.to),
-        );
+        let index = self.statements.len();
+        let from = selection(moved, &moved.from);
+        let to = selection(moved, &moved.to);
         let in_module = |relative: &Selection| [select_all(calls, []), relative.clone()].concat();
         for mut address in [in_module(&from), in_module(&to)] {
             if let Some((Part::Resource(_), instances)) = address.last_mut() {
@@ -179,7 +183,8 @@ impl Moves {
         &self,
         selection: &Selection,
     ) -> Result<Vec<(Selection, Span)>, Diagnostic> {
-        let (mut earlier, mut seen) = (Vec::new(), HashSet::from([selection.clone()]));
+        let mut earlier = Vec::new();
+        let mut seen = HashSet::from([selection.clone()]);
         // A record passes each statement at most once, so each selection carries those that have
         // led to it.
         let mut pending = VecDeque::from([(selection.clone(), Vec::new())]);
@@ -191,12 +196,14 @@ impl Moves {
                 .filter_map(|index| Some((index, self.statements.get(index)?)))
             {
                 // A move within a selected module stays within the selection.
-                let before = Some(statement)
-                    .filter(|_| statement.depth < later.len() && !used.contains(&index))
-                    .map(|it| it.undo(&later));
-                let Some(before) = before.filter(|before| seen.insert(before.clone())) else {
+                if statement.depth >= later.len() || used.contains(&index) {
                     continue;
-                };
+                }
+                let before = statement.undo(&later);
+                if !seen.insert(before.clone()) {
+                    continue;
+                }
+
                 if used.len() >= MAXIMUM_EARLIER
                     || earlier.len() >= MAXIMUM_EARLIER + self.statements.len()
                 {
@@ -220,7 +227,7 @@ impl Moves {
 
     /// Whether a block or a call, or anything in it, may be the target of a move.
     pub(crate) fn lead_to(&self, module: &ModulePath, part: Part) -> bool {
-        let calls = Vec::from_iter(module.0.iter().map(|(name, _)| name.clone()));
+        let calls: Vec<_> = module.0.iter().map(|(name, _)| name.clone()).collect();
         self.by_target.overlaps(&select_all(&calls, [part]))
     }
 
@@ -254,7 +261,8 @@ impl Moves {
         instance: &InstancePath,
         repetition: impl FnOnce(&InstancePath) -> Option<&'a Repetition>,
     ) -> InstancePath {
-        let (mut current, mut used) = (select(instance), HashSet::new());
+        let mut current = select(instance);
+        let mut used = HashSet::new();
         loop {
             let mut found = Vec::new();
             self.by_source.overlapping(&current, &mut found);
@@ -274,7 +282,10 @@ impl Moves {
             };
             match part {
                 Part::Call(name) => path.module.0.push((name.clone(), key)),
-                Part::Resource(resource) => (path.resource, path.key) = (resource.clone(), key),
+                Part::Resource(resource) => {
+                    path.resource = resource.clone();
+                    path.key = key;
+                }
             }
         }
         match (repetition(&path), &path.key) {
@@ -297,9 +308,11 @@ impl Moves {
         dialect: impl FnOnce() -> Program,
     ) -> Vec<Selection> {
         let calls = current.len().saturating_sub(1);
-        let of_resource =
-            toggle_count(current, calls).filter(|_| !self.by_resource.overlaps(current));
-        let mut implied = Vec::from_iter(of_resource.clone());
+        let of_resource = match toggle_count(current, calls) {
+            Some(before) if !self.by_resource.overlaps(current) => Some(before),
+            _ => None,
+        };
+        let mut implied: Vec<_> = of_resource.iter().cloned().collect();
         if calls == 0 || dialect() == Program::Terraform {
             return implied;
         }

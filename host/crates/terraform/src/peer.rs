@@ -53,7 +53,9 @@ impl Program {
 fn word_after(text: &str, start: &str) -> Option<String> {
     text.lines().find_map(|line| {
         let mut words = line.split('#').next()?.split_whitespace();
-        (start.is_empty() || words.next()? == start).then_some(())?;
+        if !start.is_empty() && words.next()? != start {
+            return None;
+        }
         words.next().map(str::to_owned)
     })
 }

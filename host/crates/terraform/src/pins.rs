@@ -65,11 +65,10 @@ impl Code {
         provisioner: &Provisioner,
         sources: &SourceMap,
     ) -> Result<Self, Diagnostic> {
-        let mut definitions = Vec::from_iter(
-            provisioner
-                .is_for_destroy
-                .then(|| "when = destroy".to_owned()),
-        );
+        let mut definitions = Vec::new();
+        if provisioner.is_for_destroy {
+            definitions.push("when = destroy".to_owned());
+        }
         let resource = match path {
             [Part::Resource(name)] => {
                 below(top, calls).and_then(|tree| tree.module.resources.get(name))
@@ -80,12 +79,11 @@ impl Code {
             Some((resource, command)) => sources_of_command(resource, command)?,
             None => Vec::new(),
         };
-        let mut pending = VecDeque::from_iter(
-            provisioner
-                .arguments
-                .iter()
-                .map(|(name, value)| (name.to_string(), calls, value)),
-        );
+        let mut pending: VecDeque<_> = provisioner
+            .arguments
+            .iter()
+            .map(|(name, value)| (name.to_string(), calls, value))
+            .collect();
         pending.extend(
             indirect
                 .iter()
@@ -119,7 +117,7 @@ impl Code {
             Part::Resource(name) => name.to_string(),
         });
         let pin = Pin {
-            block: Vec::from_iter(names).join("."),
+            block: names.collect::<Vec<_>>().join("."),
             hash: format!("blake3:{}", hasher.finalize()),
         };
         Ok(Self { pin, definitions })
@@ -166,7 +164,8 @@ fn definition<'a>(
     calls: &'a [Name],
     reference: &Reference<'_>,
 ) -> Option<(String, &'a [Name], &'a Expr)> {
-    let (module, name) = (&below(top, calls)?.module, label(reference.steps.first()?)?);
+    let module = &below(top, calls)?.module;
+    let name = label(reference.steps.first()?)?;
     let (calls, attribute) = match reference.root {
         "local" => (calls, module.locals.get(name)?),
         "var" if !module.variables.get(name)?.sensitive => {

@@ -15,7 +15,8 @@ use crate::tree::Tree;
 /// The rules of a whole tree. They also cover the addresses that `moved` blocks and the mount's own
 /// move lead away from.
 pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diagnostic> {
-    let (top, mut rules) = (&setup.tree, Vec::new());
+    let top = &setup.tree;
+    let mut rules = Vec::new();
     let mounts = mounts(setup);
     let mut add = |selection: Selection, effects: Vec<Effect>| {
         let earlier = moves.earlier(&selection)?;
@@ -182,7 +183,8 @@ pub(crate) fn pattern(
         .flat_map(Address::segments)
         .map(PatternStep::Exact)
         .collect();
-    let (mut caller, mut rest) = (Some(top), &selection[..]);
+    let mut caller = Some(top);
+    let mut rest = &selection[..];
     while let [(part, instances), below @ ..] = rest {
         if matches!(part, Part::Resource(_)) {
             steps.push(PatternStep::BeforeType);
@@ -211,7 +213,8 @@ pub(crate) fn pattern(
                 steps.extend(key.iter().map(|key| PatternStep::Exact(key.segment())))
             }
         }
-        (caller, rest) = (called.map(|(_, tree)| &**tree), below);
+        caller = called.map(|(_, tree)| &**tree);
+        rest = below;
     }
     if matches!(selection.last(), Some((Part::Call(_), _))) {
         steps.push(PatternStep::InModule);

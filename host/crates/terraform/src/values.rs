@@ -15,8 +15,12 @@ pub struct MarkedPaths {
 
 impl MarkedPaths {
     pub(crate) fn add(&mut self, path: &Path, marks: Marks) {
-        self.sensitive.extend(marks.hides().then(|| path.clone()));
-        self.ephemeral.extend(marks.ephemeral.then(|| path.clone()));
+        if marks.hides() {
+            self.sensitive.push(path.clone());
+        }
+        if marks.ephemeral {
+            self.ephemeral.push(path.clone());
+        }
     }
 
     /// The marks that occur anywhere.
@@ -114,7 +118,7 @@ pub fn to_model(
 /// objects.
 pub fn from_model(value: &model::Value, ty: &Type, marked: &[(Path, Marks)]) -> Value {
     let marks = marked.iter().map(|(path, marks)| (path.steps(), *marks));
-    convert(value, ty, &Vec::from_iter(marks))
+    convert(value, ty, &marks.collect::<Vec<_>>())
 }
 
 /// A mark, and the path from a value to the part that has it.
@@ -214,10 +218,10 @@ fn common_type<'a>(
     mut elements: impl Iterator<Item = &'a Value>,
 ) -> Option<Type> {
     let declared = collection.element()?;
-    match elements.next().filter(|_| declared.has_dynamic()) {
-        Some(first) => elements
+    match elements.next() {
+        Some(first) if declared.has_dynamic() => elements
             .all(|other| other.ty() == first.ty())
             .then(|| first.ty().clone()),
-        None => Some(declared.clone()),
+        _ => Some(declared.clone()),
     }
 }

@@ -87,7 +87,9 @@ impl Variables {
         given: &[Source],
         sources: &mut SourceMap,
     ) -> Result<Self, Vec<Diagnostic>> {
-        let (mut variables, mut errors, mut last) = (Self::default(), Vec::new(), BTreeMap::new());
+        let mut variables = Self::default();
+        let mut errors = Vec::new();
+        let mut last = BTreeMap::new();
         for (index, source) in given.iter().enumerate() {
             match source {
                 Source::Text { origin, name, text } => match module.variables.get(name.as_str()) {
@@ -108,17 +110,16 @@ impl Variables {
                 } => {
                     let attributes = parse_file(module, path, text, *is_json, sources)
                         .map_err(|error| vec![error])?;
-                    variables
-                        .warnings
-                        .extend(unused(module, path, &attributes).filter(|_| !module.is_tested));
+                    if !module.is_tested {
+                        variables.warnings.extend(unused(module, path, &attributes));
+                    }
                     for Attribute { name, value } in attributes {
-                        let variable = module.variables.get(&name.text);
-                        last.extend(variable.map(|variable| {
-                            (
+                        if let Some(variable) = module.variables.get(&name.text) {
+                            last.insert(
                                 &variable.name,
                                 (variable, index, Written::Expression(value)),
-                            )
-                        }));
+                            );
+                        }
                     }
                 }
             }
@@ -255,8 +256,10 @@ fn unused(module: &Module, path: &str, attributes: &[Attribute]) -> Option<Diagn
         .map(|attribute| &attribute.name)
         .filter(|name| !module.variables.contains_key(&name.text))
         .collect();
-    let (first, listed) = (unused.first()?, || unused.iter().take(MOST_LISTED));
-    let names = Vec::from_iter(listed().map(|name| format!("`{}`", name.text))).join(", ");
+    let first = unused.first()?;
+    let listed = || unused.iter().take(MOST_LISTED);
+    let names: Vec<_> = listed().map(|name| format!("`{}`", name.text)).collect();
+    let names = names.join(", ");
     let more = if unused.len() > MOST_LISTED {
         format!(" and {} more", unused.len() - MOST_LISTED)
     } else {

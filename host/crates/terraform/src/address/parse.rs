@@ -19,7 +19,8 @@ impl FromStr for Target {
 
     fn from_str(text: &str) -> Result<Self, Reason> {
         let steps = steps(text)?;
-        let (mut rest, mut module) = (steps.as_slice(), ModulePath::default());
+        let mut rest = steps.as_slice();
+        let mut module = ModulePath::default();
         while let [("module", None), (name, key), tail @ ..] = rest {
             module.0.push((Name::from(*name), key.clone()));
             rest = tail;
@@ -51,10 +52,12 @@ impl FromStr for ModulePath {
     type Err = Reason;
 
     fn from_str(text: &str) -> Result<Self, Reason> {
-        match (!text.is_empty()).then(|| text.parse()).transpose()? {
-            None => Ok(Self::default()),
-            Some(Target::Module(module)) => Ok(module),
-            Some(Target::Resource(_)) => Err("it names a resource, not a module"),
+        if text.is_empty() {
+            return Ok(Self::default());
+        }
+        match text.parse()? {
+            Target::Module(module) => Ok(module),
+            Target::Resource(_) => Err("it names a resource, not a module"),
         }
     }
 }
@@ -111,7 +114,8 @@ fn key(text: &str) -> Option<(Key, &str)> {
 /// Decodes a string up to its closing quote. Terraform uses HCL's quoting rules, but the states of
 /// old versions have Go's.
 fn unquote(text: &str) -> Option<(String, &str)> {
-    let (mut key, mut chars) = (String::new(), text.chars());
+    let mut key = String::new();
+    let mut chars = text.chars();
     let code_point = |chars: &mut Chars<'_>, digits| {
         char::from_u32(u32::from_str_radix(&chars.take(digits).collect::<String>(), 16).ok()?)
     };

@@ -243,12 +243,10 @@ fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
 /// Each layer replaces the attributes that it sets, and all blocks of the kinds that it has.
 fn overlay(mut layers: impl Iterator<Item = Decoded<Content>>) -> Decoded<Content> {
     fn kind(block: &Block) -> &str {
-        &block
-            .labels
-            .first()
-            .filter(|_| &*block.kind.text == "dynamic")
-            .unwrap_or(&block.kind)
-            .text
+        match block.labels.first() {
+            Some(generated) if &*block.kind.text == "dynamic" => &generated.text,
+            _ => &block.kind.text,
+        }
     }
     let mut merged = layers.next().transpose()?.unwrap_or_default();
     for layer in layers {

@@ -61,22 +61,28 @@ pub(crate) fn decode(
             FILE.content(&body)
         };
         match content {
-            Ok(content) => errors.extend(content.blocks.iter().filter_map(|block| {
-                let error = decoder.collect(block, is_override).err();
-                error.filter(|_| !skips_unreadable || &*block.kind.text == "terraform")
-            })),
+            Ok(content) => {
+                for block in &content.blocks {
+                    if let Err(error) = decoder.collect(block, is_override)
+                        && (!skips_unreadable || &*block.kind.text == "terraform")
+                    {
+                        errors.push(error);
+                    }
+                }
+            }
             Err(error) => errors.push(error),
         }
         decoder.module.files.push(body);
     }
     let mut blocks = std::mem::take(&mut decoder.blocks);
     blocks.sort_by_key(|(kind, _)| &**kind == "import");
-    errors.extend(
-        blocks
-            .iter()
-            .filter_map(|(kind, block)| decoder.add(kind, block).err())
-            .filter(|_| !skips_unreadable),
-    );
+    for (kind, block) in &blocks {
+        if let Err(error) = decoder.add(kind, block)
+            && !skips_unreadable
+        {
+            errors.push(error);
+        }
+    }
     if errors.is_empty() {
         Ok(decoder.module)
     } else {
@@ -96,7 +102,8 @@ struct Decoder<'a> {
 
 impl Decoder<'_> {
     fn collect(&mut self, block: &Block, is_override: bool) -> Decoded<()> {
-        let (kind, merged) = (&*block.kind.text, Merged::from(block));
+        let kind = &*block.kind.text;
+        let merged = Merged::from(block);
         let (name, needs_original) = match kind {
             "terraform" => {
                 return self
@@ -118,7 +125,12 @@ impl Decoder<'_> {
             "provider" => providers::declared_name(&merged, self.constants)
                 .map(|name| (name.to_string(), name.alias.is_some()))?,
             _ => (
-                Vec::from_iter(block.labels.iter().map(|label| &*label.text)).join("."),
+                block
+                    .labels
+                    .iter()
+                    .map(|label| &*label.text)
+                    .collect::<Vec<_>>()
+                    .join("."),
                 true,
             ),
         };
@@ -132,27 +144,22 @@ impl Decoder<'_> {
                 Ok(())
             }
             Entry::Occupied(entry) => {
-                self.blocks
-                    .get_mut(*entry.get())
-                    .into_iter()
-                    .try_for_each(|(_, original)| {
-                        if !is_override {
-                            return Err(duplicate(entry.key(), merged.span, original.span));
-                        }
-                        check_override(block)?;
-                        original.bodies.push(block.body.clone());
-                        Ok(())
-                    })
+                if let Some((_, original)) = self.blocks.get_mut(*entry.get()) {
+                    if !is_override {
+                        return Err(duplicate(entry.key(), merged.span, original.span));
+                    }
+                    check_override(block)?;
+                    original.bodies.push(block.body.clone());
+                }
+                Ok(())
             }
         }
     }
 
     fn add_locals(&mut self, block: &Block, is_override: bool) -> Decoded<()> {
         for local in block.body.attributes()? {
-            let (what, span) = (
-                format!("the local value `{}`", local.name.text),
-                local.name.span,
-            );
+            let what = format!("the local value `{}`", local.name.text);
+            let span = local.name.span;
             match self.module.locals.insert(local.name.text.clone(), local) {
                 Some(first) if !is_override => return Err(duplicate(what, span, first.name.span)),
                 None if is_override => return Err(no_original(&what, span)),
@@ -163,7 +170,8 @@ impl Decoder<'_> {
     }
 
     fn add(&mut self, kind: &str, block: &Merged) -> Decoded<()> {
-        let (module, constants) = (&mut self.module, self.constants);
+        let module = &mut self.module;
+        let constants = self.constants;
         match kind {
             "provider" => module.add_provider(block, constants)?,
             "variable" => {
@@ -178,9 +186,9 @@ impl Decoder<'_> {
             }
             "module" => {
                 let call = calls::call(block, constants)?;
-                call.providers
-                    .values()
-                    .try_for_each(|outer| module.require(&outer.local, call.span).map(drop))?;
+                for outer in call.providers.values() {
+                    module.require(&outer.local, call.span)?;
+                }
                 module.calls.insert(call.name.clone(), call.into());
             }
             "resource" => {
@@ -193,8 +201,9 @@ impl Decoder<'_> {
             "check" => {
                 let (check, data) = resources::check(block, constants)?;
                 module.checks.insert(check.name.clone(), check.into());
-                data.into_iter()
-                    .try_for_each(|data| module.add_resource(data))?;
+                if let Some(data) = data {
+                    module.add_resource(data)?;
+                }
             }
             "moved" => module.moves.push(refactoring::moved(block)?),
             "removed" => module
@@ -217,7 +226,8 @@ impl Decoder<'_> {
 
 impl Module {
     fn add_resource(&mut self, resource: Resource) -> Decoded<()> {
-        let (name, span) = (resource.name.clone(), resource.span);
+        let name = resource.name.clone();
+        let span = resource.span;
         self.require(&resource.provider.local, span)?;
         self.resources
             .insert(name.clone(), resource.into())

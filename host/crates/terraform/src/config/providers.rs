@@ -95,8 +95,8 @@ impl Module {
     }
 
     pub(super) fn add_provider(&mut self, block: &Merged, constants: &Constants) -> Decoded<()> {
-        let (name, (fields, arguments)) =
-            (declared_name(block, constants)?, block.split(&PROVIDER)?);
+        let name = declared_name(block, constants)?;
+        let (fields, arguments) = block.split(&PROVIDER)?;
         fields.refuse_reserved(
             &PROVIDER,
             &[
@@ -207,7 +207,8 @@ fn source(written: &str, span: Span) -> Decoded<(String, Option<String>)> {
                     .all(|b| b.is_ascii_alphanumeric() || b == b'-')
         })
     };
-    match Vec::from_iter(lower.split('/'))[..] {
+    let parts: Vec<_> = lower.split('/').collect();
+    match parts[..] {
         ["terraform.io", "builtin", "terraform"] => Ok((BUILTIN_PROVIDER.to_owned(), None)),
         [name] if is_valid_part(name) => Ok((implied_package(name), None)),
         [namespace, name] if is_valid_part(namespace) && is_valid_part(name) => {

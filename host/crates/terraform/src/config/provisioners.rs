@@ -89,12 +89,11 @@ fn keyword<T>(fields: &Fields, name: &str, choices: [(&str, T); 2]) -> Decoded<T
 
 fn command(block: &Merged, arguments: &Arguments) -> Decoded<BTreeMap<Name, Expr>> {
     let content = COMMAND.check(arguments.content(&|_| None)?)?;
-    let arguments = BTreeMap::from_iter(
-        content
-            .attributes
-            .iter()
-            .map(|argument| (argument.name.text.clone(), argument.value.clone())),
-    );
+    let arguments: BTreeMap<_, _> = content
+        .attributes
+        .iter()
+        .map(|argument| (argument.name.text.clone(), argument.value.clone()))
+        .collect();
     if arguments.contains_key("command") {
         Ok(arguments)
     } else {

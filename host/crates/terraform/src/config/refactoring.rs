@@ -59,10 +59,8 @@ fn kind(address: &Endpoint) -> Option<Kind> {
 
 pub(super) fn moved(block: &Merged) -> Decoded<Moved> {
     let fields = block.fields(&MOVED)?;
-    let (from, to) = (
-        endpoint(fields.required("from")?)?,
-        endpoint(fields.required("to")?)?,
-    );
+    let from = endpoint(fields.required("from")?)?;
+    let to = endpoint(fields.required("to")?)?;
     if kind(&from) != kind(&to) {
         return Err(invalid(
             block.span,
@@ -183,10 +181,8 @@ pub(super) fn undeclared(
     module: &Module,
     constants: &Constants,
 ) -> Decoded<Option<Resource>> {
-    let (address, name) = (
-        whole_address(Traversal::constant(&import.to)),
-        &import.target.1,
-    );
+    let address = whole_address(Traversal::constant(&import.to));
+    let (_, name) = &import.target;
     let is_single = matches!(address.as_deref(), Some([(_, None)])) && import.for_each.is_none();
     if !is_single || module.resources.contains_key(name) {
         return Ok(None);

@@ -153,7 +153,8 @@ pub(super) fn enabled(
 }
 
 pub(super) fn repetition(fields: &Fields, enabled: Option<Expr>) -> Decoded<Repetition> {
-    let (count, each) = (fields.get("count"), fields.get("for_each"));
+    let count = fields.get("count");
+    let each = fields.get("for_each");
     if let Some((enabled, other)) = enabled.as_ref().zip(count.or(each)) {
         let summary = "a block with `enabled` cannot have `count` or `for_each`";
         return Err(invalid(enabled.span, summary).at(other.span, ""));
@@ -229,11 +230,11 @@ fn merged_lifecycle(
 
 fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
     let triggers = fields.get("replace_triggered_by");
-    triggers.into_iter().try_for_each(|triggers| {
-        list(triggers, "replace_triggered_by")?
-            .iter()
-            .try_for_each(check_trigger)
-    })?;
+    if let Some(triggers) = triggers {
+        for trigger in list(triggers, "replace_triggered_by")? {
+            check_trigger(trigger)?;
+        }
+    }
     fields.check_constant("prevent_destroy")?;
     Ok(Lifecycle {
         create_before_destroy: constants.flag(fields, "create_before_destroy", false)?,

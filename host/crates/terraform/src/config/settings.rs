@@ -64,10 +64,12 @@ impl Settings {
         if let Some(written) = fields.get("required_version") {
             let allowed = allows_a_release(&constants.string(written)?)
                 .ok_or_else(|| invalid(written.span, "this is not a version constraint"))?;
-            module.other_version = module
-                .other_version
-                .filter(|_| !is_override)
-                .or((!allowed).then_some(written.span));
+            if is_override {
+                module.other_version = None;
+            }
+            if !allowed && module.other_version.is_none() {
+                module.other_version = Some(written.span);
+            }
         }
         let once = |first: &mut Option<Span>, what: &str, span: Span| match first.replace(span) {
             Some(first) if !is_override => Err(duplicate(what, span, first)),
@@ -128,11 +130,10 @@ fn backend_settings(body: &Body, constants: &Constants) -> Decoded<BTreeMap<Name
 
 /// Whether a constraint allows one of [`RELEASES`]. `None` if it is malformed.
 fn allows_a_release(constraint: &str) -> Option<bool> {
-    let mut releases = Vec::from_iter(
-        RELEASES
-            .iter()
-            .flat_map(|&(minor, last)| (0..=last).map(move |patch| [1, minor, patch])),
-    );
+    let mut releases: Vec<_> = RELEASES
+        .iter()
+        .flat_map(|&(minor, last)| (0..=last).map(move |patch| [1, minor, patch]))
+        .collect();
     for term in constraint.split(',') {
         let (operator, version) = term.split_at(term.find(|c: char| c.is_ascii_digit())?);
         let written: Vec<u64> = version

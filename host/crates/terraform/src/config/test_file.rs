@@ -180,7 +180,8 @@ pub(crate) struct MockValues {
 
 impl TestFile {
     pub(crate) fn decode(body: &Body, span: Span) -> Decoded<Self> {
-        let (fields, constants) = (whole(body, span).fields(&FILE)?, Constants::default());
+        let fields = whole(body, span).fields(&FILE)?;
+        let constants = Constants::default();
         fields
             .block("test")?
             .map(|test| test.fields(&TEST))
@@ -419,8 +420,10 @@ fn overrides(fields: &Fields) -> Decoded<Vec<Override>> {
         ("override_data", Some(Kind::Data), "a data source"),
         ("override_module", None, "a module"),
     ] {
-        let (schema, values) =
-            kind.map_or((&OVERRIDE_MODULE, "outputs"), |_| (&OVERRIDE, "values"));
+        let (schema, values) = match kind {
+            Some(_) => (&OVERRIDE, "values"),
+            None => (&OVERRIDE_MODULE, "outputs"),
+        };
         for block in fields.blocks(name) {
             let fields = block.fields(schema)?;
             let written = fields.required("target")?;

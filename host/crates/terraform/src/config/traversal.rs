@@ -72,7 +72,8 @@ impl Traversal {
 
     /// The expression for a constant traversal.
     pub(super) fn expression(&self) -> Option<Expression> {
-        let (span, [Step::Name(root), rest @ ..]) = (self.span, &self.steps[..]) else {
+        let span = self.span;
+        let [Step::Name(root), rest @ ..] = &self.steps[..] else {
             return None;
         };
         let index = |value| StepKind::Index(Expression::new(ExpressionKind::Literal(value), span));
@@ -97,7 +98,8 @@ impl Traversal {
     /// The module or resource that the traversal starts with, and the steps after that. Computed
     /// keys are left out.
     pub(super) fn address(&self) -> Option<(Endpoint, &[Step])> {
-        let (mut address, mut rest) = (Endpoint::new(), &self.steps[..]);
+        let mut address = Endpoint::new();
+        let mut rest = &self.steps[..];
         while !rest.is_empty() && !matches!(address.last(), Some((Part::Resource(_), _))) {
             let (part, after) = part(rest)?;
             let (key, after) = match after {

@@ -54,7 +54,8 @@ const RESERVED: [&str; 8] = [
 ];
 
 pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variable> {
-    let (name, fields) = (block.name(0)?, block.fields(&VARIABLE)?);
+    let name = block.name(0)?;
+    let fields = block.fields(&VARIABLE)?;
     if RESERVED.contains(&&*name) {
         return Err(invalid(
             block.span,
@@ -102,7 +103,9 @@ fn type_and_default(
     block: &Merged,
     constants: &Constants,
 ) -> Decoded<(Option<Constraint>, Option<Value>)> {
-    let (mut constraint, mut default, evaluator) = (None, None, &constants.evaluator);
+    let evaluator = &constants.evaluator;
+    let mut constraint = None;
+    let mut default = None;
     for (index, layer) in block.layers().enumerate() {
         let fields = layer.fields(&VARIABLE)?;
         if let Some(written) = fields.get("type") {

@@ -44,7 +44,7 @@ impl Access {
         }: Paths,
     ) -> Self {
         let resolve_all = |paths: Vec<PathBuf>| {
-            let mut paths = Vec::from_iter(paths.iter().map(|path| resolve(path)));
+            let mut paths: Vec<_> = paths.iter().map(|path| resolve(path)).collect();
             paths.sort();
             paths.dedup_by(|below, above| below.starts_with(above));
             paths

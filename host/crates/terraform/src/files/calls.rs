@@ -64,7 +64,10 @@ impl Calls {
         let planned = calls.iter().filter(|(_, moment)| **moment == Moment::Plan);
         Some(Input {
             name: INPUT.to_owned(),
-            hash: Vec::from_iter(planned.map(|(id, _)| id.as_str())).join(" "),
+            hash: planned
+                .map(|(id, _)| id.as_str())
+                .collect::<Vec<_>>()
+                .join(" "),
         })
     }
 }

@@ -215,7 +215,7 @@ impl Files {
         pattern: &str,
         matches: &[Value],
     ) {
-        let mut names = Vec::from_iter(matches.iter().filter_map(Value::as_str));
+        let mut names: Vec<_> = matches.iter().filter_map(Value::as_str).collect();
         names.sort_unstable();
         if let Ok(real) = self.access.admit(download, directory) {
             self.note(
@@ -246,10 +246,12 @@ impl Files {
             .clone()
             .into_iter()
             .map(|(name, hash)| Input { name, hash });
-        let calls = seen
-            .calls
-            .input()
-            .filter(|_| !(seen.calls.is_empty() && seen.inputs.is_empty()));
+        let has_seen_nothing = seen.calls.is_empty() && seen.inputs.is_empty();
+        let calls = if has_seen_nothing {
+            None
+        } else {
+            seen.calls.input()
+        };
         calls.into_iter().chain(files).collect()
     }
 

@@ -15,9 +15,9 @@ impl Files {
     /// that cannot be read is left out. From then on, modules see what was found here.
     pub fn reread(&self, planned: &[Input]) -> Vec<Input> {
         let fresh = self.afresh();
-        planned
-            .iter()
-            .for_each(|input| _ = fresh.look_at(&input.name));
+        for input in planned {
+            _ = fresh.look_at(&input.name);
+        }
         let has_read = !fresh.seen().inputs.is_empty();
         fresh.seen().calls = match Calls::of_plan(planned) {
             None if has_read => Calls::Unrecorded,

@@ -97,7 +97,8 @@ impl<'a> Names<'a> {
         arguments: &Arguments,
         header: Span,
     ) -> Decoded<Configured> {
-        let (members, mut position) = (Members::Block(block), Position::default());
+        let members = Members::Block(block);
+        let mut position = Position::default();
         let mut entries = self.entries(
             members,
             &*arguments.content(&|name| members.labels(name))?,
@@ -218,12 +219,11 @@ impl<'a> Names<'a> {
         position: &mut Position,
     ) -> Decoded {
         position.mark(value.marks());
-        if value.is_null() || !value.is_known() {
-            return Ok(if value.is_null() {
-                model::Value::Null
-            } else {
-                model::Value::Unknown
-            });
+        if value.is_null() {
+            return Ok(model::Value::Null);
+        }
+        if !value.is_known() {
+            return Ok(model::Value::Unknown);
         }
         let element = |value: &Value, position: &mut Position| {
             self.nested_attribute(Nesting::Single, attributes, value, expression, position)
@@ -283,10 +283,11 @@ impl<'a> Names<'a> {
     ) -> Decoded<BTreeMap<Name, Group<'a>>> {
         let mut groups = BTreeMap::new();
         for block in &content.blocks {
-            let generated = block
-                .labels
-                .first()
-                .filter(|_| &*block.kind.text == "dynamic");
+            let generated = if &*block.kind.text == "dynamic" {
+                block.labels.first()
+            } else {
+                None
+            };
             let Label { text: name, span } = generated.unwrap_or(&block.kind);
             members.blocks(name, *span)?;
             if self.mount.setup.is_validation && members.needs_equals_sign(name) {
@@ -325,12 +326,10 @@ impl<'a> Names<'a> {
     /// The blocks that a `dynamic` block stands for, and the marks of its collection. If that is
     /// unknown, there is one template.
     fn generate(&self, name: &Name, dynamic: &syntax::Block) -> Decoded<(Vec<Nested<'a>>, Marks)> {
-        let (span, content) = (
-            dynamic.kind.span,
-            dynamic
-                .body
-                .content(|name| (name == "content").then_some(0))?,
-        );
+        let span = dynamic.kind.span;
+        let content = dynamic
+            .body
+            .content(|name| (name == "content").then_some(0))?;
         let setting = |name: &str| {
             content
                 .attributes
@@ -416,10 +415,9 @@ impl<'a> Names<'a> {
         let list =
             self.evaluator
                 .convert(&self.value(labels)?, &Type::list(Type::String), labels.span)?;
-        let label = if let Some([label]) = list.as_sequence() {
-            label.as_str().filter(|_| !list.all_marks().restricts())
-        } else {
-            None
+        let label = match list.as_sequence() {
+            Some([label]) if !list.all_marks().restricts() => label.as_str(),
+            _ => None,
         };
         label.map(Name::from).ok_or_else(|| {
             invalid(

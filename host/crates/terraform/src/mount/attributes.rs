@@ -111,7 +111,8 @@ impl Mount {
             _ => {}
         }
         let whole = block.value_type();
-        let (mut ty, mut owner) = (&whole, resource.name.type_name.to_string());
+        let mut ty = &whole;
+        let mut owner = resource.name.type_name.to_string();
         for step in steps {
             let invalid = |what: &str| error(step.span, format!("{owner} {what}"));
             let is_index =

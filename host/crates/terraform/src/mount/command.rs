@@ -63,7 +63,8 @@ impl Template for CommandTemplate {
             Stage::Plan => self.setup.files.all_pending(),
             Stage::Apply => self.setup.files.afresh(),
         };
-        let (mut purpose, mut sources) = (self.setup.purpose.clone(), SourceMap::new());
+        let mut sources = SourceMap::new();
+        let mut purpose = self.setup.purpose.clone();
         purpose.is_apply = stage == Stage::Apply;
         let host = ModuleHost {
             files: &files,
@@ -141,7 +142,7 @@ impl CommandTemplate {
                 let (last, block) = segments.split_last()?;
                 let key = match last {
                     // An object without a key becomes the first one when its block gets `count`.
-                    _ if !block.ends_with(&Vec::from_iter(self.resource.segments())) => {
+                    _ if !block.ends_with(&self.resource.segments().collect::<Vec<_>>()) => {
                         Key::Index(0)
                     }
                     Segment::Index(index) => Key::Index(*index),

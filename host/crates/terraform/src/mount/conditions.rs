@@ -98,11 +98,10 @@ impl Mount {
         }
         let summary = format!("the check {name} has failed");
         let failures = |names: &Names<'_>| {
-            Ok(Vec::from_iter(
-                assertions
-                    .chunks(1)
-                    .filter_map(|one| names.require(one, &summary).err()),
-            ))
+            Ok(assertions
+                .chunks(1)
+                .filter_map(|one| names.require(one, &summary).err())
+                .collect::<Vec<_>>())
         };
         for failure in self.evaluate(id, module, turn, failures)? {
             turn.events.push(Event::Warning(

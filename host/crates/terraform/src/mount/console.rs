@@ -84,7 +84,7 @@ impl Entry {
             ) || key.is_none()
         };
         let with_address = |key: Option<Key>| {
-            let last = Vec::from_iter(key.iter().map(Key::segment));
+            let last: Vec<_> = key.iter().map(Key::segment).collect();
             let address = Address::from_segments(&[prefix, &last].concat()).ok()?;
             self.recorded.contains(&address).then_some((key, address))
         };
@@ -131,8 +131,8 @@ impl Mount {
             }
         };
         let typed = argument_of_type(&whole);
-        let (expression, declarations) =
-            (typed.unwrap_or(&whole), self.declarations(ModuleId::TOP));
+        let expression = typed.unwrap_or(&whole);
+        let declarations = self.declarations(ModuleId::TOP);
         let edges = Edges::new(ModuleId::TOP, &declarations).expression(expression);
         let trace = self.graph.need_trace(id, edges.items)?;
         let value = self.evaluate(id, ModuleId::TOP, turn, |names| names.value(expression))?;
@@ -227,7 +227,8 @@ fn combined(
     repetition: &Repetition,
     objects: Vec<(Option<Key>, Value)>,
 ) -> Result<Value, Diagnostic> {
-    let (mut elements, mut entries) = (Vec::new(), pravo_hcl::value::Entries::new());
+    let mut elements = Vec::new();
+    let mut entries = pravo_hcl::value::Entries::new();
     for (key, object) in objects {
         match (key, repetition) {
             // An apply would move it to the first index.

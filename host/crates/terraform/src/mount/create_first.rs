@@ -39,10 +39,9 @@ impl CreateFirst {
     }
 
     pub(super) fn contains(&self, module: &ModulePath, resource: &ResourceName) -> bool {
+        let calls: Vec<_> = module.0.iter().map(|(name, _)| name.clone()).collect();
         self.0
-            .get(&Vec::from_iter(
-                module.0.iter().map(|(name, _)| name.clone()),
-            ))
+            .get(&calls)
             .is_some_and(|resources| resources.contains(resource))
     }
 }

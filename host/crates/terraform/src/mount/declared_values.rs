@@ -43,9 +43,13 @@ impl Mount {
         (given, span): (&Value, Option<Span>),
         turn: &mut Turn<'_>,
     ) {
-        let Some(message) = variable.deprecation.as_ref().filter(|_| !given.is_null()) else {
+        let Some(message) = &variable.deprecation else {
             return;
         };
+        if given.is_null() {
+            return;
+        }
+
         let caller = |module| self.modules.get(module).caller.as_ref();
         // The call that has the argument is not nested in itself.
         let is_ignored = successors(caller(module), |inner| caller(inner.module))
@@ -96,7 +100,10 @@ pub(super) fn typed_instances(
         }
     }
     // Without outputs, they stay a tuple or an object, as in Terraform 1.11.
-    let element = (!attributes.is_empty()).then(|| Type::object(attributes))?;
+    if attributes.is_empty() {
+        return None;
+    }
+    let element = Type::object(attributes);
     // An output that has failed has no type.
     if instances.items().any(|(_, one)| *one.ty() != element) {
         return None;

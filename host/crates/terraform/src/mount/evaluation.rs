@@ -151,15 +151,12 @@ impl Scope for Names<'_> {
             {
                 return Ok((Value::unknown(Type::String), 1));
             }
-            let (setup, directory) = (&self.mount.setup, &self.module().tree.path);
+            let setup = &self.mount.setup;
+            let directory = &self.module().tree.path;
             return Ok((built_in(setup, &setup.purpose, directory, reference)?, 1));
         }
-        if let Some(test) = self
-            .module()
-            .tree
-            .test
-            .as_ref()
-            .filter(|_| reference.root == "run")
+        if let Some(test) = &self.module().tree.test
+            && reference.root == "run"
         {
             return Ok((test.earlier_outputs(), 0));
         }

@@ -161,9 +161,13 @@ impl Names<'_> {
         let value = self
             .evaluator
             .convert(&value, &Type::Bool, expression.span)?;
-        Ok(value
-            .as_bool()
-            .map(|is_enabled| Vec::from_iter(is_enabled.then(Repeat::default))))
+        Ok(value.as_bool().map(|is_enabled| {
+            if is_enabled {
+                vec![Repeat::default()]
+            } else {
+                Vec::new()
+            }
+        }))
     }
 
     /// `None` if the keys are unknown.
@@ -285,9 +289,10 @@ impl Mount {
 
     /// The instances of a block that has been expanded, if they are known.
     pub(super) fn known_repeats(&self, id: NodeId) -> Option<&Repeats> {
-        self.expansions
-            .get(&id)
-            .filter(|_| !self.setup.is_validation)
+        if self.setup.is_validation {
+            return None;
+        }
+        self.expansions.get(&id)
     }
 
     /// Whether the address is that of a block whose instances are known, or of one of those.

@@ -167,14 +167,11 @@ impl Mount {
                 declared.checks.get(name).map(|one| one.span),
             ),
         };
-        (
-            if instance.path.0.is_empty() {
-                name
-            } else {
-                format!("{}.{name}", instance.path)
-            },
-            span,
-        )
+        if instance.path.0.is_empty() {
+            (name, span)
+        } else {
+            (format!("{}.{name}", instance.path), span)
+        }
     }
 
     /// Says which instance of a module an error is in, unless it names an address already.

@@ -72,7 +72,7 @@ impl Names<'_> {
             .secrets
             .borrow_mut()
             .extend(arguments.iter().flat_map(secret_parts));
-        let arguments = Vec::from_iter(arguments.iter().map(Value::wholly_unmarked));
+        let arguments: Vec<_> = arguments.iter().map(Value::wholly_unmarked).collect();
         let arguments = self.typed_arguments(signature, is_variadic, &arguments, required.span);
         Some(arguments.map(|arguments| self.result(call(arguments), hcl_type(&signature.result))))
     }
@@ -84,10 +84,11 @@ impl Names<'_> {
         given: &[Value],
         at: Span,
     ) -> Result<Vec<model::Value>, String> {
-        let fixed = signature
-            .parameters
-            .len()
-            .saturating_sub(is_variadic.into());
+        let fixed = if is_variadic {
+            signature.parameters.len().saturating_sub(1)
+        } else {
+            signature.parameters.len()
+        };
         let Some((first, rest)) = given
             .split_at_checked(fixed)
             .filter(|(_, rest)| is_variadic || rest.is_empty())
@@ -98,15 +99,13 @@ impl Names<'_> {
                 given.len()
             ));
         };
-        let typed = |(
-            Parameter {
+        let typed = |(parameter, argument): (&Parameter, Value)| {
+            let Parameter {
                 name,
                 kind,
                 allow_null,
                 ..
-            },
-            argument,
-        ): (&Parameter, Value)| {
+            } = parameter;
             if argument.is_null() && !allow_null {
                 return Err(format!("`{name}` must not be null"));
             }
@@ -159,11 +158,9 @@ impl Names<'_> {
 /// The outermost parts of an argument that have a mark.
 fn secret_parts(value: &Value) -> Vec<model::Value> {
     if value.marks().any() {
-        Vec::from_iter(to_model(
-            value,
-            &mut Path::root(),
-            &mut MarkedPaths::default(),
-        ))
+        to_model(value, &mut Path::root(), &mut MarkedPaths::default())
+            .into_iter()
+            .collect()
     } else if value.all_marks().any() {
         value
             .items()

@@ -215,9 +215,9 @@ impl Graph {
         result.trace.has_failed |= self.has_failed(id);
         self.nodes[id.0].result = Some(result);
         self.unfinished -= 1;
-        std::mem::take(&mut self.nodes[id.0].waiters)
-            .into_iter()
-            .for_each(|waiter| self.release(waiter));
+        for waiter in std::mem::take(&mut self.nodes[id.0].waiters) {
+            self.release(waiter);
+        }
     }
 
     pub(super) fn is_done(&self) -> bool {
@@ -257,9 +257,13 @@ impl Graph {
         let mut is_on_path = is_visited.clone();
         for start in 0..self.nodes.len() {
             // Each entry has a node and the number of its waiters that have been followed.
-            let mut path = Vec::from_iter((!is_visited[start]).then_some((start, 0)));
+            let mut path = Vec::new();
+            if !is_visited[start] {
+                path.push((start, 0));
+            }
             while let Some((node, followed)) = path.last_mut() {
-                (is_visited[*node], is_on_path[*node]) = (true, true);
+                is_visited[*node] = true;
+                is_on_path[*node] = true;
                 let Some(&NodeId(waiter)) = self.nodes[*node].waiters.get(*followed) else {
                     is_on_path[*node] = false;
                     path.pop();
@@ -274,7 +278,9 @@ impl Graph {
                         .take_while(|node| *node != waiter);
                     return Some([waiter].into_iter().chain(others).map(NodeId).collect());
                 }
-                path.extend((!is_visited[waiter]).then_some((waiter, 0)));
+                if !is_visited[waiter] {
+                    path.push((waiter, 0));
+                }
             }
         }
         None

@@ -35,13 +35,9 @@ fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
 impl Imports {
     pub(super) fn new(module: &Module) -> Self {
         let mut blocks = HashMap::<_, Vec<_>>::new();
-        module
-            .imports
-            .iter()
-            .enumerate()
-            .for_each(|(index, import)| {
-                blocks.entry(import.target.clone()).or_default().push(index)
-            });
+        for (index, import) in module.imports.iter().enumerate() {
+            blocks.entry(import.target.clone()).or_default().push(index);
+        }
         Self {
             blocks,
             unused: BTreeMap::new(),
@@ -123,10 +119,8 @@ impl Mount {
 
     pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
         let declarations = self.declarations(ModuleId::TOP);
-        let is_generated = |Import {
-                                target: (calls, name),
-                                ..
-                            }: &Import| {
+        let is_generated = |import: &Import| {
+            let (calls, name) = &import.target;
             self.imports.generates
                 && calls.is_empty()
                 && declarations.undeclared_imports.contains_key(name)
@@ -244,9 +238,11 @@ impl Names<'_> {
                 && !value.is_null()
                 && !value.all_marks().restricts()
                 && value.as_str() != Some("");
-            let converted = to_model(&value, &mut Path::root(), &mut MarkedPaths::default())
-                .ok()
-                .filter(|_| is_plain);
+            let converted = if is_plain {
+                to_model(&value, &mut Path::root(), &mut MarkedPaths::default()).ok()
+            } else {
+                None
+            };
             let help = "plans show it, so if it may be shown, wrap it in nonsensitive(); once the \
                         object is imported, remove the block";
             let help = if value.all_marks().sensitive {

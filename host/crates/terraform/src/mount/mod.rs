@@ -201,7 +201,7 @@ impl Trace {
     }
 
     fn union<'a>(traces: impl IntoIterator<Item = &'a Self>) -> Self {
-        let traces = Vec::from_iter(traces);
+        let traces: Vec<_> = traces.into_iter().collect();
         let union = |of: fn(&Self) -> &Dependencies| {
             Dependencies::union_of(traces.iter().map(|trace| of(trace).clone()))
         };
@@ -371,7 +371,8 @@ impl Mount {
             }
         }
         if self.setup.is_validation && self.is_done() && !self.validation.has_ended {
-            (self.validation.has_ended, has_progressed) = (true, true);
+            self.validation.has_ended = true;
+            has_progressed = true;
             self.check_references(turn);
         }
         if has_progressed && self.is_done() && self.setup.purpose.demand == Demand::All {
@@ -393,11 +394,11 @@ impl Mount {
                 self.objects.answer(id, index, answer, marks);
                 self.graph.release(id);
             }
-            Some(Asked::Call(call)) => self
-                .calls
-                .answer(call, answer)
-                .into_iter()
-                .for_each(|id| self.graph.release(id)),
+            Some(Asked::Call(call)) => {
+                for id in self.calls.answer(call, answer) {
+                    self.graph.release(id);
+                }
+            }
             None => return Some(answer),
         }
         None

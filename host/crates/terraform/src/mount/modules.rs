@@ -117,7 +117,8 @@ impl Mount {
         if self.overridden_outputs(id).is_some() || self.console.is_some() {
             return;
         }
-        let (module, is_top) = (self.declarations(id), id == ModuleId::TOP);
+        let module = self.declarations(id);
+        let is_top = id == ModuleId::TOP;
         let instance = self.modules.get(id);
         if self.setup.is_validation && !self.validation.started.insert(instance.tree.path.clone()) {
             // Another call has the module checked, so only the arguments of this one are left.
@@ -131,9 +132,9 @@ impl Mount {
             return;
         }
         let judged = instance.tree.test.iter().filter(|test| test.is_judged());
-        let mut items = Vec::from_iter(
-            judged.flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion)),
-        );
+        let mut items: Vec<_> = judged
+            .flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion))
+            .collect();
         let checked = module
             .variables
             .values()
@@ -204,9 +205,9 @@ impl Mount {
                 })
             }));
         }
-        items
-            .into_iter()
-            .for_each(|item| _ = self.graph.want(id, item));
+        for item in items {
+            self.graph.want(id, item);
+        }
     }
 
     pub(super) fn variable(
@@ -219,16 +220,16 @@ impl Mount {
         let variable = declared(&self.declarations(module).variables, name)?.clone();
         let (given, span) = match self.modules.get(module).caller.clone() {
             Some(caller) => self.argument((id, module), &caller, name, turn)?,
-            None if self.setup.inputs.contains(name) => self
-                .inputs
-                .get(name)
-                .cloned()
-                .ok_or_else(|| self.graph.await_input(id))
-                .map(|(input, span)| (Some(input), span))?,
+            None if self.setup.inputs.contains(name) => match self.inputs.get(name).cloned() {
+                Some((input, span)) => (Some(input), span),
+                None => return Err(self.graph.await_input(id)),
+            },
             None => (None, None),
         };
-        let (given, trace) =
-            given.map_or_else(Default::default, |given| (Some(given.value), given.trace));
+        let (given, trace) = match given {
+            Some(given) => (Some(given.value), given.trace),
+            None => (None, Trace::default()),
+        };
         let marks = Marks {
             sensitive: variable.sensitive,
             ephemeral: variable.ephemeral,
@@ -312,7 +313,9 @@ impl Mount {
                 },
             )
         });
-        let items = Vec::from_iter(unvalidated.chain([(module, Item::Variable(name.clone()))]));
+        let items: Vec<_> = unvalidated
+            .chain([(module, Item::Variable(name.clone()))])
+            .collect();
         let trace = self.graph.need_trace(id, items.clone())?;
         let own = self
             .graph
@@ -331,10 +334,9 @@ impl Mount {
                 &variable.validations,
                 &format_args!("the value of var.{name} is not valid"),
             );
-            checked.map_err(|error| {
-                given_at
-                    .into_iter()
-                    .fold(error, |error, span| error.at(span, "the value is set here"))
+            checked.map_err(|error| match given_at {
+                Some(span) => error.at(span, "the value is set here"),
+                None => error,
             })
         })?;
         let named = self.graph.need(id, items)?;
@@ -451,14 +453,10 @@ impl Mount {
                 .items,
         )?;
         let parent = self.modules.get(module);
-        let (tree, path) = (
-            declared(&parent.tree.children, name)?.clone(),
-            parent.path.clone(),
-        );
-        let (mut trace, depends_on) = (
-            Trace::union([&read, &after, &parent.trace]),
-            Trace::union([&parent.depends_on, &after]),
-        );
+        let tree = declared(&parent.tree.children, name)?.clone();
+        let path = parent.path.clone();
+        let mut trace = Trace::union([&read, &after, &parent.trace]);
+        let depends_on = Trace::union([&parent.depends_on, &after]);
         let presence = parent.presence.clone();
         let prefix = self.prefix(module, [Segment::Field(name.to_string())]);
         let Some(repeats) =
@@ -534,7 +532,7 @@ impl Mount {
         } else {
             Item::CallContents(name.clone())
         };
-        let mut items = Vec::from_iter(items.chain([(module, around)]));
+        let mut items: Vec<_> = items.chain([(module, around)]).collect();
         if let Some(output) = only
             && called.is_empty()
         {
@@ -550,9 +548,10 @@ impl Mount {
             )
         };
         let object = |instance: &ModuleId| {
-            Value::object(Entries::from_iter(outputs.iter().filter_map(|output| {
-                Some(((*output).clone(), value(*instance, output)?))
-            })))
+            let entries = outputs
+                .iter()
+                .filter_map(|output| Some(((*output).clone(), value(*instance, output)?)));
+            Value::object(entries.collect::<Entries>())
         };
         let repetition = &declared(&tree.module.calls, name)?.repetition;
         let value = combined(
@@ -598,12 +597,11 @@ impl Mount {
             .cloned()
             .map(Item::Variable);
         let items = |instance: &ModuleId| {
-            Vec::from_iter(
-                arguments
-                    .clone()
-                    .chain([Item::Contents])
-                    .map(|item| (*instance, item)),
-            )
+            arguments
+                .clone()
+                .chain([Item::Contents])
+                .map(|item| (*instance, item))
+                .collect::<Vec<_>>()
         };
         let mut needed = match self.modules.called.get(&call).map(Vec::as_slice) {
             Some([]) => self.read_by_arguments(module, name, Item::Contents)?,

@@ -153,17 +153,14 @@ impl Mount {
         self.ask_for_objects(id, owners.collect(), turn)?;
         self.settle(id, block, resource);
 
-        let values = self.objects.values(
-            id,
-            block,
-            name,
-            if self.inventory.is_some() {
-                Secrets::Unmarked
-            } else {
-                Secrets::Marked
-            },
-            &self.setup.memory,
-        );
+        let secrets = if self.inventory.is_some() {
+            Secrets::Unmarked
+        } else {
+            Secrets::Marked
+        };
+        let values = self
+            .objects
+            .values(id, block, name, secrets, &self.setup.memory);
         if !postconditions.is_empty() {
             self.evaluate(id, module, turn, |names| {
                 for ((repeat, value), instance) in repeats
@@ -321,8 +318,13 @@ pub(super) fn object(
     fill_blocks(&mut value, &schema.block);
     let mut sensitive = [instance.sensitive.clone(), schema.sensitive_by_rule(&value)].concat();
     in_block(&schema.block, &value, &Path::root(), &mut sensitive);
-    let mut marked = Vec::from_iter(sensitive.into_iter().map(|path| (path, Marks::SENSITIVE)));
-    marked.extend((name.kind == Kind::Ephemeral).then(|| (Path::root(), Marks::EPHEMERAL)));
+    let mut marked: Vec<_> = sensitive
+        .into_iter()
+        .map(|path| (path, Marks::SENSITIVE))
+        .collect();
+    if name.kind == Kind::Ephemeral {
+        marked.push((Path::root(), Marks::EPHEMERAL));
+    }
     if secrets == Secrets::Marked {
         marked.extend(
             instance
@@ -344,7 +346,10 @@ pub(super) fn object(
 /// A `terraform_data` as the program that the project follows has it.
 fn data_object(object: Value, is_new: bool, memory: &Memory) -> Value {
     let has_store = memory.peer().has_data_store();
-    let Some(mut attributes) = object.as_mapping().filter(|_| is_new || has_store).cloned() else {
+    if !is_new && !has_store {
+        return object;
+    }
+    let Some(mut attributes) = object.as_mapping().cloned() else {
         return object;
     };
     // Terraform knows that the ID will not be null, and a `count` may rely on that.

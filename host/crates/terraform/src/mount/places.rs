@@ -40,10 +40,8 @@ impl<'t> Places<'t> {
         let mut index = 0;
         while let Some(&Place { tree, .. }) = places.get(index) {
             for ((name, child), call) in tree.children.iter().zip(tree.module.calls.values()) {
-                let (id, calls) = (
-                    ModuleId(places.len()),
-                    [&places[index].calls[..], std::slice::from_ref(name)].concat(),
-                );
+                let id = ModuleId(places.len());
+                let calls = [&places[index].calls[..], std::slice::from_ref(name)].concat();
                 places.push(Place {
                     tree: child,
                     calls,
@@ -86,7 +84,7 @@ impl<'t> Places<'t> {
             }),
             _ => None,
         };
-        self.reach(Vec::from_iter(own))
+        self.reach(own.into_iter().collect())
             .into_iter()
             .skip(1)
             .filter_map(block)
@@ -95,7 +93,8 @@ impl<'t> Places<'t> {
 
     /// These items and all that they depend on.
     pub(super) fn reach(&self, mut pending: Vec<(ModuleId, Item)>) -> Vec<(ModuleId, Item)> {
-        let (mut seen, mut found) = (HashSet::new(), Vec::new());
+        let mut seen = HashSet::new();
+        let mut found = Vec::new();
         while let Some((id, item)) = pending.pop() {
             if seen.insert((id, item.clone())) {
                 pending.extend(self.dependencies(id, &item).unwrap_or_default());
@@ -113,16 +112,16 @@ impl<'t> Places<'t> {
             children,
             ..
         } = &self.0[id.0];
-        let (module, edges) = (&tree.module, Edges::new(id, &tree.module));
+        let module = &tree.module;
+        let edges = Edges::new(id, module);
         let outer = caller.map(|(outer, call)| (outer, &self.0[outer.0].tree.module, call));
         let mut items = match item {
-            Item::Variable(name) => outer.map(|(id, module, call)| {
-                Some(
-                    Edges::new(id, module)
-                        .expression(&call.arguments.get(name)?.value)
-                        .items,
-                )
-            })??,
+            Item::Variable(name) => {
+                let (outer_id, outer_module, call) = outer?;
+                Edges::new(outer_id, outer_module)
+                    .expression(&call.arguments.get(name)?.value)
+                    .items
+            }
             Item::ValidVariable(name) => [
                 edges
                     .conditions(&module.variables.get(name)?.validations)
@@ -155,12 +154,10 @@ impl<'t> Places<'t> {
                 resources.chain(others).map(|item| (id, item)).collect()
             }
             Item::Provider(slot) => {
-                match (
-                    outer.and_then(|(id, outer, call)| {
-                        Some((id, passed_for(slot, module, call, outer)?))
-                    }),
-                    block_for(slot, module),
-                ) {
+                let passed = outer.and_then(|(id, outer, call)| {
+                    Some((id, passed_for(slot, module, call, outer)?))
+                });
+                match (passed, block_for(slot, module)) {
                     (Some((outer, passed)), _) => {
                         return Some(vec![(outer, Item::Provider(passed))]);
                     }
@@ -170,10 +167,8 @@ impl<'t> Places<'t> {
             }
             Item::Objects(name) => vec![(id, Item::Resource(name.clone()))],
             Item::Resource(name) => {
-                let (resource, lifecycle) = module
-                    .resources
-                    .get(name)
-                    .map(|resource| (resource, &resource.lifecycle))?;
+                let resource = module.resources.get(name)?;
+                let lifecycle = &resource.lifecycle;
                 let edges = edges
                     .repetition(&resource.repetition)
                     .arguments(&resource.arguments)

@@ -135,10 +135,8 @@ impl Mount {
         slot: &Slot,
         turn: &mut Turn<'_>,
     ) -> Step {
-        let (declarations, caller) = (
-            self.declarations(module),
-            self.modules.get(module).caller.clone(),
-        );
+        let declarations = self.declarations(module);
+        let caller = self.modules.get(module).caller.clone();
         let passed = caller.as_ref().and_then(|caller| {
             passed_for(
                 slot,
@@ -278,7 +276,11 @@ impl Mount {
         let instance = InstanceId(turn.numbers.next());
         self.instances.insert(id, instance);
         // A module's own alias has nothing to do with the project's of the same name.
-        let alias = slot.alias.as_ref().filter(|_| module == ModuleId::TOP);
+        let alias = if module == ModuleId::TOP {
+            slot.alias.as_ref()
+        } else {
+            None
+        };
         let mut binding = self.binding(&slot.package, alias);
         if self.is_mock(module, slot) {
             MOCK_BINDING.clone_into(&mut binding.allow);

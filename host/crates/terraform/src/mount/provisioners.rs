@@ -34,7 +34,8 @@ impl Mount {
     /// The rules for the destroy-time provisioners of the whole tree.
     pub(super) fn destroy_rules(&self, sources: &SourceMap) -> Result<Vec<BlockRule>, Diagnostic> {
         let top = &self.setup.tree;
-        let (mut in_place, mut moved) = (Vec::new(), Vec::new());
+        let mut in_place = Vec::new();
+        let mut moved = Vec::new();
         for (calls, tree) in top.all() {
             for (path, written) in blocks(&tree.module) {
                 let written = written.iter().filter(|one| one.is_for_destroy);
@@ -81,8 +82,9 @@ impl Mount {
         instances: impl Iterator<Item = (&'a Address, &'a Repeat, &'a DynamicTypes)>,
         turn: &mut Turn<'_>,
     ) -> Step<()> {
-        let (around, name) = (self.modules.get(module), &resource.name);
-        let calls = Vec::from_iter(around.path.0.iter().map(|(call, _)| call.clone()));
+        let name = &resource.name;
+        let around = self.modules.get(module);
+        let calls: Vec<_> = around.path.0.iter().map(|(call, _)| call.clone()).collect();
         let written = resource
             .provisioners
             .iter()
@@ -105,7 +107,7 @@ impl Mount {
                     names.resolve(&reference).ok()?.0,
                 ))
             };
-            Ok(HashMap::from_iter(references.filter_map(value)))
+            Ok(references.filter_map(value).collect::<HashMap<_, _>>())
         })?);
         for (address, repeat, types) in instances {
             let instance = Instance::Declared {

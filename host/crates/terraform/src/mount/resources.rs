@@ -32,14 +32,19 @@ struct Shared {
     provider: InstanceId,
     /// The provider of the instances that a test overrides.
     mock: Option<InstanceId>,
-    /// What it refers to. A planned change there has it planned again, or defers its read.
+    dependencies: BodyDependencies,
+    trace: Trace,
+}
+
+/// What the bodies of a block depend on, in the kinds that the engine tells apart.
+struct BodyDependencies {
+    /// What the block refers to. A planned change there has it planned again, or defers its read.
     references: Dependencies,
     depends_on: Dependencies,
     /// What a data source only comes after.
     after: Dependencies,
     /// See [`Relations::deferring_blocks`].
     deferring_blocks: Dependencies,
-    trace: Trace,
 }
 
 /// An instance whose expressions are evaluated.
@@ -60,7 +65,8 @@ impl Mount {
     ) -> Step {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
-        let (lifecycle, edges) = (&resource.lifecycle, || Edges::new(module, &declarations));
+        let lifecycle = &resource.lifecycle;
+        let edges = || Edges::new(module, &declarations);
         let read = edges()
             .repetition(&resource.repetition)
             .arguments(&resource.arguments)?
@@ -71,10 +77,8 @@ impl Mount {
             .order(resource.depends_on.as_ref())
             .order(lifecycle.replace_triggered_by.as_ref())
             .items;
-        let (mut read_trace, ordered_trace) = (
-            self.graph.need_trace(id, read.clone())?,
-            self.graph.need_trace(id, ordered.clone())?,
-        );
+        let mut read_trace = self.graph.need_trace(id, read.clone())?;
+        let ordered_trace = self.graph.need_trace(id, ordered.clone())?;
         let mut trace =
             Trace::union([&read_trace, &ordered_trace, &self.modules.get(module).trace]);
 
@@ -164,29 +168,30 @@ impl Mount {
             .flatten();
         let listed = self.listed(module, resource);
 
-        let (around, none) = (self.modules.get(module), Dependencies::default);
-        let (references, depends_on, after, deferring_blocks) = if name.kind == Kind::Resource {
-            (
-                read_trace.resources.union(&around.trace.resources),
-                ordered_trace.resources.union(&around.depends_on.resources),
-                none(),
-                trace.blocks.clone(),
-            )
+        let around = self.modules.get(module);
+        let dependencies = if name.kind == Kind::Resource {
+            BodyDependencies {
+                references: read_trace.resources.union(&around.trace.resources),
+                depends_on: ordered_trace.resources.union(&around.depends_on.resources),
+                after: Dependencies::default(),
+                deferring_blocks: trace.blocks.clone(),
+            }
         } else if lifecycle.preconditions.is_empty() && lifecycle.postconditions.is_empty() {
             let deferring = self.deferring(module, &read, &ordered);
-            (
-                deferring.ancestors,
-                none(),
-                trace.resources.clone(),
-                deferring.blocks,
-            )
+            BodyDependencies {
+                references: deferring.ancestors,
+                depends_on: Dependencies::default(),
+                after: trace.resources.clone(),
+                deferring_blocks: deferring.blocks,
+            }
         } else {
-            (
-                trace.ancestors.clone(),
-                none(),
-                trace.resources.clone(),
-                trace.blocks.clone(),
-            )
+            // With conditions, a change to any managed ancestor defers the read.
+            BodyDependencies {
+                references: trace.ancestors.clone(),
+                depends_on: Dependencies::default(),
+                after: trace.resources.clone(),
+                deferring_blocks: trace.blocks.clone(),
+            }
         };
         trace.has_failed |= self.graph.has_failed(id);
         trace.undecided = trace.undecided.or(configuration.undecided);
@@ -194,10 +199,7 @@ impl Mount {
             resource: resource.clone(),
             provider,
             mock,
-            references,
-            depends_on,
-            after,
-            deferring_blocks,
+            dependencies,
             trace,
         };
         let emitted = evaluated
@@ -316,8 +318,21 @@ impl Mount {
             .iter()
             .filter(|entry| block(entry).is_none())
             .filter_map(|(module, item)| self.graph.find(*module, item.clone()));
-        let traces = Vec::from_iter(named.chain(others.map(|id| self.graph.trace(id))));
+        let traces: Vec<_> = named.chain(others.map(|id| self.graph.trace(id))).collect();
         Trace::union(traces.iter().chain([&self.modules.get(module).depends_on]))
+    }
+
+    /// The addresses that `address` had before the mount itself was moved.
+    fn before_mount_moves(&self, address: &Address) -> Vec<Move> {
+        let mount = self.setup.address.as_ref();
+        let rebased = |from: &Move| {
+            Some(Move {
+                from: address.rebase(mount?, &from.from)?,
+                group: true,
+                ..from.clone()
+            })
+        };
+        self.setup.from.iter().filter_map(rebased).collect()
     }
 
     fn emit(
@@ -327,42 +342,34 @@ impl Mount {
         uses: Option<Uses>,
         turn: &mut Turn<'_>,
     ) -> Result<Emitted, Diagnostic> {
-        let (
-            Shared { resource, .. },
-            Evaluated {
-                path,
-                address,
-                mut configured,
-                triggers,
-            },
-        ) = (shared, instance);
+        let resource = &shared.resource;
+        let Evaluated {
+            path,
+            address,
+            mut configured,
+            triggers,
+        } = instance;
         self.check_target(&address, &shared.trace)?;
         self.claim(&address, Origin::Resource(resource.clone()))?;
-        let (kind, mount) = (resource.name.kind, self.setup.address.as_ref());
+        let kind = resource.name.kind;
+        let mount = self.setup.address.as_ref();
         let mut previous = if kind == Kind::Resource {
             let dialect = || *self.dialect.get_or_insert_with(|| self.setup.dialect());
             self.moves.previous(&path, mount, resource.span, dialect)?
         } else {
             Vec::new()
         };
-        let with_mount = |address: &Address| {
-            let rebased = |from: &Move| {
-                Some(Move {
-                    from: address.rebase(mount?, &from.from)?,
-                    group: true,
-                    ..from.clone()
-                })
-            };
-            Vec::from_iter(self.setup.from.iter().filter_map(rebased))
+        let rebased: Vec<_> = previous
+            .iter()
+            .flat_map(|earlier| self.before_mount_moves(&earlier.from))
+            .collect();
+        previous.extend(rebased);
+        let mount_moves = if kind == Kind::Ephemeral {
+            Vec::new()
+        } else {
+            self.before_mount_moves(&address)
         };
-        previous.extend(Vec::from_iter(
-            previous
-                .iter()
-                .flat_map(|earlier| with_mount(&earlier.from)),
-        ));
-        let mut mount_moves = with_mount(&address)
-            .into_iter()
-            .filter(|_| kind != Kind::Ephemeral);
+        let mut mount_moves = mount_moves.into_iter();
         let from = mount_moves.next();
         previous.extend(mount_moves);
         let earlier = from.iter().chain(&previous).map(|moved| &moved.from);
@@ -380,7 +387,11 @@ impl Mount {
                 .map(|(ignored, _)| ignored.clone())
                 .unwrap_or_default(),
             from,
-            refresh: self.setup.data_refresh.filter(|_| kind == Kind::Data),
+            refresh: if kind == Kind::Data {
+                self.setup.data_refresh
+            } else {
+                None
+            },
             ..Meta::default()
         };
         self.imports.apply_to(&path, &mut meta);
@@ -400,8 +411,8 @@ impl Mount {
 
         let relations = Relations {
             resource: address.clone(),
-            after: shared.after.clone(),
-            deferring_blocks: shared.deferring_blocks.clone(),
+            after: shared.dependencies.after.clone(),
+            deferring_blocks: shared.dependencies.deferring_blocks.clone(),
             previous,
             may_fail: resource.is_in_check,
             language: Language::Terraform,
@@ -417,8 +428,8 @@ impl Mount {
             sensitive: configured.marked.sensitive.clone(),
             ephemeral: configured.marked.ephemeral,
             meta,
-            references: shared.references.clone(),
-            depends_on: shared.depends_on.clone(),
+            references: shared.dependencies.references.clone(),
+            depends_on: shared.dependencies.depends_on.clone(),
             reads_failed: shared.trace.has_failed,
             span: resource.span,
         })));
@@ -453,41 +464,52 @@ impl Names<'_> {
         let address = Address::from_segments(&segments).map_err(|error| {
             Diagnostic::error("terraform.address", error.to_string()).at(resource.span, "")
         })?;
-        let mut evaluate =
-            || {
-                if self.mount.checks([&address]) {
-                    self.require(
-                        &resource.lifecycle.preconditions,
-                        &"a precondition has failed",
-                    )?;
-                } else if self.mount.setup.is_validation {
-                    self.check_conditions(&resource.lifecycle.preconditions)?;
-                }
-                let undeclared = &self.module().tree.module.undeclared_imports;
-                let configured = if undeclared.contains_key(&resource.name) {
-                    Configured::empty()
-                } else {
-                    self.configuration(&schema.block, &resource.arguments, resource.span)?
-                };
-                if resource.name.kind != Kind::Ephemeral {
-                    configured.marked.ephemeral.iter().try_for_each(|path| {
-                        check_write_only(&schema.block, path, resource.span)
-                    })?;
-                }
-                let triggers = resource
-                    .lifecycle
-                    .replace_triggered_by
-                    .as_deref()
-                    .filter(|_| !self.mount.setup.is_validation);
-                Ok((configured, self.triggers(triggers, &address, warnings)?))
-            };
-        let (configured, triggers) = evaluate().map_err(|error| about(&address, error))?;
+        let (configured, triggers) = self
+            .instance_body(resource, schema, &address, warnings)
+            .map_err(|error| about(&address, error))?;
         Ok(Evaluated {
             path,
             address,
             configured,
             triggers,
         })
+    }
+
+    /// Checks the preconditions of the instance at `address`, and evaluates its arguments and its
+    /// `replace_triggered_by`.
+    fn instance_body(
+        &self,
+        resource: &Resource,
+        schema: &ResourceSchema,
+        address: &Address,
+        warnings: &mut Vec<Diagnostic>,
+    ) -> Result<(Configured, Vec<ReplaceTrigger>), Diagnostic> {
+        let lifecycle = &resource.lifecycle;
+        let is_validation = self.mount.setup.is_validation;
+        if self.mount.checks([address]) {
+            self.require(&lifecycle.preconditions, &"a precondition has failed")?;
+        } else if is_validation {
+            self.check_conditions(&lifecycle.preconditions)?;
+        }
+
+        let undeclared = &self.module().tree.module.undeclared_imports;
+        let configured = if undeclared.contains_key(&resource.name) {
+            Configured::empty()
+        } else {
+            self.configuration(&schema.block, &resource.arguments, resource.span)?
+        };
+        if resource.name.kind != Kind::Ephemeral {
+            for path in &configured.marked.ephemeral {
+                check_write_only(&schema.block, path, resource.span)?;
+            }
+        }
+
+        let triggers = if is_validation {
+            None
+        } else {
+            lifecycle.replace_triggered_by.as_deref()
+        };
+        Ok((configured, self.triggers(triggers, address, warnings)?))
     }
 }
 
@@ -553,25 +575,27 @@ fn check_ignored(resource: &Resource, block: &Block) -> Result<(), Diagnostic> {
 
 /// Refuses an ephemeral value at a path that would be stored.
 fn check_write_only(block: &Block, path: &Path, span: Span) -> Result<(), Diagnostic> {
-    let (mut attributes, mut blocks) = (&block.attributes, Some(&block.blocks));
-    for name in path.steps().iter().filter_map(|step| {
-        if let PathStep::Attribute(name) = step {
-            Some(name)
-        } else {
-            None
-        }
-    }) {
+    let mut attributes = &block.attributes;
+    let mut blocks = Some(&block.blocks);
+    for step in path.steps() {
+        let PathStep::Attribute(name) = step else {
+            continue;
+        };
         match (
             attributes.get(name),
             blocks.and_then(|blocks| blocks.get(name)),
         ) {
             (Some(attribute), _) if attribute.write_only => return Ok(()),
             (Some(attribute), _) => match &attribute.kind {
-                AttributeKind::Nested(_, inner) => (attributes, blocks) = (inner, None),
+                AttributeKind::Nested(_, inner) => {
+                    attributes = inner;
+                    blocks = None;
+                }
                 AttributeKind::Type(_) => break,
             },
             (None, Some(nested)) => {
-                (attributes, blocks) = (&nested.block.attributes, Some(&nested.block.blocks))
+                attributes = &nested.block.attributes;
+                blocks = Some(&nested.block.blocks);
             }
             (None, None) => break,
         }

@@ -40,7 +40,8 @@ pub fn test_variables(
     sources: &mut SourceMap,
 ) -> Result<Settings, Diagnostic> {
     let mut purpose = Purpose::inspect(Demand::Nothing);
-    (purpose.is_apply, purpose.planned_at) = (true, Some(std::time::SystemTime::now()));
+    purpose.is_apply = true;
+    purpose.planned_at = Some(std::time::SystemTime::now());
     let host = ModuleHost {
         files,
         current: OnceCell::new(),
@@ -56,11 +57,10 @@ pub fn test_variables(
 
 impl Mount {
     pub(super) fn test(&self) -> Option<&Arc<TestRun>> {
-        self.setup
-            .tree
-            .test
-            .as_ref()
-            .filter(|_| !self.setup.is_validation)
+        if self.setup.is_validation {
+            return None;
+        }
+        self.setup.tree.test.as_ref()
     }
 
     /// The outputs that a test gives to a module instance in place of its contents.
@@ -79,9 +79,13 @@ impl Mount {
         repeats: &[Repeat],
         (provider, package): (InstanceId, &str),
     ) -> Step<Option<InstanceId>> {
-        let Some(test) = self.test().filter(|_| !self.mocks.contains_key(&provider)) else {
+        let Some(test) = self.test() else {
             return Ok(None);
         };
+        if self.mocks.contains_key(&provider) {
+            return Ok(None);
+        }
+
         let is_overridden = |repeat: &Repeat| {
             test.overrides(InstancePath {
                 module: self.modules.get(module).path.clone(),
@@ -106,9 +110,10 @@ impl Mount {
         let Some(test) = self.test() else {
             return Ok(provider);
         };
-        let instance = mock
-            .filter(|_| test.overrides(path.clone()))
-            .unwrap_or(provider);
+        let instance = match mock {
+            Some(mock) if test.overrides(path.clone()) => mock,
+            _ => provider,
+        };
         if let Some(slot) = self.mocks.get(&instance) {
             test.add_object(address, path, slot)?;
         }
@@ -117,7 +122,8 @@ impl Mount {
 
     /// Whatever goes wrong goes into the verdict, so that all assertions are judged.
     pub(super) fn assertion(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
-        let (test, declarations) = (self.test().cloned(), self.declarations(ModuleId::TOP));
+        let test = self.test().cloned();
+        let declarations = self.declarations(ModuleId::TOP);
         let Some((test, assertion)) = test
             .as_ref()
             .and_then(|test| Some((test, test.block.assertions.get(index)?)))

@@ -152,7 +152,11 @@ impl Names<'_> {
                 return Err(invalid(step.span, "a splat is not allowed in an address"));
             }
         };
-        let key = Key::of(&value).filter(|_| !value.marks().restricts());
+        let key = if value.marks().restricts() {
+            None
+        } else {
+            Key::of(&value)
+        };
         key.ok_or_else(|| {
             invalid(
                 step.span,

@@ -112,8 +112,9 @@ impl Mount {
     /// Warns about the wrong references that the evaluation has not reached, and about the blocks that
     /// Terraform refuses.
     pub(super) fn check_references(&mut self, turn: &mut Turn<'_>) {
-        let (top, mut seen) = (Arc::clone(&self.setup.tree), HashSet::new());
-        let mut refused = Vec::from_iter(unknown_backend(&top.module));
+        let top = Arc::clone(&self.setup.tree);
+        let mut seen = HashSet::new();
+        let mut refused: Vec<_> = unknown_backend(&top.module).into_iter().collect();
         for (_, tree) in top.all() {
             if seen.insert(&tree.path) {
                 let module = &tree.module;
@@ -135,17 +136,20 @@ impl Mount {
         if is_incompatible && !self.checks_compatibility() {
             return;
         }
-        let place = error.labels.first().filter(|_| self.setup.is_validation);
-        if place.is_none_or(|place| {
-            self.validation
+        if self.setup.is_validation
+            && let Some(place) = error.labels.first()
+            && !self
+                .validation
                 .reported
                 .insert((place.span, is_incompatible))
-        }) {
-            if error.is_error() {
-                turn.errors.push(error);
-            } else {
-                turn.events.push(Event::Warning(error.into()));
-            }
+        {
+            return;
+        }
+
+        if error.is_error() {
+            turn.errors.push(error);
+        } else {
+            turn.events.push(Event::Warning(error.into()));
         }
     }
 
@@ -165,10 +169,12 @@ impl Mount {
         let trace = self.graph.need_trace(id, items)?;
 
         let is_single = matches!(resource.repetition, Repetition::Single);
-        let ty = self
-            .schema_of(&declarations, resource)
-            .filter(|_| is_single)
-            .map(|schema| hcl_type(&schema.block.value_type()));
+        let schema = if is_single {
+            self.schema_of(&declarations, resource)
+        } else {
+            None
+        };
+        let ty = schema.map(|schema| hcl_type(&schema.block.value_type()));
         let value = match ty {
             _ if resource.name.kind == Kind::Ephemeral => Value::untyped().marked(Marks::EPHEMERAL),
             Some(Type::Object(attributes)) => {
@@ -228,7 +234,7 @@ impl Mount {
                 .iter()
                 .map(|instance| (*instance, Item::Output(output.clone())))
         });
-        let trace = self.graph.need_trace(id, Vec::from_iter(items))?;
+        let trace = self.graph.need_trace(id, items)?;
 
         let types = outputs.iter().map(|(name, output)| {
             (

@@ -34,9 +34,12 @@ pub fn find(root: &Path, directory: &Path, reads_tofu_files: bool) -> io::Result
                 .into(),
         )
     };
-    let is_test = |path: &&PathBuf| match reads_tofu_files {
-        true => has_kind(path, "tofutest") || (has_kind(path, "tftest") && !has_twin(path)),
-        false => has_kind(path, "tftest"),
+    let is_test = |path: &&PathBuf| {
+        if reads_tofu_files {
+            has_kind(path, "tofutest") || (has_kind(path, "tftest") && !has_twin(path))
+        } else {
+            has_kind(path, "tftest")
+        }
     };
     Ok(all.iter().filter(is_test).cloned().collect())
 }
@@ -93,10 +96,8 @@ impl TreeReader<'_> {
             .map_err(|error| vec![unreadable(directory, &error)])?;
         let mut trees = Vec::new();
         for path in paths {
-            let (name, text) = (
-                path.to_string_lossy(),
-                self.text(&path).map_err(|error| vec![error])?,
-            );
+            let name = path.to_string_lossy();
+            let text = self.text(&path).map_err(|error| vec![error])?;
             let file = parse(&name, &text, self.sources).map_err(|error| vec![error])?;
             for run in &file.runs {
                 if let Some(module) = &run.module
@@ -134,7 +135,7 @@ impl TreeReader<'_> {
         let block = std::mem::take(&mut file.runs).swap_remove(selection.index);
         // Nothing else has seen the tree yet.
         let mut tree = Arc::into_inner(tree).ok_or_else(changed)?;
-        let used = Vec::from_iter(tree.required_providers().into_iter().cloned());
+        let used: Vec<_> = tree.required_providers().into_iter().cloned().collect();
         let module = Arc::get_mut(&mut tree.module).ok_or_else(changed)?;
         let expected = block
             .expected_failures

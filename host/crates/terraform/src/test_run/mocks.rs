@@ -49,7 +49,7 @@ pub(super) fn replace_providers(
     run: &Run,
 ) -> BTreeMap<Slot, ProviderName> {
     let passed = match &run.providers {
-        Some(passed) => Vec::from_iter(passed),
+        Some(passed) => passed.iter().collect::<Vec<_>>(),
         None => file.providers.keys().map(|name| (name, name)).collect(),
     };
     let mut mocks = BTreeMap::new();
@@ -209,7 +209,8 @@ impl TestRun {
         path: &InstancePath,
         slot: &Slot,
     ) -> Result<(), Diagnostic> {
-        let (mock, name) = (self.mock(slot), &path.resource);
+        let mock = self.mock(slot);
+        let name = &path.resource;
         let overridden = self.override_of(&Target::Resource(path.clone()), mock);
         let given = overridden.or_else(|| mock?.defaults.get(&(name.kind, name.type_name.clone())));
         let values = Value::object(
@@ -285,9 +286,11 @@ impl TestRun {
                 && !is_mock(&slot)
                 && !self.overrides(block)
             {
-                let managed = (name.kind == Kind::Resource)
-                    .then(|| (slot.package.clone(), name.type_name.clone()));
-                found.resource_types.extend(managed);
+                if name.kind == Kind::Resource {
+                    found
+                        .resource_types
+                        .insert((slot.package.clone(), name.type_name.clone()));
+                }
                 found.packages.insert(slot.package);
             }
         }

@@ -92,10 +92,10 @@ impl TestRun {
 
     /// The position of the entry of `expect_failures` that a diagnostic meets.
     pub fn expects(&self, diagnostic: &Diagnostic) -> Option<usize> {
-        let label = diagnostic
-            .labels
-            .first()
-            .filter(|_| diagnostic.code == FAILED_CONDITION)?;
+        if diagnostic.code != FAILED_CONDITION {
+            return None;
+        }
+        let label = diagnostic.labels.first()?;
         self.expected
             .iter()
             .position(|conditions| conditions.contains(&label.span))
@@ -133,7 +133,8 @@ impl TestRun {
 impl ExpectedFailure {
     /// Where the conditions are of what it names.
     fn conditions(&self, module: &Module) -> Result<Vec<Span>, Diagnostic> {
-        let spans = |all: &[Condition]| Vec::from_iter(all.iter().map(|one| one.condition.span));
+        let spans =
+            |all: &[Condition]| -> Vec<Span> { all.iter().map(|one| one.condition.span).collect() };
         let found = match &self.subject {
             Checkable::Variable(name) => module
                 .variables

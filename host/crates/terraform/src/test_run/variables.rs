@@ -33,7 +33,12 @@ pub(super) fn declare(
     for provider in module.providers.values() {
         add_names(&*provider.arguments.content(&|_| None)?, &mut read)?;
     }
-    let needed = BTreeSet::from_iter(module.variables.keys().chain(read.keys()).cloned());
+    let needed: BTreeSet<_> = module
+        .variables
+        .keys()
+        .chain(read.keys())
+        .cloned()
+        .collect();
     let written = file
         .variables
         .values()
@@ -158,7 +163,8 @@ impl Resolver<'_> {
         name: &Name,
     ) -> Result<Option<(Value, Option<Span>)>, Diagnostic> {
         for level in levels {
-            let (key, test) = ((level, name.clone()), self.test);
+            let key = (level, name.clone());
+            let test = self.test;
             let (written, visible) = match level {
                 Level::Run => (
                     &test.block.variables,
@@ -178,9 +184,13 @@ impl Resolver<'_> {
                     }
                 }
             };
-            let Some(attribute) = written.get(name).filter(|_| !self.open.contains(&key)) else {
+            let Some(attribute) = written.get(name) else {
                 continue;
             };
+            if self.open.contains(&key) {
+                continue;
+            }
+
             let span = attribute.value.span;
             if self.open.len() >= MAX_DEPTH {
                 let summary =

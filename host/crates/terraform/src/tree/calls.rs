@@ -95,10 +95,8 @@ fn check_passed(
             .at(block.span, "")
             .with_help("remove it from `providers`, or remove the module's `provider` block"));
     }
-    let (expected, given) = (
-        child.module.package(&inner.local),
-        caller.package(&outer.local),
-    );
+    let expected = child.module.package(&inner.local);
+    let given = caller.package(&outer.local);
     if expected != given {
         let error = provider_error(
             call.span,
@@ -173,13 +171,12 @@ fn check_own_providers(call: &Call, child: &Tree) -> Result<(), Diagnostic> {
 pub(super) fn check_top(tree: &Tree) -> Vec<Diagnostic> {
     let imports = tree.module.imports.iter().filter_map(|import| {
         let (calls, resource) = &import.target;
-        let path = Vec::from_iter(
-            calls
-                .iter()
-                .cloned()
-                .map(Part::Call)
-                .chain([Part::Resource(resource.clone())]),
-        );
+        let path: Vec<_> = calls
+            .iter()
+            .cloned()
+            .map(Part::Call)
+            .chain([Part::Resource(resource.clone())])
+            .collect();
         let error = Diagnostic::error(
             "terraform.import",
             "the resource to import to is not declared",
@@ -245,18 +242,17 @@ fn open_slots(tree: &Tree) -> BTreeSet<Slot> {
                 .filter(|inherited| inherited.1.is_none() && !passed.contains(inherited)),
         );
     }
-    module
-        .providers
-        .values()
-        .filter(|block| !block.is_proxy)
-        .for_each(|block| _ = open.remove(&slot(module, &block.name)));
+    for block in module.providers.values().filter(|block| !block.is_proxy) {
+        open.remove(&slot(module, &block.name));
+    }
     open
 }
 
 /// The open slots, under the module's own names. Those that only nested modules use get the name of
 /// their package.
 pub(super) fn slots(tree: &Tree) -> BTreeMap<ProviderName, String> {
-    let (required, mut slots) = (&tree.module.required_providers, BTreeMap::new());
+    let required = &tree.module.required_providers;
+    let mut slots = BTreeMap::new();
     for (package, alias) in open_slots(tree)
         .into_iter()
         .filter(|(package, _)| package != BUILTIN_PROVIDER)
@@ -267,10 +263,8 @@ pub(super) fn slots(tree: &Tree) -> BTreeMap<ProviderName, String> {
             .map(|(local, _)| local.clone());
         let local = own.unwrap_or_else(|| {
             let mut parts = package.rsplit('/');
-            let (name, namespace) = (
-                parts.next().unwrap_or_default(),
-                parts.next().unwrap_or_default(),
-            );
+            let name = parts.next().unwrap_or_default();
+            let namespace = parts.next().unwrap_or_default();
             let is_taken = required.contains_key(name)
                 || slots.contains_key(&ProviderName {
                     local: name.into(),

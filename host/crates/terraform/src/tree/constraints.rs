@@ -32,7 +32,8 @@ pub fn version_constraints(directory: &Path, scope: &Scope, package: &str) -> Ve
         path: ".".into(),
         download: None,
     };
-    let (mut files, mut bytes_left) = (Vec::new(), MAXIMUM_BYTES);
+    let mut files = Vec::new();
+    let mut bytes_left = MAXIMUM_BYTES;
     let names = directory::names(directory).unwrap_or_default();
     for name in directory::without_twins(&names, true) {
         if bytes_left > 0 {
@@ -45,7 +46,9 @@ pub fn version_constraints(directory: &Path, scope: &Scope, package: &str) -> Ve
         .flat_map(|file| blocks(&file.body, "terraform", 0).unwrap_or_default())
         .flat_map(|block| blocks(&block.body, "required_providers", 0).unwrap_or_default())
         .flat_map(|block| block.body.attributes().unwrap_or_default());
-    let by_name = BTreeMap::from_iter(entries.map(|entry| (entry.name.text.clone(), entry)));
+    let by_name: BTreeMap<_, _> = entries
+        .map(|entry| (entry.name.text.clone(), entry))
+        .collect();
     let constants = Constants::default();
     by_name
         .values()

@@ -15,7 +15,8 @@ use crate::mount::label;
 /// The warnings for all modules but those below a call with `ignore_nested_deprecations`.
 pub(super) fn warnings(top: &Tree) -> Vec<Diagnostic> {
     let warnings = RefCell::new(Vec::new());
-    let (mut pending, mut seen) = (vec![top], HashSet::new());
+    let mut pending = vec![top];
+    let mut seen = HashSet::new();
     while let Some(tree) = pending.pop() {
         let calls = tree.module.calls.values().zip(tree.children.values());
         pending.extend(
@@ -43,10 +44,10 @@ pub(super) fn warnings(top: &Tree) -> Vec<Diagnostic> {
 }
 
 fn warning(tree: &Tree, reference: &Reference<'_>) -> Option<Diagnostic> {
-    let (first, steps) = reference
-        .steps
-        .split_first()
-        .filter(|_| reference.root == "module")?;
+    if reference.root != "module" {
+        return None;
+    }
+    let (first, steps) = reference.steps.split_first()?;
     let call = tree.module.calls.get(label(first)?)?;
     let mut steps = steps.iter().chain(reference.rest);
     let step = match (&call.repetition, steps.next()?) {

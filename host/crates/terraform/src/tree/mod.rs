@@ -148,10 +148,8 @@ impl Tree {
             return local.clone();
         }
         let mut parts = package.rsplit('/');
-        let (name, namespace) = (
-            parts.next().unwrap_or_default(),
-            parts.next().unwrap_or_default(),
-        );
+        let name = parts.next().unwrap_or_default();
+        let namespace = parts.next().unwrap_or_default();
         let comes_first = |other: &&RequiredProvider| {
             other.package.as_str() < package
                 && other.package.rsplit('/').next() == Some(name)
@@ -239,7 +237,8 @@ impl Tree {
     /// This module and those below it, each with the calls that lead to it. A caller comes before
     /// what it calls.
     pub fn all(&self) -> Vec<(Vec<Name>, &Self)> {
-        let (mut all, mut pending) = (Vec::new(), vec![(Vec::new(), self)]);
+        let mut all = Vec::new();
+        let mut pending = vec![(Vec::new(), self)];
         while let Some((calls, tree)) = pending.pop() {
             pending.extend(tree.children.iter().rev().map(|(name, child)| {
                 ([&calls[..], std::slice::from_ref(name)].concat(), &**child)

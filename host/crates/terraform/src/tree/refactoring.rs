@@ -8,7 +8,8 @@ use super::Tree;
 use crate::config::{Endpoint, Moved, Part, Repetition};
 
 pub(super) fn check(tree: &Tree) -> impl Iterator<Item = Diagnostic> {
-    let (moves, removals) = (&tree.module.moves, &tree.module.removals);
+    let moves = &tree.module.moves;
+    let removals = &tree.module.removals;
     let unmoved = moves
         .iter()
         .filter(|moved| is_still_declared(tree, moved))

@@ -164,8 +164,8 @@ impl<'a> Names<'a> {
             .flat_map(|list| list.references());
         for mut reference in sources.chain(keys) {
             // As in Terraform, only a plan looks at the attribute of a trigger.
-            let length =
-                1 + usize::from(["data", "ephemeral", "resource"].contains(&reference.root));
+            let has_mode = ["data", "ephemeral", "resource"].contains(&reference.root);
+            let length = if has_mode { 2 } else { 1 };
             reference.steps = reference.steps.get(..length).unwrap_or(reference.steps);
             names.reference(&reference)?;
         }
@@ -189,13 +189,11 @@ impl<'a> Names<'a> {
         )?;
         content.blocks.iter().try_for_each(|block| {
             let inside = block.body.content(|_| None)?;
-            match block
-                .labels
-                .first()
-                .filter(|_| &*block.kind.text == "dynamic")
-            {
-                Some(generated) => self.dynamic(&generated.text, &inside),
-                None => self.content(&inside),
+            match block.labels.first() {
+                Some(generated) if &*block.kind.text == "dynamic" => {
+                    self.dynamic(&generated.text, &inside)
+                }
+                _ => self.content(&inside),
             }
         })
     }

@@ -192,9 +192,10 @@ impl Known {
                 .iter()
                 .filter(|reference| reference.root == "local")
                 .filter_map(|reference| module.locals.get(name_in(reference)?));
-            Vec::from_iter(locals.map(|local| (local, false)))
+            locals.map(|local| (local, false)).collect::<Vec<_>>()
         };
-        let (mut pending, mut started) = (needed_by(expression), HashSet::new());
+        let mut pending = needed_by(expression);
+        let mut started = HashSet::new();
         while let Some((local, is_ready)) = pending.pop() {
             let name = &local.name.text;
             if is_ready {

@@ -109,8 +109,12 @@ impl<'r, 'a> Walk<'r, 'a> {
         walk.reader
             .inputs
             .retain(|input| seen.insert((input.name.clone(), input.hash.clone())));
-        tree.filter(|_| walk.errors.is_empty() || walk.reader.options.skips_unreadable)
-            .ok_or(walk.errors)
+        match tree {
+            Some(tree) if walk.errors.is_empty() || walk.reader.options.skips_unreadable => {
+                Ok(tree)
+            }
+            _ => Err(walk.errors),
+        }
     }
 
     /// A module that is called several times would repeat its errors.
@@ -262,7 +266,8 @@ impl<'r, 'a> Walk<'r, 'a> {
     }
 
     fn given(&mut self, module: &Module, caller: Caller<'_>) -> Result<Given, Vec<Diagnostic>> {
-        let (reader, evaluator) = (&mut *self.reader, &self.constants.evaluator);
+        let reader = &mut *self.reader;
+        let evaluator = &self.constants.evaluator;
         if reader.options.skips_variable_calls || constant_variables(module).next().is_none() {
             return Ok(Given::new());
         }
@@ -310,7 +315,8 @@ impl<'r, 'a> Walk<'r, 'a> {
             + arguments
             + providers;
 
-        let (mut children, mut origins) = (BTreeMap::new(), BTreeMap::new());
+        let mut children = BTreeMap::new();
+        let mut origins = BTreeMap::new();
         self.callers.push(place.directory.clone());
         for (name, call) in &module.calls {
             let key = if key.is_empty() {
@@ -339,7 +345,10 @@ impl<'r, 'a> Walk<'r, 'a> {
         }
         self.callers.pop();
         let is_complete = children.len() == module.calls.len();
-        let tree = (is_complete || self.reader.options.skips_unreadable).then(|| Tree {
+        if !is_complete && !self.reader.options.skips_unreadable {
+            return None;
+        }
+        let tree = Tree {
             module,
             path,
             download: place.download.clone(),
@@ -347,7 +356,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             origins,
             chosen_by: known.into_used(),
             test: None,
-        })?;
+        };
         self.report(refactoring::check(&tree).take(MAXIMUM_ERRORS));
         Some(tree.into())
     }
@@ -417,9 +426,8 @@ impl<'r, 'a> Walk<'r, 'a> {
                 format!("the module in {} has no .tf files", place.path.display()),
             ));
         }
-        if let Some(span) = module
-            .other_version
-            .filter(|_| warnings.iter().all(|warning| warning.code != VERSION))
+        if let Some(span) = module.other_version
+            && warnings.iter().all(|warning| warning.code != VERSION)
         {
             warnings.push(
                 Diagnostic::warning(
@@ -429,10 +437,8 @@ impl<'r, 'a> Walk<'r, 'a> {
                 .at(span, ""),
             );
         }
-        if let Some(backend) = module
-            .backend
-            .as_ref()
-            .filter(|_| place.directory != self.root)
+        if let Some(backend) = &module.backend
+            && place.directory != self.root
         {
             warnings.push(
                 Diagnostic::warning(

@@ -11,20 +11,16 @@ pub fn literal(value: &Value) -> String {
         Data::Bool(truth) => truth.to_string(),
         Data::Number(number) => number.to_string(),
         Data::String(text) => Quoted(text).to_string(),
-        Data::Sequence(elements) => format!(
-            "[{}]",
-            Vec::from_iter(elements.iter().map(literal)).join(", ")
-        ),
+        Data::Sequence(elements) => {
+            let elements: Vec<_> = elements.iter().map(literal).collect();
+            format!("[{}]", elements.join(", "))
+        }
         Data::Mapping(entries) => {
-            format!(
-                "{{{}}}",
-                Vec::from_iter(entries.iter().map(|(key, entry)| format!(
-                    "{} = {}",
-                    Quoted(key),
-                    literal(entry)
-                )))
-                .join(", ")
-            )
+            let entries: Vec<_> = entries
+                .iter()
+                .map(|(key, entry)| format!("{} = {}", Quoted(key), literal(entry)))
+                .collect();
+            format!("{{{}}}", entries.join(", "))
         }
     }
 }

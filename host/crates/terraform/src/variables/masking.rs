@@ -22,7 +22,8 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
             text.to_owned()
         };
     };
-    let (mut copy, mut copied) = (String::with_capacity(text.len()), 0);
+    let mut copy = String::with_capacity(text.len());
+    let mut copied = 0;
     let part = |start: usize, end: usize| text.get(start..end).unwrap_or_default();
     for (index, Attribute { name, value }) in attributes.iter().enumerate() {
         if module
@@ -31,12 +32,10 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
             .is_none_or(|variable| variable.is_secret())
         {
             // A comment after a secret may have an earlier one.
-            let (start, end) = (
-                value.span.start as usize,
-                attributes
-                    .get(index + 1)
-                    .map_or(text.len(), |next| next.name.span.start as usize),
-            );
+            let start = value.span.start as usize;
+            let end = attributes
+                .get(index + 1)
+                .map_or(text.len(), |next| next.name.span.start as usize);
             copy.extend([part(copied, start), &blank(part(start, end), |_, _| true)]);
             copied = end;
         }
@@ -54,10 +53,9 @@ pub(super) fn conceal_defaults(module: &Module, sources: &mut SourceMap) {
         .filter_map(|variable| variable.default.as_ref())
         .collect();
     while let Some(value) = open.pop() {
-        value
-            .as_str()
-            .into_iter()
-            .for_each(|text| sources.conceal(text));
+        if let Some(text) = value.as_str() {
+            sources.conceal(text);
+        }
         open.extend(value.items().map(|(_, part)| part));
     }
 }

@@ -167,14 +167,13 @@ impl<'s> Members<'s> {
             });
         }
         let member = self.member(name).ok_or_else(|| self.unknown(name, span))?;
-        let is_attribute = || {
-            invalid(span, format!("`{name}` is an attribute, not a block"))
-                .with_help(format!("write `{name} = …`"))
-        };
-        member
-            .as_blocks()
-            .filter(|_| !member.is_read_only())
-            .ok_or_else(is_attribute)
+        match member.as_blocks() {
+            Some(blocks) if !member.is_read_only() => Ok(blocks),
+            _ => Err(
+                invalid(span, format!("`{name}` is an attribute, not a block"))
+                    .with_help(format!("write `{name} = …`")),
+            ),
+        }
     }
 
     fn unknown(self, name: &str, span: Span) -> Diagnostic {

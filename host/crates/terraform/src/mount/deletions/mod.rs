@@ -265,7 +265,7 @@ impl Mount {
                 Some(Key::Name(_)) => ".*.",
                 _ => ".",
             });
-            segments = rest.get(usize::from(key.is_some())..)?;
+            segments = if key.is_some() { rest.get(1..)? } else { rest };
             path.0.push((name.as_str().into(), key));
         }
         segments.is_empty().then_some(path)

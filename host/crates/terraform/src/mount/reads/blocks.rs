@@ -59,12 +59,9 @@ impl Tracer<'_> {
 
     fn block(&self, block: &Block) -> Option<Dependencies> {
         let content = block.body.content(|_| None).ok()?;
-        let Some(label) = block
-            .labels
-            .first()
-            .filter(|_| &*block.kind.text == DYNAMIC)
-        else {
-            return self.content(&content);
+        let label = match block.labels.first() {
+            Some(label) if &*block.kind.text == DYNAMIC => label,
+            _ => return self.content(&content),
         };
         let setting = |name: &str| {
             let mut attributes = content.attributes.iter();

@@ -81,7 +81,9 @@ impl Tracer<'_> {
         for argument in &call.arguments {
             arguments.push((self.value(argument)?, self.reads(argument)));
         }
-        if let Some((list, reads)) = arguments.pop_if(|_| call.expands) {
+        if call.expands
+            && let Some((list, reads)) = arguments.pop()
+        {
             joined.keys.push(reads.keys());
             let entries = self.entries(&list, &reads)?.into_iter();
             arguments.extend(entries.map(|entry| (entry.value, entry.member.value)));

@@ -263,7 +263,10 @@ impl Mount {
         called: &[ModuleId],
         outputs: &[&Name],
     ) -> Option<Reads> {
-        let repeats = self.known_repeats(call).filter(|_| self.traces())?;
+        if !self.traces() {
+            return None;
+        }
+        let repeats = self.known_repeats(call)?;
         let instances = repeats.iter().zip(called).map(|(repeat, instance)| {
             let attributes = outputs.iter().copied().filter_map(|output| {
                 let id = self.graph.find(*instance, Item::Output(output.clone()))?;
