@@ -23,6 +23,8 @@ const MAX_TEXT_BYTES: usize = 32 << 20;
 /// How much is decoded and inflated for one state.
 const MAX_TOTAL_BYTES: usize = 1 << 30;
 
+/// The `base64gzip` archives that have been found in a state, by the digest of their uncompressed
+/// text.
 #[derive(Debug, Default)]
 pub(crate) struct Archives {
     by_text: HashMap<Hash, BTreeSet<String>>,
@@ -32,7 +34,9 @@ pub(crate) struct Archives {
     held: HashMap<Address, HashSet<(Hash, Hash)>>,
     /// What each text has been given. A plan and its apply must agree.
     chosen: HashMap<Hash, String>,
+    /// The documents that have been searched, each as its record's address and its digest.
     searched: HashSet<(Option<Address>, Hash)>,
+    /// How many bytes have been decoded and inflated. See [`MAX_TOTAL_BYTES`].
     spent: usize,
 }
 
@@ -53,7 +57,8 @@ impl Archives {
         self.all.contains(&hash(archive.as_bytes()))
     }
 
-    /// A document that is itself encoded or compressed, as user data is, may hold further archives.
+    /// Notes each archive among the base64 words of `document`. A word that is itself an encoded or
+    /// compressed document, as user data is, is searched for further archives.
     fn search(&mut self, holder: Option<&Address>, document: &[u8], depth: usize) {
         let words = document.split(|byte| !byte.is_ascii_alphanumeric() && !b"+/".contains(byte));
         for word in words.filter(|word| word.len() >= SHORTEST && depth < MAX_DEPTH) {
@@ -65,7 +70,9 @@ impl Archives {
                     self.search(holder, &text, depth + 1);
                 }
             }
-            // Other letters may precede the encoding, such as the `n` of an escaped line break.
+
+            // A word without an archive may be plain base64. Other letters may precede the
+            // encoding, such as the `n` of an escaped line break, so each alignment is tried.
             if has_archive {
                 continue;
             }
@@ -102,6 +109,8 @@ impl Archives {
         if read.ok()? > MAX_TEXT_BYTES {
             return None;
         }
+
+        // The decoder has left in `rest` whatever follows the archive.
         let archive = STANDARD.encode(bytes.get(..bytes.len() - rest.len())?);
         let text_digest = hash(&text);
         let archive_digest = hash(archive.as_bytes());
@@ -116,8 +125,12 @@ impl Archives {
         Some(text)
     }
 
-    /// The stored archive of a text, or else pravo's `own`. Among several, that of the peer is
-    /// preferred, because hashes will have been made from it.
+    /// Returns the stored archive of `text`, or else `own`, which pravo has compressed. The first
+    /// choice for a text is final.
+    ///
+    /// Among several stored archives, the one from the peer's compressor is preferred, because
+    /// hashes will have been made from it. `prefers_own` says that the peer compresses as pravo
+    /// does.
     pub(crate) fn choose(&mut self, text: &str, own: String, prefers_own: bool) -> String {
         let digest = hash(text.as_bytes());
         let stored = self.by_text.get(&digest).into_iter().flatten();
@@ -128,8 +141,9 @@ impl Archives {
             .clone()
     }
 
-    /// Gives a body the archives of its own record, where other records have the same text in
-    /// other bytes. That record is at one of the addresses.
+    /// Replaces each chosen archive in `body` with the archive of the same text in the body's own
+    /// record, if their bytes differ. The record is at the first of `addresses` that holds any
+    /// archive.
     pub(crate) fn restore<'a>(
         &self,
         mut addresses: impl Iterator<Item = &'a Address>,

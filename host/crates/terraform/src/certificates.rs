@@ -29,7 +29,8 @@ const HASHED: [&str; 12] = [
     "cert_pem",
 ];
 
-/// Leaves the `id` of any other provider as it is.
+/// Replaces the bundled provider's `id` in a `tls_certificate` with HashiCorp's, unless the state
+/// keeps the earlier result. Leaves the `id` of any other provider as it is.
 pub(crate) fn correct_id(object: &mut Value, memory: &Memory) {
     if let Some(chain) = object.attribute("certificates").as_list()
         && let Some((bundled, original)) = bundled_id(chain).zip(original_id(chain))
@@ -41,7 +42,7 @@ pub(crate) fn correct_id(object: &mut Value, memory: &Memory) {
     }
 }
 
-/// The hash of the certificates' bytes.
+/// The `id` that the bundled provider computes: the hash of the certificates' bytes.
 fn bundled_id(chain: &[Value]) -> Option<String> {
     let mut hash = Sha1::new();
     for certificate in chain.iter().rev() {
@@ -52,7 +53,8 @@ fn bundled_id(chain: &[Value]) -> Option<String> {
     Some(hex::encode(hash.finalize()))
 }
 
-/// The hash of their attributes, as Go prints a list of structs.
+/// The `id` that HashiCorp's provider computes: the hash of the certificates' attributes, as Go
+/// prints a list of structs.
 fn original_id(chain: &[Value]) -> Option<String> {
     let print = |certificate: &Value| {
         let fields = HASHED.iter().map(|name| match certificate.attribute(name) {

@@ -15,7 +15,8 @@ pub fn is_from_opentofu(source: &str) -> bool {
         .is_some_and(|(host, _)| host.eq_ignore_ascii_case(REGISTRY))
 }
 
-/// `None` if it cannot be parsed.
+/// Whether OpenTofu has written the lock file with this text. Returns `None` if it cannot be
+/// parsed.
 pub fn is_opentofus_lock(lock: &str) -> Option<bool> {
     let content = parse(FileId(0), lock)
         .and_then(|body| body.content(|_| None))

@@ -15,7 +15,7 @@ use crate::memory::Memory;
 /// The dynamic arguments of [`DATA`].
 pub const DATA_ARGUMENTS: [&str; 2] = ["input", "triggers_replace"];
 
-/// By the name of the attribute.
+/// The actual types in an object's dynamic attributes, by the name of the attribute.
 pub type DynamicTypes = BTreeMap<Name, Type>;
 
 /// Whether a value can have a type without being converted.
@@ -60,7 +60,9 @@ pub(crate) fn with_copies(mut types: DynamicTypes, type_name: &str) -> DynamicTy
     types
 }
 
-/// The types in an object. With `ignore_changes`, its values need not be the configured ones.
+/// The types in the dynamic attributes of `object`. They start from the `configured` types, but
+/// with `ignore_changes` the values need not be the configured ones. For `terraform_data`, this
+/// also notes the types in `memory`.
 pub(crate) fn of_object(
     resource: &Resource,
     object: &model::Value,
@@ -97,8 +99,8 @@ fn ignores(resource: &Resource, attribute: &str) -> bool {
     }
 }
 
-/// The type that the same expression gave to a value with other keys or another length. A part that
-/// the type lacks is taken to be like the first one.
+/// Adapts `ty` to a `value` that has other keys or another length. A part that the type lacks is
+/// taken to be like its first part. What does not fit becomes dynamic.
 fn adapted(ty: &Type, value: &model::Value) -> Type {
     let part = |ty: Option<&Type>, value| ty.map_or(Type::Dynamic, |ty| adapted(ty, value));
     match (ty, value) {

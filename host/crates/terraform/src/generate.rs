@@ -17,7 +17,7 @@ pub struct Arguments<'a> {
     pub ignored: &'a [String],
 }
 
-/// The block, which has yet to be indented.
+/// Writes the `resource` block for an imported object. The text has yet to be indented.
 pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments<'_>) -> String {
     let name = &resource.name;
     let provider = &resource.provider;
@@ -34,6 +34,7 @@ pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments
     });
     sections.push(missing.collect());
     sections.push(body(schema, arguments.config));
+
     let ty = schema.value_type();
     let mut ignored: Vec<_> = arguments
         .ignored
@@ -48,6 +49,7 @@ pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments
             ignored.join(", ")
         ));
     }
+
     sections.retain(|section| !section.is_empty());
     let type_name = Quoted(&name.type_name);
     let name = Quoted(&name.name);
@@ -57,7 +59,7 @@ pub fn resource_block(resource: &Resource, schema: &Block, arguments: &Arguments
     )
 }
 
-/// The attributes, and then the nested blocks.
+/// Writes the contents of a block: the attributes that are set, and then the nested blocks.
 fn body(schema: &Block, config: &Value) -> String {
     let is_set = |name: &Name| !config.attribute(name).is_null();
     let attributes = schema.attributes.iter().filter(|(name, _)| is_set(name));
@@ -86,7 +88,7 @@ fn body(schema: &Block, config: &Value) -> String {
     sections.join("\n")
 }
 
-/// The optional parts of a nested attribute may be left out.
+/// Writes the value of an attribute. The optional parts of a nested attribute may be left out.
 fn of_attribute(kind: &AttributeKind, value: &Value) -> String {
     let (nesting, attributes) = match kind {
         AttributeKind::Type(ty) => return expression(value, ty),
@@ -107,7 +109,7 @@ fn of_attribute(kind: &AttributeKind, value: &Value) -> String {
     }
 }
 
-/// A value of an object type must have all of its attributes.
+/// Writes `value` as an HCL expression. A value of an object type gets all of its attributes.
 fn expression(value: &Value, ty: &Type) -> String {
     let part = |index: usize| match ty {
         Type::List(element) | Type::Set(element) | Type::Map(element) => element,
@@ -166,7 +168,8 @@ fn object<'a>(entries: impl Iterator<Item = (&'a Name, String)>) -> String {
     }
 }
 
-/// A path as `ignore_changes` takes it. That cannot lead into a set, so it ends there.
+/// Converts a path as CUE writes it to an entry of `ignore_changes`. Such an entry cannot lead into
+/// a set, so it ends there.
 fn traversal(path: &str, mut ty: &Type) -> String {
     let segments = path.parse::<Address>().map(|address| address.segments());
     let mut text = String::new();

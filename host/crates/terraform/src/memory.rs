@@ -16,7 +16,7 @@ use crate::values::hcl_type;
 /// The types in `terraform_data` objects, which their records lack, by ID and attribute.
 pub type ObjectTypes = BTreeMap<String, BTreeMap<String, model::Type>>;
 
-/// The stored form.
+/// The form in which a state stores the [`Memory`].
 #[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Remembered {
@@ -72,14 +72,15 @@ impl Remembered {
     }
 }
 
-/// Shared by all conversations with one root.
+/// What a state remembers, and what evaluations add to that. All conversations with one root share
+/// it.
 #[derive(Debug, Default)]
 pub struct Memory(Mutex<Contents>);
 
 #[derive(Debug, Default)]
 struct Contents {
     stored: Remembered,
-    /// It stays false in an evaluation without a state.
+    /// Whether a state has been recalled. It stays false in an evaluation without a state.
     has_state: bool,
     /// What a version file names for the state's program.
     pinned: Option<Peer>,
@@ -119,6 +120,7 @@ impl Memory {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
+    /// Loads what the state has stored.
     pub fn recall(&self, stored: Remembered) {
         let mut contents = self.contents();
         contents.has_state = true;
@@ -151,7 +153,8 @@ impl Memory {
         remembered
     }
 
-    /// What to store afterwards. `is_complete` means that all code was evaluated and applied.
+    /// What to store after an apply. `is_complete` means that all code was evaluated and applied,
+    /// and `is_synced` that the peer still shares the state.
     ///
     /// A state leaves the rules of Terraform 1.11 once that changes nothing, unless its peer still
     /// shares it or is pinned.
@@ -186,8 +189,9 @@ impl Memory {
         self.contents().is_evaluated = true;
     }
 
-    /// See [`pravo_hcl::host::Host::has`]. No object was made from an error that nothing catches, so
-    /// there it is enough that the team may have upgraded.
+    /// Whether the language has this `revision`; see [`pravo_hcl::host::Host::has`]. No object was
+    /// made from an error that nothing catches, so for such an error it is enough that the team may
+    /// have upgraded.
     pub(crate) fn has(&self, revision: Revision, is_caught: bool) -> bool {
         let mut contents = self.contents();
         if revision == Revision::ShortCircuits {
@@ -198,7 +202,9 @@ impl Memory {
         contents.peer().has(revision) || !is_caught && is_ahead
     }
 
-    /// A record may hold only a hash of a result, so the state's age decides if none has either.
+    /// Whether a function returns its `earlier` result instead of the `corrected` one. The first
+    /// decision is final. The result that the state has as an archive wins. A record may hold only
+    /// a hash of a result, so the state's age decides if it has neither.
     pub(crate) fn keeps_earlier(&self, earlier: &str, corrected: &str) -> bool {
         let Contents {
             stored,

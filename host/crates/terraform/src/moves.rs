@@ -63,6 +63,8 @@ impl Statement {
         self.replace(selection, &self.to, &self.from)
     }
 
+    /// Replaces `old` with `new` in a selection, after the calls that lead to the statement's
+    /// module. If `new` means all instances, the selection keeps its own key there.
     fn replace(&self, selection: &Selection, old: &Selection, new: &Selection) -> Selection {
         let end = self.depth + old.len();
         let mut result: Selection = selection
@@ -81,7 +83,8 @@ impl Statement {
     }
 }
 
-/// If neither address ends with a key, the block moves all instances, and each keeps its key.
+/// The instances that one address of a `moved` block selects. If neither address ends with a key,
+/// the block moves all instances, and each keeps its key.
 pub(crate) fn selection(moved: &Moved, endpoint: &Endpoint) -> Selection {
     let mut steps: Selection = endpoint
         .iter()
@@ -254,8 +257,8 @@ impl Moves {
         Ok(earlier.into_iter().filter_map(moved).collect())
     }
 
-    /// Where Terraform would move a record before it plans. pravo deletes one where it is.
-    /// `repetition` looks up the block of an instance.
+    /// Where Terraform would move the record at `instance` before it plans. pravo instead deletes a
+    /// record at the address that it has. `repetition` looks up the block of an instance.
     pub fn destination<'a>(
         &self,
         instance: &InstancePath,
@@ -273,6 +276,7 @@ impl Moves {
                 None => break,
             }
         }
+
         let mut path = instance.clone();
         path.module.0.clear();
         for (part, instances) in &current {
@@ -288,6 +292,9 @@ impl Moves {
                 }
             }
         }
+
+        // Adding or removing `count` keeps the first instance, unless a `moved` block mentions the
+        // resource.
         match (repetition(&path), &path.key) {
             _ if self.by_resource.overlaps(&current) => {}
             (Some(Repetition::Count(_)), None) => path.key = Some(Key::Index(0)),
@@ -299,8 +306,9 @@ impl Moves {
         path
     }
 
-    /// Adding or removing `count` keeps the first instance, unless a `moved` block says what happens
-    /// to it. Terraform does that for a resource, and OpenTofu also for one of the calls around it.
+    /// The earlier addresses of `current` that need no `moved` block. Adding or removing `count`
+    /// keeps the first instance, unless a `moved` block says what happens to it. Terraform does
+    /// that for a resource, and OpenTofu also for one of the calls around it.
     fn implied(
         &self,
         current: &Selection,
@@ -316,6 +324,7 @@ impl Moves {
         if calls == 0 || dialect() == Program::Terraform {
             return implied;
         }
+
         for (step, (call, key)) in current.iter().enumerate().take(calls) {
             let mut sources = explicit.iter().filter_map(|(before, _)| before.get(step));
             if !sources.any(|(part, other)| part == call && other != key) {

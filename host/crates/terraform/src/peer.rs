@@ -137,7 +137,8 @@ impl Peer {
         self.version.series() <= self.last_known()
     }
 
-    /// Takes the minor version from which each program has something, if it does.
+    /// Whether this release has a feature. The arguments are the first minor version of each
+    /// program that has the feature, or `None` if that program lacks it.
     fn is_from(self, terraform: Option<u64>, opentofu: Option<u64>) -> bool {
         let first = match self.program {
             Program::Terraform => terraform,

@@ -57,7 +57,8 @@ pub(crate) fn blocks(module: &Module) -> impl Iterator<Item = (Vec<Part>, &[Prov
 }
 
 impl Code {
-    /// `calls` lead to the module that has the provisioner, and `path` from there to its resource.
+    /// Collects the code of a provisioner, and hashes it to a pin. `calls` lead to the module that
+    /// has the provisioner, and `path` from there to its resource.
     pub(crate) fn of(
         top: &Tree,
         calls: &[Name],
@@ -79,6 +80,9 @@ impl Code {
             Some((resource, command)) => sources_of_command(resource, command)?,
             None => Vec::new(),
         };
+
+        // Start with the arguments, and follow their references to local values and module
+        // arguments.
         let mut pending: VecDeque<_> = provisioner
             .arguments
             .iter()
@@ -101,12 +105,14 @@ impl Code {
                 );
             }
         }
+
         // `path.module` decides which script a command starts.
         let directory = below(top, calls).map(|tree| &tree.path);
         let mut hasher = blake3::Hasher::new();
         for part in directory.into_iter().chain(&definitions) {
             hasher.update(blake3::hash(part.as_bytes()).as_bytes());
         }
+
         let parts = calls
             .iter()
             .cloned()
@@ -189,7 +195,7 @@ fn definition<'a>(
     ))
 }
 
-/// It is the same in a checkout with other line endings.
+/// The source code at `span`, which is the same in a checkout with other line endings.
 fn text(sources: &SourceMap, span: Span) -> Result<String, Diagnostic> {
     sources
         .get(span.file)

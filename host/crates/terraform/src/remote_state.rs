@@ -67,8 +67,8 @@ fn entries(mapping: &Value) -> Entries {
         .collect()
 }
 
-/// Such a module could read any state that the operator can, and send the operator's credentials to
-/// a server of its choice.
+/// The error for a `terraform_remote_state` in a downloaded module. Such a module could read any
+/// state that the operator can, and send the operator's credentials to a server of its choice.
 pub(crate) fn in_download(block: Span) -> Diagnostic {
     Diagnostic::error(
         "terraform.remote_state",

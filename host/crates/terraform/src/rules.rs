@@ -42,6 +42,7 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
         }
         Ok::<_, Diagnostic>(())
     };
+
     for (calls, tree) in top.all() {
         let resources =
             tree.module.resources.iter().map(|(name, resource)| {
@@ -60,6 +61,7 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
             add(select_all(&calls, path), effects)?;
         }
     }
+
     for (_, moved) in leaving(top).filter(|(target, _)| setup.moved_to_cue.contains(target)) {
         let error = Diagnostic::error(
             "terraform.move",
@@ -90,6 +92,8 @@ pub fn foreign_targets(project: &Tree) -> impl Iterator<Item = Address> {
     leaving(project).map(|(target, _)| target)
 }
 
+/// The project's own `moved` blocks whose target it does not declare, each with the address of that
+/// target's first step.
 fn leaving(project: &Tree) -> impl Iterator<Item = (Address, &Moved)> {
     let undeclared = project
         .module
@@ -144,6 +148,8 @@ fn protection(span: Span) -> Effect {
     ))
 }
 
+/// The rule that refuses what a provisioner cannot do, if there is such a thing: pravo runs only
+/// `local-exec`, and an undo runs no creation-time provisioner.
 fn refusal(provisioner: &Provisioner) -> Option<Effect> {
     let Provisioner { name, span, .. } = provisioner;
     let error = |verb: &str, runner: &str, help: &str| {
@@ -173,6 +179,8 @@ fn refusal(provisioner: &Provisioner) -> Option<Effect> {
     }
 }
 
+/// The pattern for pravo's addresses of the objects in `selection`, if the tree `top` is mounted at
+/// `mount`.
 pub(crate) fn pattern(
     top: &Tree,
     selection: &Selection,
@@ -183,6 +191,7 @@ pub(crate) fn pattern(
         .flat_map(Address::segments)
         .map(PatternStep::Exact)
         .collect();
+
     let mut caller = Some(top);
     let mut rest = &selection[..];
     while let [(part, instances), below @ ..] = rest {
@@ -216,6 +225,7 @@ pub(crate) fn pattern(
         caller = called.map(|(_, tree)| &**tree);
         rest = below;
     }
+
     if matches!(selection.last(), Some((Part::Call(_), _))) {
         steps.push(PatternStep::InModule);
     }

@@ -77,6 +77,7 @@ pub fn to_model(
         path.0.pop();
         converted
     };
+
     Ok(match value.data() {
         Data::Null => model::Value::Null,
         Data::Unknown(_) => model::Value::Unknown,
@@ -149,6 +150,7 @@ fn convert(value: &model::Value, ty: &Type, marks: &[Mark<'_>]) -> Value {
     converted.marked(own)
 }
 
+/// The marks whose path starts with a step for which `is_step` holds, without that step.
 fn below<'a>(marks: &[Mark<'a>], is_step: impl Fn(&PathStep) -> bool) -> Vec<Mark<'a>> {
     marks
         .iter()

@@ -81,7 +81,8 @@ enum Written<'a> {
 }
 
 impl Variables {
-    /// `given` starts with the source of the lowest precedence.
+    /// Evaluates the last assignment to each variable of `module`. `given` starts with the source
+    /// of the lowest precedence.
     pub fn read(
         module: &Module,
         given: &[Source],
@@ -124,6 +125,7 @@ impl Variables {
                 }
             }
         }
+
         for (variable, source, written) in last.into_values() {
             match evaluate(variable, written, sources) {
                 Ok((value, span)) => variables.add(
@@ -137,6 +139,7 @@ impl Variables {
                 Err(error) => errors.push(error),
             }
         }
+
         masking::conceal_defaults(module, sources);
         if errors.is_empty() {
             Ok(variables)
@@ -159,6 +162,7 @@ impl Variables {
     }
 }
 
+/// Parses a `.tfvars` file, and adds a copy with masked secrets to `sources`.
 fn parse_file(
     module: &Module,
     path: &str,
@@ -166,6 +170,8 @@ fn parse_file(
     is_json: bool,
     sources: &mut SourceMap,
 ) -> Result<Vec<Attribute>, Diagnostic> {
+    // The parser needs the file's ID before the masked text exists, so take the next ID from a copy
+    // of the map.
     let file = sources.clone().add(path, "");
     let parsed = if is_json {
         syntax::parse_json(file, text)
@@ -177,6 +183,8 @@ fn parse_file(
     parsed
 }
 
+/// Evaluates an assignment to a value and its position. Errors about a secret variable do not quote
+/// its value.
 fn evaluate(
     variable: &Variable,
     written: Written<'_>,
@@ -215,6 +223,7 @@ fn evaluate(
             )
         }
     };
+
     value.map(|value| (value, span)).map_err(|error| {
         if variable.is_secret() {
             return Diagnostic::error(

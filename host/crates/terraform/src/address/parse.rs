@@ -25,6 +25,7 @@ impl FromStr for Target {
             module.0.push((Name::from(*name), key.clone()));
             rest = tail;
         }
+
         let (kind, rest) = match rest {
             [] => return Ok(Self::Module(module)),
             [("data", None), tail @ ..] => (Kind::Data, tail),
@@ -122,6 +123,7 @@ fn unquote(text: &str) -> Option<(String, &str)> {
     loop {
         key.push(match chars.next()? {
             '"' => return Some((key, chars.as_str())),
+            // `$${` and `%%{` are escapes, so the first sign is dropped.
             sign @ ('$' | '%')
                 if chars
                     .as_str()

@@ -43,6 +43,7 @@ pub(super) struct Schema {
 }
 
 impl Schema {
+    /// The number of labels of the nested block `name`, if the schema has such a block.
     fn labels(&self, name: &str) -> Option<usize> {
         self.blocks
             .iter()
@@ -72,7 +73,7 @@ impl Schema {
         self.check(content.into())
     }
 
-    /// Refuses the names that the schema lacks.
+    /// Returns `content`, unless it has an argument or a block that the schema lacks.
     pub(super) fn check(&self, content: Arc<Content>) -> Decoded<Arc<Content>> {
         newer::check_names(self.what, &content)?;
         let attributes = content
@@ -113,7 +114,7 @@ impl Schema {
 /// A block, and those that override it.
 #[derive(Clone, Debug)]
 pub(super) struct Merged {
-    /// The header of the first.
+    /// The header of the original block.
     pub(super) span: Span,
     pub(super) labels: Vec<Label>,
     pub(super) bodies: Vec<Body>,
@@ -137,7 +138,7 @@ pub(super) fn header(block: &Block) -> Span {
 }
 
 impl Merged {
-    /// A label, which must be an identifier.
+    /// The label at `index`, which must be an identifier.
     pub(super) fn name(&self, index: usize) -> Decoded<Name> {
         let label = self
             .labels
@@ -167,7 +168,7 @@ impl Merged {
         })
     }
 
-    /// The meta-arguments, which the schema names, and the rest.
+    /// Splits the block into its meta-arguments, which `meta` names, and the remaining arguments.
     pub(super) fn split(&self, meta: &'static Schema) -> Decoded<(Fields, Arguments)> {
         let layers = self.bodies.iter().map(|body| {
             let content = body.content(|name| meta.labels(name))?;
@@ -199,7 +200,9 @@ impl Merged {
         ))
     }
 
-    /// A nested block that an override changes argument by argument, and does not replace.
+    /// Collects the nested block `kind` from the original and from each override. This is for
+    /// blocks such as `lifecycle`, which an override changes argument by argument instead of
+    /// replacing them.
     pub(super) fn nested(&self, schema: &Schema, kind: &str) -> Decoded<Self> {
         let mut nested = Self {
             span: self.span,
@@ -225,6 +228,7 @@ pub(super) fn identifier(name: &str, span: Span) -> Decoded<Name> {
     Err(invalid(span, format!("{name:?} is not a valid name")).with_help(help))
 }
 
+/// The block of this `kind` in `content`, if there is one. Two are an error.
 fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
     let mut blocks = content
         .blocks
@@ -240,7 +244,8 @@ fn single<'c>(content: &'c Content, kind: &str) -> Decoded<Option<&'c Block>> {
     }
 }
 
-/// Each layer replaces the attributes that it sets, and all blocks of the kinds that it has.
+/// Merges the contents of a block and its overrides. Each layer replaces the attributes that it
+/// sets, and all blocks of the kinds that it has.
 fn overlay(mut layers: impl Iterator<Item = Decoded<Content>>) -> Decoded<Content> {
     fn kind(block: &Block) -> &str {
         match block.labels.first() {
@@ -248,6 +253,7 @@ fn overlay(mut layers: impl Iterator<Item = Decoded<Content>>) -> Decoded<Conten
             _ => &block.kind.text,
         }
     }
+
     let mut merged = layers.next().transpose()?.unwrap_or_default();
     for layer in layers {
         let layer = layer?;
@@ -354,6 +360,8 @@ impl Arguments {
         self.bodies.iter().any(|body| body.may_call(functions))
     }
 
+    /// The contents of one body without its meta-arguments. What is in its `_` block is moved up
+    /// into the result.
     fn layer(&self, body: &Body, labels: &dyn Fn(&str) -> Option<usize>) -> Decoded<Content> {
         let all = body.content(|name| {
             if self.meta.attributes.contains(&name) {
@@ -362,6 +370,7 @@ impl Arguments {
                 self.meta.labels(name).or_else(|| labels(name))
             }
         })?;
+
         let mut attributes: Vec<Attribute> = all
             .attributes
             .iter()
@@ -374,6 +383,7 @@ impl Arguments {
             .filter(|block| !self.meta.has_block(block))
             .cloned()
             .collect();
+
         if let Some(escape) = single(&all, ESCAPE)? {
             let escaped = escape.body.content(labels)?;
             let plain: HashSet<&Name> = attributes

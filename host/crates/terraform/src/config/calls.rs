@@ -67,6 +67,7 @@ pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
     })
 }
 
+/// Decodes a `providers` map, from the name in the called module to the name in the caller.
 pub(super) fn passed_providers(
     written: &Expression,
 ) -> Decoded<BTreeMap<ProviderName, ProviderName>> {

@@ -9,7 +9,7 @@ use pravo_hcl::value::Value;
 
 use super::blocks::{Decoded, Fields, invalid};
 
-/// All constants of a tree share one limit on work.
+/// Evaluates constant arguments. All constants of a tree share one limit on work.
 pub struct Constants {
     pub(crate) evaluator: Evaluator<'static>,
 }
@@ -66,7 +66,8 @@ pub fn constant(expression: &Expression) -> Result<Value, pravo_diag::Diagnostic
     Constants::default().value(expression)
 }
 
-/// Only the functions in the source of a module can ask it.
+/// A host that refuses all access to files. Only the functions in the `source` of a module can
+/// reach it.
 struct NoHost;
 
 fn refusal() -> FileError {

@@ -53,6 +53,8 @@ pub(crate) fn decode(
         named: HashMap::new(),
     };
     let mut errors = Vec::new();
+
+    // Originals come before their overrides. The sort is stable, so each group keeps its order.
     files.sort_by_key(|file| file.is_override);
     for File { body, is_override } in files {
         let content = if skips_unreadable {
@@ -74,6 +76,8 @@ pub(crate) fn decode(
         }
         decoder.module.files.push(body);
     }
+
+    // An `import` block looks up its target, so the imports are decoded after all resources.
     let mut blocks = std::mem::take(&mut decoder.blocks);
     blocks.sort_by_key(|(kind, _)| &**kind == "import");
     for (kind, block) in &blocks {
@@ -83,6 +87,7 @@ pub(crate) fn decode(
             errors.push(error);
         }
     }
+
     if errors.is_empty() {
         Ok(decoder.module)
     } else {
@@ -96,11 +101,13 @@ struct Decoder<'a> {
     settings: Settings,
     /// The blocks that are yet to be decoded, with their kinds.
     blocks: Vec<(Name, Merged)>,
-    /// The positions of those that have a name, by how messages call them.
+    /// The positions in `blocks` of the blocks that have a name, by how messages call them.
     named: HashMap<String, usize>,
 }
 
 impl Decoder<'_> {
+    /// Queues a top-level block for decoding, or attaches it to its original if it is an override.
+    /// `terraform` and `locals` blocks are decoded at once.
     fn collect(&mut self, block: &Block, is_override: bool) -> Decoded<()> {
         let kind = &*block.kind.text;
         let merged = Merged::from(block);
@@ -134,6 +141,7 @@ impl Decoder<'_> {
                 true,
             ),
         };
+
         match self.named.entry(format!("{kind} `{name}`")) {
             Entry::Vacant(entry) if is_override && needs_original => {
                 Err(no_original(entry.key(), merged.span))
@@ -169,9 +177,11 @@ impl Decoder<'_> {
         Ok(())
     }
 
+    /// Decodes a queued block, with its overrides, and adds the result to the module.
     fn add(&mut self, kind: &str, block: &Merged) -> Decoded<()> {
         let module = &mut self.module;
         let constants = self.constants;
+
         match kind {
             "provider" => module.add_provider(block, constants)?,
             "variable" => {
@@ -242,7 +252,7 @@ fn no_original(what: &str, span: pravo_diag::Span) -> Diagnostic {
         .with_help("an override file can only change what another file of the directory declares")
 }
 
-/// Refuses what an override may not change.
+/// Refuses what an override may not change: conditions, and a `depends_on` that is not empty.
 fn check_override(block: &Block) -> Decoded<()> {
     let is_condition = |kind: &str| matches!(kind, "validation" | "precondition" | "postcondition");
     let refuse = |name: &str, span| {
@@ -253,6 +263,7 @@ fn check_override(block: &Block) -> Decoded<()> {
     let content = block.body.content(|kind| {
         (kind == "lifecycle" || holds_conditions && is_condition(kind)).then_some(0)
     })?;
+
     let mut orders = content
         .attributes
         .iter()
@@ -265,6 +276,7 @@ fn check_override(block: &Block) -> Decoded<()> {
     }) {
         return refuse("depends_on", order.name.span);
     }
+
     content
         .blocks
         .iter()

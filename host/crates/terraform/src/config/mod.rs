@@ -62,9 +62,9 @@ pub struct Module {
     pub(crate) declared_providers: BTreeSet<Name>,
     pub checks: BTreeMap<Name, Arc<Check>>,
     pub imports: Vec<Arc<Import>>,
-    /// The resources that only an `import` block names, with the position of its `to`. They stand in
-    /// `resources` without arguments, so that their provider is installed and their code can be written.
-    /// They cannot be planned.
+    /// The resources that only an `import` block names, with the position of its `to`. They are in
+    /// `resources` without arguments, so that their provider is installed and their code can be
+    /// written. They cannot be planned.
     pub undeclared_imports: BTreeMap<ResourceName, Span>,
     /// The `backend` or `cloud` block.
     pub backend: Option<Backend>,
@@ -146,7 +146,7 @@ pub struct Resource {
     pub span: Span,
     pub provider: ProviderName,
     pub repetition: Repetition,
-    /// A list of references that are declared, as everywhere.
+    /// A list of references to declared objects.
     pub depends_on: Option<Expr>,
     pub arguments: Arguments,
     pub lifecycle: Lifecycle,
@@ -189,7 +189,7 @@ pub struct Call {
     pub arguments: BTreeMap<Name, Attribute>,
     /// From the name in the called module to that in the caller.
     pub providers: BTreeMap<ProviderName, ProviderName>,
-    /// Its value, and that of `version`, is in the [`Tree`](crate::tree::Tree) of each call.
+    /// The evaluated `source` and `version` are in the [`Tree`](crate::tree::Tree) of each call.
     pub source: Expr,
     pub version: Option<Expr>,
     pub ignores_nested_deprecations: bool,

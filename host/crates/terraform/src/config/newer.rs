@@ -37,7 +37,7 @@ pub(crate) fn unsupported(what: impl Display, origin: &str, span: Span) -> Diagn
         ))
 }
 
-/// The error for a name, if it is newer syntax in this place.
+/// Returns an error if `name` is newer syntax in the kind of block that `place` describes.
 pub(crate) fn refusal(place: &str, name: &Label) -> Option<Diagnostic> {
     let (.., origin) = UNSUPPORTED
         .iter()
@@ -58,7 +58,8 @@ pub(super) fn check_names(place: &str, content: &Content) -> Decoded<()> {
         .map_or(Ok(()), Err)
 }
 
-/// For an argument that must be a constant in Terraform, but not in OpenTofu.
+/// Refuses variables and local values in an argument that must be a constant in Terraform, but not
+/// in OpenTofu.
 pub(super) fn check_constant(name: &str, value: &Expression) -> Decoded<()> {
     match value
         .references()

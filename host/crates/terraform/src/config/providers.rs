@@ -94,6 +94,7 @@ impl Module {
             .or_insert_with(|| implied(local, span)))
     }
 
+    /// Decodes a `provider` block, and adds it and its requirement to the module.
     pub(super) fn add_provider(&mut self, block: &Merged, constants: &Constants) -> Decoded<()> {
         let name = declared_name(block, constants)?;
         let (fields, arguments) = block.split(&PROVIDER)?;
@@ -108,6 +109,7 @@ impl Module {
                 "locals",
             ],
         )?;
+
         let version = fields
             .get("version")
             .map(|version| constants.string(version).map(|text| (text, version.span)))
@@ -115,6 +117,7 @@ impl Module {
         let content = arguments.content(&|_| None)?;
         let is_proxy =
             version.is_none() && content.attributes.is_empty() && content.blocks.is_empty();
+
         self.require(&name.local, block.span)?
             .versions
             .extend(version);
@@ -196,7 +199,8 @@ pub(crate) fn requirement(
     Ok(required)
 }
 
-/// The package and the host.
+/// Parses the `source` of a required provider. Returns pravo's package for it, and the registry's
+/// host if the source names one.
 fn source(written: &str, span: Span) -> Decoded<(String, Option<String>)> {
     let lower = written.to_ascii_lowercase();
     let is_host = |host: &str| {
@@ -226,6 +230,7 @@ fn source(written: &str, span: Span) -> Decoded<(String, Option<String>)> {
     }
 }
 
+/// Decodes the `configuration_aliases` of the provider with this `local` name.
 fn aliases(local: &Name, written: &Expression) -> Decoded<Vec<Name>> {
     let alias = |entry: &Expression| match provider_name(entry)? {
         name if name.local == *local => Ok(name.alias),

@@ -87,6 +87,7 @@ fn keyword<T>(fields: &Fields, name: &str, choices: [(&str, T); 2]) -> Decoded<T
     }
 }
 
+/// Decodes the arguments of a `local-exec` provisioner.
 fn command(block: &Merged, arguments: &Arguments) -> Decoded<BTreeMap<Name, Expr>> {
     let content = COMMAND.check(arguments.content(&|_| None)?)?;
     let arguments: BTreeMap<_, _> = content
@@ -104,7 +105,8 @@ fn command(block: &Merged, arguments: &Arguments) -> Decoded<BTreeMap<Name, Expr
     }
 }
 
-/// An object may be destroyed when its instance and everything around it are gone.
+/// Refuses a reference that a destroy-time provisioner cannot use. An object may be destroyed when
+/// its instance and everything around it are gone from the code.
 fn check_for_destroy(reference: &Reference<'_>) -> Decoded<()> {
     match (reference.root, reference.name(0)) {
         ("self" | "path" | "terraform" | "tofu", _)

@@ -31,6 +31,7 @@ const IMPORT: Schema = Schema {
     blocks: &[],
 };
 
+/// The address that a traversal consists of. Returns `None` if further steps follow the address.
 fn whole_address(traversal: Option<Traversal>) -> Option<Endpoint> {
     traversal?
         .address()
@@ -48,7 +49,7 @@ fn endpoint(written: &Expression) -> Decoded<Endpoint> {
     })
 }
 
-/// `None` for a module.
+/// The kind of resource that an address names, or `None` for a module.
 fn kind(address: &Endpoint) -> Option<Kind> {
     if let Some((Part::Resource(name), _)) = address.last() {
         Some(name.kind)
@@ -91,6 +92,7 @@ pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed>
             "only a managed resource or a module needs a `removed` block",
         ));
     }
+
     let provisioners = provisioners(&fields)?;
     if let Some(other) = provisioners
         .iter()
@@ -101,6 +103,7 @@ pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed>
             "a provisioner in a `removed` block must be for a resource, and have `when = destroy`",
         ));
     }
+
     let lifecycle = block
         .nested(&REMOVED, "lifecycle")?
         .fields(&REMOVED_LIFECYCLE)?;
@@ -114,7 +117,7 @@ pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed>
     })
 }
 
-/// The module's resources are known.
+/// Decodes an `import` block. `module` must already have all its resources.
 pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
     let fields = block.fields(&IMPORT)?;
     let to = fields.required("to")?;
@@ -137,6 +140,7 @@ pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
             }
         })
         .collect();
+
     if let Some(written) = fields.get("provider") {
         let provider = provider_name(written)?;
         if !calls.is_empty()
@@ -154,6 +158,7 @@ pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
             ));
         }
     }
+
     let key = match (fields.get("id"), fields.get("identity")) {
         (Some(id), None) => ImportKey::Id(id.clone()),
         (None, Some(identity)) => ImportKey::Identity(identity.clone()),
@@ -173,8 +178,9 @@ pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
     })
 }
 
-/// An empty block for the target of an import, if it has none and one can be generated. As in Terraform, that
-/// is only possible for a single resource in the module itself.
+/// Makes an empty `resource` block for the target of an import, if the target has no block and one
+/// can be generated. As in Terraform, that is only possible for a single resource in the module
+/// itself.
 pub(super) fn undeclared(
     block: &Merged,
     import: &Import,
@@ -187,6 +193,7 @@ pub(super) fn undeclared(
     if !is_single || module.resources.contains_key(name) {
         return Ok(None);
     }
+
     let span = import.to.span;
     let labels = [&name.type_name, &name.name].map(|text| Label {
         text: text.clone(),

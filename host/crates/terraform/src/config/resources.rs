@@ -55,6 +55,7 @@ const CHECK: Schema = Schema {
     blocks: &[("data", 2), ("assert", 0)],
 };
 
+/// Decodes a `resource`, `data` or `ephemeral` block, as `kind` says.
 pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Decoded<Resource> {
     let name = ResourceName {
         kind,
@@ -71,6 +72,8 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
     if *name.type_name == *DATA {
         newer::check_names(DATA, &*arguments.content(&|_| None)?)?;
     }
+
+    // Without `provider`, the first word of the type names the provider.
     let implied = || ProviderName {
         local: name.type_name.split('_').next().unwrap_or_default().into(),
         alias: None,
@@ -113,6 +116,7 @@ pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Op
             "a `check` block needs at least one `assert` block",
         ));
     }
+
     let data = fields
         .block("data")?
         .map(|data| resource(Kind::Data, &data, constants))
@@ -137,7 +141,8 @@ pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Op
     ))
 }
 
-/// The `enabled` in a block's `lifecycle`. As in OpenTofu, one in an override has no effect.
+/// The `enabled` in a block's `lifecycle`. As in OpenTofu, an `enabled` in an override has no
+/// effect.
 pub(super) fn enabled(
     block: &Merged,
     schema: &Schema,
@@ -152,6 +157,7 @@ pub(super) fn enabled(
         .and_then(|original| original.get("enabled").cloned()))
 }
 
+/// Decides how a block is repeated. At most one of `count`, `for_each` and `enabled` may be set.
 pub(super) fn repetition(fields: &Fields, enabled: Option<Expr>) -> Decoded<Repetition> {
     let count = fields.get("count");
     let each = fields.get("for_each");
@@ -171,7 +177,8 @@ pub(super) fn repetition(fields: &Fields, enabled: Option<Expr>) -> Decoded<Repe
     }
 }
 
-/// The list, with the quotes taken off its entries. `None` if it is empty.
+/// Decodes a block's `depends_on` to a list of references, with any quotes taken off its entries.
+/// Returns `None` if the list is missing or empty.
 pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
     let Some(written) = fields.get("depends_on") else {
         return Ok(None);
@@ -202,8 +209,9 @@ pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
         .then(|| Expression::new(ExpressionKind::Tuple(entries), written.span).into()))
 }
 
-/// As in Terraform, an override changes neither `replace_triggered_by` nor `ignore_changes = all`,
-/// and an empty `ignore_changes` in it has no effect.
+/// Decodes the `lifecycle` of a block with its overrides. As in Terraform, an override changes
+/// neither `replace_triggered_by` nor `ignore_changes = all`, and an empty `ignore_changes` in an
+/// override has no effect.
 fn merged_lifecycle(
     block: &Merged,
     decode: impl Fn(&Merged) -> Decoded<Lifecycle>,
@@ -249,6 +257,8 @@ fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
     })
 }
 
+/// Checks that an entry of `replace_triggered_by` names a managed resource of the same module, with
+/// keys that use only `count` or `each`.
 fn check_trigger(entry: &Expression) -> Decoded<()> {
     let address = Traversal::of(entry).and_then(|traversal| Some(traversal.address()?.0));
     if !matches!(
@@ -271,6 +281,8 @@ fn check_trigger(entry: &Expression) -> Decoded<()> {
              refer to that",
         ));
     }
+
+    // The first reference is the resource itself, and any others are in its keys.
     match entry
         .references()
         .iter()

@@ -42,8 +42,8 @@ impl Settings {
         }
     }
 
-    /// Adds a block. Overrides come last, and replace each setting and each required provider by
-    /// itself.
+    /// Decodes a `terraform` block into `module`. Overrides come last, and replace each setting and
+    /// each required provider by itself.
     pub(super) fn add(
         &mut self,
         module: &mut Module,
@@ -61,6 +61,7 @@ impl Settings {
                 "the only edition of the language is TF2021",
             ));
         }
+
         if let Some(written) = fields.get("required_version") {
             let allowed = allows_a_release(&constants.string(written)?)
                 .ok_or_else(|| invalid(written.span, "this is not a version constraint"))?;
@@ -71,6 +72,7 @@ impl Settings {
                 module.other_version = Some(written.span);
             }
         }
+
         let once = |first: &mut Option<Span>, what: &str, span: Span| match first.replace(span) {
             Some(first) if !is_override => Err(duplicate(what, span, first)),
             _ => Ok(()),
@@ -144,6 +146,8 @@ fn allows_a_release(constraint: &str) -> Option<bool> {
             .map(|part| part.parse().ok())
             .collect::<Option<_>>()?;
         let bound = [0, 1, 2].map(|index| written.get(index).copied().unwrap_or(0));
+
+        // `fixed` is how many leading numbers must equal those of the bound, as `~>` demands.
         let (accepts, fixed): (fn(Ordering) -> bool, usize) =
             match operator.trim_end_matches('v').trim() {
                 "" | "=" => (Ordering::is_eq, 0),

@@ -182,10 +182,13 @@ impl TestFile {
     pub(crate) fn decode(body: &Body, span: Span) -> Decoded<Self> {
         let fields = whole(body, span).fields(&FILE)?;
         let constants = Constants::default();
+
+        // The `test` block is only checked. Its `parallel` has no effect.
         fields
             .block("test")?
             .map(|test| test.fields(&TEST))
             .transpose()?;
+
         let mut file = Self {
             runs: Vec::new(),
             variables: variables(&fields)?,
@@ -193,6 +196,7 @@ impl TestFile {
             providers: BTreeMap::new(),
             overrides: overrides(&fields)?,
         };
+
         for block in fields.blocks("variable") {
             let variable = values::variable(&block, &constants)?;
             if let Some(first) = file.declared.insert(block.name(0)?, variable.into()) {
@@ -203,6 +207,7 @@ impl TestFile {
                 ));
             }
         }
+
         for block in fields.blocks("provider") {
             let mut module = Module::default();
             module.add_provider(&block, &constants)?;
@@ -214,6 +219,7 @@ impl TestFile {
             let mock = MockProvider::decode(&block.fields(&MOCK_PROVIDER)?, &constants)?;
             file.add_provider(declared_name(&block, &constants)?, TestProvider::Mock(mock))?;
         }
+
         for block in fields.blocks("run") {
             let run = Run::decode(&block, &constants)?;
             if let Some(first) = file.runs.iter().find(|first| first.name == run.name) {
@@ -323,6 +329,7 @@ impl Run {
             .at(options.span, "");
             return Err(error.with_help("a normal plan refreshes too"));
         }
+
         let module = |block: Merged| {
             let fields = block.fields(&MODULE)?;
             let source = fields.required("source")?;
@@ -332,6 +339,7 @@ impl Run {
                 span: source.span,
             })
         };
+
         Ok(Self {
             name: block.name(0)?,
             span: block.span,
@@ -378,6 +386,7 @@ fn variables(fields: &Fields) -> Decoded<BTreeMap<Name, Attribute>> {
     Ok(variables)
 }
 
+/// Decodes an optional argument that is one of two `allowed` words, written without quotes.
 fn keyword(
     fields: &Fields,
     name: &str,
@@ -413,6 +422,7 @@ fn entries<T>(
     }
 }
 
+/// Decodes the `override_resource`, `override_data` and `override_module` blocks among `fields`.
 fn overrides(fields: &Fields) -> Decoded<Vec<Override>> {
     let mut overrides: Vec<Override> = Vec::new();
     for (name, kind, what) in [
@@ -474,6 +484,7 @@ fn target(written: &Expression) -> Decoded<Target> {
     Ok(Target::Module(module))
 }
 
+/// Decodes an entry of `expect_failures`.
 fn expected_failure(written: &Expression) -> Decoded<ExpectedFailure> {
     let traversal = Traversal::constant(written);
     let resource = |kind, type_name: &Name, name: &Name| {
@@ -483,6 +494,7 @@ fn expected_failure(written: &Expression) -> Decoded<ExpectedFailure> {
             name: name.clone(),
         })
     };
+
     let subject = match traversal.as_ref().map(|traversal| &traversal.steps[..]) {
         Some([Step::Name(root), Step::Name(name), ..]) if &**root == "var" => {
             Checkable::Variable(name.clone())

@@ -18,7 +18,7 @@ pub(super) enum Step {
 }
 
 pub(super) struct Traversal {
-    /// The first is a name.
+    /// The first step is always a name.
     pub(super) steps: Vec<Step>,
     pub(super) span: Span,
 }
@@ -121,6 +121,7 @@ fn key(literal: &Value) -> Option<Key> {
         .or_else(|| Some(Key::Index(literal.as_number()?.to_i64()?.try_into().ok()?)))
 }
 
+/// Splits the module call or the resource off the start of `steps`.
 fn part(steps: &[Step]) -> Option<(Part, &[Step])> {
     let [Step::Name(first), after @ ..] = steps else {
         return None;

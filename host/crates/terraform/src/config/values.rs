@@ -64,6 +64,7 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
             ),
         ));
     }
+
     let (constraint, default) = type_and_default(block, constants)?;
     let nullable = constants.flag(&fields, "nullable", true)?;
     if !nullable && default.as_ref().is_some_and(Value::is_null) {
@@ -72,6 +73,7 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
             "the default cannot be null, because `nullable` is false",
         ));
     }
+
     let variable = Variable {
         name,
         span: block.span,
@@ -98,7 +100,8 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
     Ok(variable)
 }
 
-/// As in Terraform, the default is converted to the type of each override in turn.
+/// Decodes a variable's `type` and `default`. As in Terraform, the default is converted to the type
+/// of each override in turn.
 fn type_and_default(
     block: &Merged,
     constants: &Constants,

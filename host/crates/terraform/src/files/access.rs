@@ -22,7 +22,7 @@ pub struct Paths {
     pub secret: Vec<PathBuf>,
 }
 
-/// All paths have their links resolved.
+/// Decides which paths a module may read. All its paths have their links resolved.
 #[derive(Clone, Debug)]
 pub(super) struct Access {
     root: PathBuf,
@@ -65,7 +65,8 @@ impl Access {
         }
     }
 
-    /// Where a path leads, if the module may read that.
+    /// Resolves `path` against the root, and returns the real path if the module may read it.
+    /// `download` is the download that the module is in, if any.
     pub(super) fn admit(&self, download: Option<&Path>, path: &str) -> Result<PathBuf, FileError> {
         let path = resolve(&self.root.join(path));
         if self.is_below(&path, GIT) {
@@ -83,10 +84,14 @@ impl Access {
         self.check(download, resolve(&self.root.join(path)))
     }
 
+    /// Returns the resolved `path` if a module may access it. The user's own code may read the
+    /// repository; a downloaded module may read its `download` and the root's files without
+    /// secrets. Both may read what is granted, and neither may read pravo's own files.
     fn check(&self, download: Option<&Path>, path: PathBuf) -> Result<PathBuf, FileError> {
         if self.is_pravos(&path) {
             return refuse(SECRET);
         }
+
         // A pull request can present any directory of its checkout as a download, so only one
         // outside it is exempt from the scope.
         let own_download = download.filter(|top| path.starts_with(top));
@@ -95,6 +100,7 @@ impl Access {
                 .check(&path)
                 .map_err(|error| FileError::Refused(error.to_string()))?;
         }
+
         let is_in = |directories: &[PathBuf]| {
             directories
                 .iter()
@@ -120,8 +126,9 @@ impl Access {
         }
     }
 
-    /// Terraform has never seen pravo's own files, so listing them would change a result. Code
-    /// that is confined to a scope must learn nothing about Git's.
+    /// Whether `path` is left out of directory listings. Terraform has never seen pravo's own
+    /// files, so listing them would change a result. Code that is confined to a scope must learn
+    /// nothing about Git's files.
     pub(super) fn is_unlisted(&self, path: &Path) -> bool {
         self.is_pravos(path) || self.is_below(path, GIT) && self.scope.check(path).is_err()
     }
@@ -130,6 +137,7 @@ impl Access {
         self.is_below(path, ".pravo") || self.secret.iter().any(|secret| path.starts_with(secret))
     }
 
+    /// Whether a component of `path` is named `directory`. The components of the root do not count.
     fn is_below(&self, path: &Path, directory: &str) -> bool {
         let below_root = path.strip_prefix(&self.root).unwrap_or(path);
         below_root

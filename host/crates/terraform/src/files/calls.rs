@@ -19,6 +19,7 @@ pub(super) fn id(parts: &[&str]) -> String {
     )
 }
 
+/// The calls of file functions, by their IDs, each with the moment whose files it sees.
 #[derive(Debug)]
 pub(super) enum Calls {
     Recorded(BTreeMap<String, Moment>),
@@ -44,7 +45,8 @@ impl Calls {
         ))
     }
 
-    /// A call keeps the moment at which it was first made, also in later rounds of an apply.
+    /// Returns the moment whose files the call `id` sees, which is `if_new` for a new call. A call
+    /// keeps its first moment, also in later rounds of an apply.
     pub(super) fn decide(&mut self, id: String, if_new: Moment) -> Moment {
         match self {
             Self::Recorded(calls) => *calls.entry(id).or_insert(if_new),

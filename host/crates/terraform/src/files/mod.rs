@@ -85,7 +85,8 @@ impl Files {
         self.seen().pending.insert(real);
     }
 
-    /// The same access, to the files as they are now.
+    /// A copy with the same access that has seen nothing yet, and so sees the files as they are
+    /// now.
     pub(crate) fn afresh(&self) -> Self {
         Self {
             access: self.access.clone(),
@@ -94,7 +95,7 @@ impl Files {
         }
     }
 
-    /// The same access, if any file may yet be written.
+    /// A copy with the same access for which every file has yet to be written.
     pub(crate) fn all_pending(&self) -> Self {
         let files = self.afresh();
         files.seen().pending.insert("/".into());
@@ -133,6 +134,8 @@ impl Files {
                 .is_ok_and(|real| real.ancestors().any(|path| pending.contains(path)))
     }
 
+    /// Reads up to `limit` bytes of a regular file, and records it as an input. Fails if its
+    /// contents differ from those that were first read.
     pub(crate) fn read(
         &self,
         download: Option<&Path>,
@@ -158,7 +161,8 @@ impl Files {
         self.admitted_kind(download, path, &self.access.admit(download, path)?)
     }
 
-    /// `real` is where `path` leads.
+    /// The kind of the file at `path`, as first seen, which is also recorded as an input. `real` is
+    /// the admitted path that `path` leads to.
     fn admitted_kind(
         &self,
         download: Option<&Path>,
@@ -208,6 +212,7 @@ impl Files {
             .clone()
     }
 
+    /// Records the result of a `fileset` call as an input.
     pub(crate) fn note_matches(
         &self,
         download: Option<&Path>,
@@ -255,7 +260,8 @@ impl Files {
         calls.into_iter().chain(files).collect()
     }
 
-    /// Paths are relative to the root, so that a plan can be applied in another checkout.
+    /// The name of the input for `path`. Paths are relative to the root, so that a plan can be
+    /// applied in another checkout.
     fn name(&self, prefix: &str, path: &str) -> String {
         let path = if Path::new(path).is_absolute() {
             relative(self.access.root(), Path::new(path))

@@ -11,8 +11,8 @@ use pravo_model::specification::Input;
 use super::{CONTENTS, Calls, Files, Listing, MATCHES, PRESENCE};
 
 impl Files {
-    /// Returns those inputs of a plan that [`Files::inputs`] has produced, as they are now. One
-    /// that cannot be read is left out. From then on, modules see what was found here.
+    /// Reads the files behind a plan's inputs again, and returns those inputs as they are now. An
+    /// input that cannot be read is left out. From then on, modules see what was found here.
     pub fn reread(&self, planned: &[Input]) -> Vec<Input> {
         let fresh = self.afresh();
         for input in planned {
@@ -28,6 +28,7 @@ impl Files {
         inputs
     }
 
+    /// Repeats the access behind the input `name`, which records that input anew.
     fn look_at(&self, name: &str) -> Option<()> {
         if let Some(path) = name.strip_prefix(PRESENCE) {
             self.kind(None, path).ok().map(drop)

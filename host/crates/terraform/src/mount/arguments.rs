@@ -27,6 +27,7 @@ pub fn block_labels(schema: &Block, name: &str) -> Option<usize> {
     Members::Block(schema).labels(name)
 }
 
+/// The evaluated arguments of a block, with their marks and the types in dynamic attributes.
 pub(super) struct Configured {
     pub(super) value: model::Value,
     pub(super) marked: MarkedPaths,
@@ -90,7 +91,8 @@ fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
 }
 
 impl<'a> Names<'a> {
-    /// `header` is where a missing argument is reported.
+    /// Evaluates `arguments` to a configuration for the schema `block`. `header` is where a missing
+    /// argument is reported.
     pub(super) fn configuration(
         &self,
         block: &Block,
@@ -113,7 +115,8 @@ impl<'a> Names<'a> {
         })
     }
 
-    /// The attributes and blocks that are written.
+    /// Evaluates the attributes and nested blocks that are written in `content`, and checks that
+    /// the required ones are set.
     fn entries(
         &self,
         members: Members<'_>,
@@ -154,6 +157,7 @@ impl<'a> Names<'a> {
                 })?,
             );
         }
+
         for (name, group) in self.groups(members, content)? {
             let key = model::Name::new(&name);
             if entries.contains_key(&key) {
@@ -167,6 +171,7 @@ impl<'a> Names<'a> {
             })?;
             entries.insert(key, value);
         }
+
         match members
             .required()
             .find(|name| entries.get(*name).is_none_or(model::Value::is_null))
@@ -179,6 +184,8 @@ impl<'a> Names<'a> {
         }
     }
 
+    /// Converts the `value` of an attribute to its type in the schema. Notes the actual type of a
+    /// dynamic attribute at the top level.
     fn attribute(
         &self,
         member: Member<'_>,
@@ -209,7 +216,8 @@ impl<'a> Names<'a> {
             .map_err(|_| invalid(expression.span, "a number is out of range"))
     }
 
-    /// Unlike an object type, a nested attribute lets the optional parts be left out.
+    /// Converts the `value` of an attribute with nested `attributes`. Unlike an object type, a
+    /// nested attribute lets the optional parts be left out.
     fn nested_attribute(
         &self,
         nesting: Nesting,
@@ -225,6 +233,7 @@ impl<'a> Names<'a> {
         if !value.is_known() {
             return Ok(model::Value::Unknown);
         }
+
         let element = |value: &Value, position: &mut Position| {
             self.nested_attribute(Nesting::Single, attributes, value, expression, position)
         };
@@ -295,6 +304,7 @@ impl<'a> Names<'a> {
                 let warning = refused(&what, *span, &format!("write `{name} = …`"));
                 self.calls.warnings.borrow_mut().push(warning);
             }
+
             let (blocks, marks) = match generated {
                 Some(_) => self.generate(name, block)?,
                 None => {
@@ -310,6 +320,7 @@ impl<'a> Names<'a> {
                     )
                 }
             };
+
             let group = groups.entry(name.clone()).or_insert(Group {
                 blocks: Vec::new(),
                 is_unknown: self.is_template,
@@ -337,6 +348,7 @@ impl<'a> Names<'a> {
                 .find(|attribute| *attribute.name.text == *name)
                 .map(|attribute| &*attribute.value)
         };
+
         if let Some(other) = content
             .attributes
             .iter()
@@ -366,6 +378,7 @@ impl<'a> Names<'a> {
                 .into(),
             None => name.clone(),
         };
+
         let collection = self.value(for_each)?;
         if collection.is_null() || collection.ty().is_primitive() {
             return Err(invalid(
@@ -373,6 +386,8 @@ impl<'a> Names<'a> {
                 "the `for_each` of a dynamic block must be a list, a set or a map, and not null",
             ));
         }
+
+        // An unknown collection gives one template, whose iterator is unknown too.
         if !collection.is_known() {
             let mut names = self.with([(
                 iterator,
@@ -390,6 +405,7 @@ impl<'a> Names<'a> {
                 collection.marks(),
             ));
         }
+
         let block = |(key, value): (Value, &Value)| {
             let names = self.with([(
                 Name::clone(&iterator),
@@ -411,6 +427,7 @@ impl<'a> Names<'a> {
         ))
     }
 
+    /// Evaluates the `labels` of a `dynamic` block to the one label of a generated block.
     fn label(&self, labels: &Expression) -> Decoded<Name> {
         let list =
             self.evaluator
@@ -433,6 +450,9 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
     let schema = members.blocks(name, group.span)?;
     position.mark(group.marks);
     let blocks = group.blocks;
+
+    // The number of blocks is unknown, so there is no value. A validation still checks their
+    // contents.
     if group.is_unknown {
         // Terraform stops after the first block that is unknown.
         let mut is_reached = true;
@@ -453,6 +473,7 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
         }
         return Ok(model::Value::Unknown);
     }
+
     if let Some(excess) = schema.maximum.and_then(|maximum| blocks.get(maximum)) {
         return Err(invalid(
             excess.span,
@@ -473,6 +494,7 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
             ),
         ));
     }
+
     let element = |block: &Nested<'_>, position: &mut Position| {
         let content = block.body.content(|name| schema.members.labels(name))?;
         let mut entries = block
@@ -488,6 +510,7 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
         }
         Ok(value)
     };
+
     match (schema.nesting, blocks.first()) {
         (_, None) => Ok(model::Value::Null),
         (Nesting::Single | Nesting::Group, Some(only)) => element(only, position),
@@ -511,6 +534,7 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
     }
 }
 
+/// Converts each of `elements` with `element`, and builds a list or a set, as `nesting` says.
 fn sequence<T>(
     nesting: Nesting,
     elements: &[T],
@@ -533,6 +557,7 @@ fn sequence<T>(
     Ok(model::Value::set(converted))
 }
 
+/// Converts each of `entries` with `element`, and builds a map.
 fn mapping<'e, T: 'e>(
     entries: impl Iterator<Item = (model::Name, &'e T)>,
     position: &mut Position,

@@ -1,7 +1,7 @@
 //! Checks a reference to a resource against its block and its schema, without evaluating it.
 //!
-//! As in Terraform, the check ends at the first step that is not a literal. Modules rely on that, as in
-//! `try(aws_instance.web[each.key].newer_attribute, null)`.
+//! As in Terraform, the check ends at the first step that is not a literal. Modules rely on that,
+//! as in `try(aws_instance.web[each.key].newer_attribute, null)`.
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::syntax::{Reference, Step};
@@ -32,7 +32,8 @@ pub(super) fn check_repetition(reference: &Reference<'_>) -> Result<(), Diagnost
 }
 
 impl Mount {
-    /// `None` if the type is unknown, which its own block reports.
+    /// The schema of a resource's type. Returns `None` if the type is unknown, which the resource's
+    /// own block reports.
     pub(super) fn schema_of(
         &self,
         module: &Module,
@@ -46,7 +47,8 @@ impl Mount {
             .get(name.kind, &name.type_name)
     }
 
-    /// Accepts whatever is not a reference to a resource or a module.
+    /// Checks that a reference to a resource has a key exactly if the block is repeated, and names
+    /// attributes that exist. For a module, refuses a second key. Accepts any other reference.
     pub(super) fn check_attributes(
         &self,
         module: &Module,
@@ -62,6 +64,7 @@ impl Mount {
             )
             .with_help("name its output with `.NAME`"));
         }
+
         let Ok((Item::Objects(name), taken)) = item(module, reference) else {
             return Ok(());
         };
@@ -70,6 +73,7 @@ impl Mount {
         else {
             return Ok(());
         };
+
         let needs_key = |argument: &str, example: &str| {
             error(
                 first.span,
@@ -110,6 +114,7 @@ impl Mount {
             }
             _ => {}
         }
+
         let whole = block.value_type();
         let mut ty = &whole;
         let mut owner = resource.name.type_name.to_string();

@@ -29,6 +29,7 @@ use crate::values::{MarkedPaths, hcl_type, to_model};
 
 const SHELL: [&str; 2] = ["/bin/sh", "-c"];
 
+/// A `local-exec` provisioner of one object, with all that is needed to evaluate it later.
 pub(super) struct CommandTemplate {
     pub(super) setup: Arc<Setup>,
     pub(super) module: Arc<Module>,
@@ -111,6 +112,7 @@ impl Template for CommandTemplate {
 }
 
 impl CommandTemplate {
+    /// The value of `self`.
     fn own_value(&self, owner: &Owner<'_>) -> Value {
         let emitted = Emitted {
             address: owner.address.clone(),
@@ -133,6 +135,7 @@ impl CommandTemplate {
         )
     }
 
+    /// The name and the value of `count` or `each` for the object at `address`, if it has one.
     fn binding(&self, address: &Address) -> Option<(Name, Value)> {
         match &*self.instance {
             Instance::Declared { binding, .. } => binding.clone(),
@@ -155,6 +158,7 @@ impl CommandTemplate {
     }
 }
 
+/// The names that the arguments of a provisioner can use.
 struct CommandNames<'a> {
     template: &'a CommandTemplate,
     evaluator: &'a Evaluator<'a>,
@@ -167,6 +171,8 @@ struct CommandNames<'a> {
 }
 
 impl CommandNames<'_> {
+    /// Evaluates the provisioner's arguments to a command. Returns `None` if any of them is
+    /// unknown.
     fn command(&self) -> Result<Option<Command>, Diagnostic> {
         let arguments = [
             self.argument("command")?,
@@ -178,6 +184,7 @@ impl CommandNames<'_> {
         if !arguments.iter().all(Value::is_wholly_known) {
             return Ok(None);
         }
+
         let [text, interpreter, directory, environment, quiet] = &arguments;
         let string = |value: &Value| value.as_str().map(str::to_owned);
         let variables = environment
@@ -215,7 +222,8 @@ impl CommandNames<'_> {
             .take()
             .map_or(result, Err)
             .map_err(|mut error| {
-                // They may point into a template file, which is not among the conversation's sources.
+                // The labels may point into a template file, which is not among the conversation's
+                // sources.
                 error.labels.clear();
                 error.at(expression.span, "")
             })?;

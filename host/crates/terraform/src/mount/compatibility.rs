@@ -1,6 +1,7 @@
 //! Code that pravo can run, but that Terraform and OpenTofu refuse.
 //!
-//! These are warnings here. Whether they matter depends on who else runs the project, which the caller knows.
+//! These are warnings here. Whether they matter depends on who else runs the project, which the
+//! caller knows.
 
 use pravo_diag::{Diagnostic, Span};
 use pravo_hcl::syntax::{Expression, ExpressionKind, Reference};
@@ -37,7 +38,7 @@ const BACKENDS: [&str; 14] = [
     "s3",
 ];
 
-/// `what` completes the sentence "Terraform and OpenTofu refuse …".
+/// Builds one of these warnings. `what` completes the sentence "Terraform and OpenTofu refuse …".
 pub(super) fn refused(what: &str, span: Span, help: &str) -> Diagnostic {
     Diagnostic::warning(
         INCOMPATIBLE,
@@ -53,7 +54,7 @@ pub(super) fn unknown_backend(project: &Module) -> Option<Diagnostic> {
     (!BACKENDS.contains(&&*backend.kind)).then(|| refused(&what, backend.span, "check its name"))
 }
 
-/// The conditions that cannot depend on what they are meant to check.
+/// Warns of the conditions that cannot depend on what they are meant to check.
 pub(super) fn constant_conditions(module: &Module) -> Vec<Diagnostic> {
     let lifecycles = module.resources.values().map(|one| &one.lifecycle);
     let conditions = lifecycles
@@ -71,6 +72,7 @@ pub(super) fn constant_conditions(module: &Module) -> Vec<Diagnostic> {
             )
         })
         .collect();
+
     for (name, variable) in &module.variables {
         let is_own = |one: &Reference<'_>| {
             one.root == "var" && one.steps.first().and_then(label) == Some(name)
@@ -86,7 +88,8 @@ pub(super) fn constant_conditions(module: &Module) -> Vec<Diagnostic> {
 }
 
 impl Mount {
-    /// Terraform wants an output to declare the marks of its value.
+    /// Warns if an output has a sensitive or ephemeral value that it does not declare, or is
+    /// ephemeral in a root module. Terraform refuses both.
     pub(super) fn undeclared_marks(
         &self,
         module: ModuleId,
@@ -105,6 +108,7 @@ impl Mount {
             let mut read = trace.resources.iter().map(Address::segments);
             marks.sensitive && !read.any(|path| path.windows(2).any(|part| part == other_state))
         };
+
         let (problem, help) = if is_root && (output.ephemeral || marks.ephemeral) {
             (
                 "is ephemeral in a root module",
@@ -117,6 +121,7 @@ impl Mount {
         } else {
             return None;
         };
+
         let what = format!("the output {}, which {problem}", output.name);
         let warning = refused(&what, output.span, help);
         // Terraform's own validation finds only the marks.
@@ -128,8 +133,9 @@ impl Mount {
         })
     }
 
-    /// Whether an expression of the project is a sensitive attribute of a resource, or a template with one.
-    /// Resources have no marks in a validation, but every plan of Terraform's would find this one.
+    /// Whether an expression of the project is a sensitive attribute of a resource, or a template
+    /// with such an attribute. Resources have no marks in a validation, but every plan of
+    /// Terraform's would find this mark.
     fn names_secret(&self, expression: &Expression) -> bool {
         let module = &self.setup.tree.module;
         let is_secret = |reference: &Reference<'_>| {
@@ -154,7 +160,8 @@ impl Mount {
                 .any(|one| is_secret(one) == Some(true))
     }
 
-    /// Whether this evaluation reports such code: that of a project, in a validation or a plan.
+    /// Whether this evaluation reports incompatible code, which a validation or a plan of a project
+    /// does.
     pub(super) fn checks_compatibility(&self) -> bool {
         let is_plan = self.provisions() && !self.setup.purpose.is_apply;
         self.setup.address.is_none()

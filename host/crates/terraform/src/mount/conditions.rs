@@ -35,6 +35,7 @@ impl Names<'_> {
             {
                 continue;
             }
+
             let error = |summary: String| {
                 Diagnostic::error(FAILED_CONDITION, summary).at(condition.span, "")
             };
@@ -49,6 +50,7 @@ impl Names<'_> {
             if holds.as_bool() != Some(false) {
                 continue;
             }
+
             let message =
                 self.evaluator
                     .convert(&self.value(message)?, &Type::String, message.span)?;
@@ -74,7 +76,8 @@ impl Mount {
             && selected.is_none_or(|all| addresses.into_iter().all(|one| all.contains(one)))
     }
 
-    /// Whatever goes wrong in a `check` block is only a warning.
+    /// Evaluates a `check` block. Whatever goes wrong in its assertions is only a warning in a
+    /// plan.
     pub(super) fn check(
         &mut self,
         id: NodeId,
@@ -90,12 +93,14 @@ impl Mount {
                 .conditions(assertions)
                 .items,
         )?;
+
         if self.setup.is_validation {
             self.evaluate(id, module, turn, |names| names.check_assertions(assertions))?;
         }
         if !self.checks(trace.resources.iter()) {
             return Ok(trace.into());
         }
+
         let summary = format!("the check {name} has failed");
         let failures = |names: &Names<'_>| {
             Ok(assertions

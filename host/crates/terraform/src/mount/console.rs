@@ -1,7 +1,7 @@
 //! Evaluates one expression of the console in a project.
 //!
-//! As in Terraform, a resource is what the state has of it, whatever its block says now. So no body is
-//! emitted, and nothing is evaluated that the expression does not need.
+//! As in Terraform, a resource is what the state has of it, whatever its block says now. So no body
+//! is emitted, and nothing is evaluated that the expression does not need.
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::{Arc, Mutex, PoisonError};
@@ -98,7 +98,7 @@ impl Entry {
 pub(super) struct Console {
     entry: Arc<Entry>,
     expression: Option<Arc<Expression>>,
-    /// That of an apply, so that functions may use the time and random numbers.
+    /// The purpose of an apply, so that functions may use the time and random numbers.
     pub(super) purpose: Purpose,
 }
 
@@ -117,6 +117,7 @@ impl Mount {
         mount
     }
 
+    /// Evaluates the console's expression, and stores the result in its [`Entry`].
     pub(super) fn entry(&mut self, id: NodeId, turn: &mut Turn<'_>) -> Step {
         let Some(console) = &mut self.console else {
             return Ok(Trace::default().into());
@@ -130,6 +131,7 @@ impl Mount {
                 console.expression.insert(parsed.into()).clone()
             }
         };
+
         let typed = argument_of_type(&whole);
         let expression = typed.unwrap_or(&whole);
         let declarations = self.declarations(ModuleId::TOP);
@@ -167,6 +169,7 @@ impl Mount {
                 self.recorded_object(module, resource, address, answer)?,
             ));
         }
+
         let value = match Address::from_segments(&prefix) {
             _ if name.kind == Kind::Ephemeral => Value::untyped().marked(Marks::EPHEMERAL),
             Ok(address)
@@ -182,7 +185,8 @@ impl Mount {
         })
     }
 
-    /// Without a known answer, each attribute is unknown.
+    /// Converts the engine's answer about one record to a value. Without a known answer, each
+    /// attribute is unknown.
     fn recorded_object(
         &self,
         module: ModuleId,
@@ -252,6 +256,7 @@ fn combined(
     })
 }
 
+/// The argument of `expression`, if that is a call of `type(…)`.
 fn argument_of_type(expression: &Expression) -> Option<&Expression> {
     let ExpressionKind::Call(call) = &expression.kind else {
         return None;

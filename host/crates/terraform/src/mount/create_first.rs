@@ -13,7 +13,8 @@ use super::places::Places;
 use crate::address::{ModulePath, ResourceName};
 use crate::tree::Tree;
 
-/// By the calls that lead to their module.
+/// The resources that are created before they are destroyed, by the calls that lead to their
+/// module.
 pub(super) struct CreateFirst(HashMap<Vec<Name>, BTreeSet<ResourceName>>);
 
 impl CreateFirst {

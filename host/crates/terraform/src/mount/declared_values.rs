@@ -13,8 +13,8 @@ use super::{Mount, Turn};
 use crate::config::{Module, Output, Repetition, Variable};
 
 impl Mount {
-    /// Refuses a value other than the one with which the modules were read. CUE's inputs arrive
-    /// too late to choose one.
+    /// Refuses a value for a constant variable other than the value with which the modules were
+    /// read. CUE's inputs arrive too late to choose a module.
     pub(super) fn check_choice(
         &self,
         module: ModuleId,
@@ -99,7 +99,8 @@ pub(super) fn typed_instances(
             attributes.push((output.name.clone(), ty.clone()));
         }
     }
-    // Without outputs, they stay a tuple or an object, as in Terraform 1.11.
+
+    // Without outputs, the instances stay a tuple or an object, as in Terraform 1.11.
     if attributes.is_empty() {
         return None;
     }

@@ -7,8 +7,9 @@ use crate::dialect::{LOCK_FILE, is_opentofus_lock};
 use crate::peer::Program;
 
 impl Setup {
-    /// Terraform, unless there is any sign of OpenTofu, whose rules keep more objects. The files that
-    /// this reads become inputs of the plan, so it is called only where the answer matters.
+    /// The program whose rules apply: Terraform, unless there is any sign of OpenTofu, whose rules
+    /// keep more objects. The files that this reads become inputs of the plan, so it is called only
+    /// where the answer matters.
     pub(crate) fn dialect(&self) -> Program {
         let lock = self.files.read(None, LOCK_FILE, SOURCE_BYTES);
         // A lock file that cannot be parsed may be anybody's.

@@ -43,10 +43,11 @@ pub(super) struct Names<'a> {
     module: ModuleId,
     /// `count`, `each`, `self` and the iterators of dynamic blocks, the innermost last.
     bindings: Vec<(Name, Value)>,
-    /// The variable whose validations are evaluated. They read all variables before their validations.
+    /// The variable whose validations are being evaluated. Validations read each variable's value
+    /// before its own validations.
     validated: Option<Name>,
-    /// Whether this is the content of a `dynamic` block whose collection is unknown. As in Terraform, only
-    /// its names and references are checked.
+    /// Whether this is the content of a `dynamic` block whose collection is unknown. As in
+    /// Terraform, only its names and references are checked.
     pub(super) is_template: bool,
 }
 
@@ -100,7 +101,8 @@ impl<'a> Names<'a> {
     }
 }
 
-/// The values that do not come from a block, in the module in `directory`.
+/// Resolves a reference that starts with `path`, `terraform` or `tofu`, for the module in
+/// `directory`.
 pub(super) fn built_in(
     setup: &Setup,
     purpose: &Purpose,
@@ -144,6 +146,7 @@ impl Scope for Names<'_> {
             }
             return Ok((value.clone(), 0));
         }
+
         if matches!(reference.root, "path" | "terraform" | "tofu") {
             if self.mount.validation.is_standalone
                 && reference.root != "path"
@@ -160,6 +163,7 @@ impl Scope for Names<'_> {
         {
             return Ok((test.earlier_outputs(), 0));
         }
+
         let (item, steps) = match references::item(&self.module().tree.module, reference)? {
             (Item::ValidVariable(name), steps) if self.validated.is_some() => {
                 (Item::Variable(name), steps)
@@ -170,12 +174,16 @@ impl Scope for Names<'_> {
         if self.mount.setup.is_validation || self.mount.test().is_some() {
             self.mount.check_attributes(module, reference)?;
         }
+
+        // A validation checks the code for any value of a variable, except in the variable's own
+        // validations.
         if self.mount.setup.is_validation
             && let Item::Variable(name) | Item::ValidVariable(name) = &item
             && self.validated.as_ref() != Some(name)
         {
             return Ok((unknown_variable(declared(&module.variables, name)?), steps));
         }
+
         match self.find(item).and_then(|id| self.mount.graph.result(id)) {
             Some(result) => Ok((result.value.clone(), steps)),
             None => Err(Diagnostic::error(

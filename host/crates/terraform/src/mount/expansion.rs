@@ -77,8 +77,8 @@ pub(super) fn object<const N: usize>(attributes: [(&str, Value); N]) -> Value {
     )
 }
 
-/// The value of a whole block, given those of its instances. One that is not enabled is a null of the
-/// type that `absent` gives.
+/// The value of a whole block, given the values of its instances. A block that is not enabled is a
+/// null of the type that `absent` gives.
 pub(super) fn combined<'a>(
     repetition: &Repetition,
     mut instances: impl Iterator<Item = (&'a Repeat, Value)>,
@@ -108,7 +108,7 @@ fn invalid(expression: &Expression, summary: impl Into<String>) -> Diagnostic {
 }
 
 impl Names<'_> {
-    /// `None` if the number is unknown.
+    /// Evaluates `count` to the instances of a block. Returns `None` if the number is unknown.
     fn count(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
         let value =
             self.evaluator
@@ -142,7 +142,7 @@ impl Names<'_> {
         }
     }
 
-    /// `None` if the value is unknown.
+    /// Evaluates `enabled` to one instance or none. Returns `None` if the value is unknown.
     fn enabled(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
         let value = self.value(expression)?;
         if value.marks().restricts() {
@@ -170,7 +170,7 @@ impl Names<'_> {
         }))
     }
 
-    /// `None` if the keys are unknown.
+    /// Evaluates `for_each` to the instances of a block. Returns `None` if the keys are unknown.
     fn for_each(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
         let value = self.value(expression)?;
         if value.marks().restricts() {
@@ -184,6 +184,7 @@ impl Names<'_> {
                  the values up",
             ));
         }
+
         let is_set = matches!(value.ty(), Type::Set(_));
         if value.is_null() {
             return Err(invalid(
@@ -201,6 +202,7 @@ impl Names<'_> {
                 invalid(expression, "`for_each` must be a map or a set of strings").with_help(help),
             );
         }
+
         if !value.is_known() || is_set && !value.is_wholly_known() {
             return Ok(None);
         }
@@ -257,6 +259,7 @@ impl Mount {
                 self.evaluate(id, module, turn, |names| names.enabled(enabled))?,
             ),
         };
+
         match repeats {
             _ if self.setup.is_validation => {
                 Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?))
@@ -316,6 +319,7 @@ impl Mount {
         })
     }
 
+    /// Stores the instances of a block, and counts them against the limit for the mount.
     fn admit(&mut self, id: NodeId, repeats: Vec<Repeat>) -> Result<Repeats, Diagnostic> {
         self.usage.instances += repeats.len();
         if self.usage.instances > MAXIMUM_INSTANCES {
@@ -324,8 +328,8 @@ impl Mount {
         Ok(self.expansions.entry(id).or_insert(repeats.into()).clone())
     }
 
-    /// Whether a plan may cover addresses below this one. It would delete their objects if it took
-    /// them to be gone.
+    /// Whether the instances of `block` must be known, because the plan may cover addresses below
+    /// it. The plan would delete their objects if it took them to be gone.
     fn must_be_known(&self, block: &Address) -> bool {
         match &self.setup.purpose.demand {
             Demand::All => true,

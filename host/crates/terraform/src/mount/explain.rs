@@ -123,7 +123,7 @@ impl Mount {
             .with_path(address.to_string()))
     }
 
-    /// A node as Terraform would name it, and its position.
+    /// The name of a node as Terraform would write it, and the position of its block.
     pub(super) fn describe(&self, id: NodeId) -> (String, Option<Span>) {
         let (module, item) = self.graph.place(id);
         let instance = self.modules.get(module);
@@ -167,6 +167,7 @@ impl Mount {
                 declared.checks.get(name).map(|one| one.span),
             ),
         };
+
         if instance.path.0.is_empty() {
             (name, span)
         } else {
@@ -183,6 +184,8 @@ impl Mount {
     }
 }
 
+/// The position of the argument at `path` within `content`, or of the closest nested block on the
+/// way.
 fn argument(content: &Content, path: &[Segment]) -> Option<Span> {
     let [Segment::Field(name), rest @ ..] = path else {
         return None;

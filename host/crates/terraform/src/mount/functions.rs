@@ -22,6 +22,7 @@ pub(super) struct Call {
     arguments: Vec<model::Value>,
 }
 
+/// The answers to calls of provider functions, and the nodes that wait for an answer.
 #[derive(Default)]
 pub(super) struct Calls {
     answers: HashMap<Call, Answer>,
@@ -38,6 +39,8 @@ impl Calls {
 }
 
 impl Names<'_> {
+    /// Calls `provider::NAME::FUNCTION`. Returns `None` if `name` is no such function. The result
+    /// is unknown until the engine has answered.
     pub(super) fn provider_function(
         &self,
         name: &str,
@@ -57,6 +60,7 @@ impl Names<'_> {
                 warnings.push(warning);
             }
         }
+
         let schema = self.mount.setup.schemas.get(&required.package)?;
         let signature = schema.functions.get(function)?;
         let is_variadic = schema
@@ -68,6 +72,7 @@ impl Names<'_> {
             function: function.to_owned(),
             arguments,
         };
+
         self.calls
             .secrets
             .borrow_mut()
@@ -77,6 +82,8 @@ impl Names<'_> {
         Some(arguments.map(|arguments| self.result(call(arguments), hcl_type(&signature.result))))
     }
 
+    /// Converts the `given` arguments to the types of a function's parameters. The surplus
+    /// arguments of a variadic function become one tuple.
     fn typed_arguments(
         &self,
         signature: &FunctionSchema,
@@ -99,6 +106,7 @@ impl Names<'_> {
                 given.len()
             ));
         };
+
         let typed = |(parameter, argument): (&Parameter, Value)| {
             let Parameter {
                 name,
@@ -132,6 +140,7 @@ impl Names<'_> {
                 reason
             })
         };
+
         signature
             .parameters
             .iter()
@@ -140,6 +149,8 @@ impl Names<'_> {
             .collect()
     }
 
+    /// The engine's answer to `call`, or an unknown value of type `ty`. A call without an answer is
+    /// logged as unanswered if its arguments are known.
     fn result(&self, call: Call, ty: Type) -> Value {
         match self.mount.calls.answers.get(&call) {
             Some(Answer::Known { value, .. }) => {
@@ -186,6 +197,8 @@ fn in_order(value: &Value) -> Value {
 }
 
 impl Mount {
+    /// Makes a node wait for the answers to `calls`, and asks the engine for those that no other
+    /// node waits for yet.
     pub(super) fn await_calls(&mut self, id: NodeId, calls: Vec<Call>, turn: &mut Turn<'_>) {
         for call in calls {
             self.graph.hold(id);

@@ -177,6 +177,7 @@ impl Graph {
         Stop::Waiting
     }
 
+    /// Releases the node of `item`, if it waits for an input.
     pub(super) fn supply(&mut self, module: ModuleId, item: Item) {
         if let Some(id) = self.find(module, item)
             && std::mem::take(&mut self.nodes[id.0].awaits_input)
@@ -211,6 +212,7 @@ impl Graph {
         self.nodes[id.0].has_failed
     }
 
+    /// Stores the result of a node, and releases the nodes that wait for it.
     pub(super) fn finish(&mut self, id: NodeId, mut result: Traced) {
         result.trace.has_failed |= self.has_failed(id);
         self.nodes[id.0].result = Some(result);
@@ -251,7 +253,8 @@ impl Graph {
             .map(|node| &node.item)
     }
 
-    /// Nodes that each wait for the next, and the last for the first.
+    /// Finds a cycle by depth-first search: nodes that each wait for the next, and the last for the
+    /// first.
     pub(super) fn cycle(&self) -> Option<Vec<NodeId>> {
         let mut is_visited = vec![false; self.nodes.len()];
         let mut is_on_path = is_visited.clone();

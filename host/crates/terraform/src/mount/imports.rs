@@ -45,6 +45,8 @@ impl Imports {
         }
     }
 
+    /// Moves the ID or the identity with which `instance` is imported, if there is one, into
+    /// `meta`.
     pub(super) fn apply_to(&mut self, instance: &InstancePath, meta: &mut Meta) {
         match self.unused.remove(instance) {
             Some((model::Value::String(id), _)) => meta.import = Some(id),
@@ -73,8 +75,8 @@ impl Mount {
         self.imports.generates = true;
     }
 
-    /// Whether a resource that only an `import` block names gets a body. It never does in a plan, which
-    /// would then change the object.
+    /// Whether a resource that only an `import` block names gets a body. In a plan or a validation
+    /// this is an error, because the plan would change the object.
     pub(super) fn generates_block(&self, to: Span) -> Result<bool, Diagnostic> {
         if self.provisions() || self.setup.is_validation {
             return Err(
@@ -87,7 +89,8 @@ impl Mount {
         Ok(self.imports.generates)
     }
 
-    /// Waits for the `import` blocks that may be for instances of a resource, and returns what they read.
+    /// Waits for the `import` blocks that may be for instances of a resource, and returns what
+    /// those blocks read.
     pub(super) fn need_imports(
         &mut self,
         id: NodeId,
@@ -117,6 +120,8 @@ impl Mount {
         Ok(Trace::default())
     }
 
+    /// Evaluates the project's `import` block at `index`, and notes the ID or the identity for each
+    /// of its targets.
     pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
         let declarations = self.declarations(ModuleId::TOP);
         let is_generated = |import: &Import| {
@@ -132,6 +137,7 @@ impl Mount {
         else {
             return Ok(Trace::default().into());
         };
+
         let (ImportKey::Id(key) | ImportKey::Identity(key)) = &import.key;
         let edges = Edges::new(ModuleId::TOP, &declarations)
             .expression(key)
@@ -147,6 +153,7 @@ impl Mount {
         if self.setup.is_validation {
             return self.check_import(id, import, turn);
         }
+
         // The engine reads the data sources that such a key needs, and then starts over.
         let is_pending = self.imports.generates
             && !self
@@ -155,6 +162,7 @@ impl Mount {
         if trace.has_failed || is_pending {
             return Ok(trace.into());
         }
+
         for (target, key) in
             self.evaluate(id, ModuleId::TOP, turn, |names| names.imports(import))?
         {
@@ -173,6 +181,7 @@ impl Mount {
 }
 
 impl Names<'_> {
+    /// Evaluates an `import` block to its targets, each with its ID or identity.
     fn imports(&self, import: &Import) -> Result<Vec<(InstancePath, model::Value)>, Diagnostic> {
         let one =
             |names: &Names<'_>| Ok((names.import_target(import)?, names.import_key(&import.key)?));
@@ -201,7 +210,7 @@ impl Names<'_> {
             .collect()
     }
 
-    /// The reader has found the names in `to`, so only the keys between them are left.
+    /// Evaluates the keys in an import's `to`. The names between them have already been decoded.
     fn import_target(
         &self,
         Import {
@@ -232,6 +241,7 @@ impl Names<'_> {
         })
     }
 
+    /// Evaluates an import's `id` to a string, or its `identity` to an object.
     fn import_key(&self, key: &ImportKey) -> Result<model::Value, Diagnostic> {
         let known = |expression: &Expression, value: Value| {
             let is_plain = value.is_wholly_known()

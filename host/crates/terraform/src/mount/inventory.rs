@@ -43,6 +43,7 @@ impl Mount {
         self.inventory = Some(shared);
     }
 
+    /// Changes the inventory with `add`, if an inventory is kept.
     pub(super) fn list(&self, add: impl FnOnce(&mut Inventory)) {
         if let Some(inventory) = &self.inventory {
             inventory.update(add);

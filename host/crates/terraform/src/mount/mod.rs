@@ -132,8 +132,8 @@ pub struct Setup {
     pub from: Vec<Move>,
     /// Keyed by package.
     pub schemas: Arc<HashMap<String, Arc<ProviderSchema>>>,
-    /// The canonical `$allow` for the configurations that the module has itself. An alias without an
-    /// entry has that of its package.
+    /// The canonical `$allow` for the configurations that the module has itself. An alias without
+    /// an entry has the `$allow` of its package.
     pub grants: BTreeMap<Slot, String>,
     /// How long the result of a data source is reused.
     pub data_refresh: Option<RefreshAge>,
@@ -215,6 +215,7 @@ impl Trace {
     }
 }
 
+/// A value, and where it comes from.
 #[derive(Clone, Debug)]
 pub struct Traced {
     pub value: Value,
@@ -357,6 +358,7 @@ impl Mount {
                 Err(error) => turn.errors.push(error),
             }
         }
+
         let mut has_progressed = false;
         while turn.events.len() < BATCH
             && !self.is_exhausted()
@@ -370,6 +372,7 @@ impl Mount {
                 Err(Stop::Invalid(error)) => self.report(self.in_context(id, error), turn),
             }
         }
+
         if self.setup.is_validation && self.is_done() && !self.validation.has_ended {
             self.validation.has_ended = true;
             has_progressed = true;
@@ -381,7 +384,8 @@ impl Mount {
         has_progressed
     }
 
-    /// Takes the answer to a question. If another has asked it, the answer is given back.
+    /// Takes the answer to a question. If this mount has not asked the question, the answer is
+    /// given back.
     pub fn answer(
         &mut self,
         question: QuestionId,
@@ -458,7 +462,7 @@ impl Mount {
     }
 }
 
-/// The error for a name that the reader should have rejected.
+/// Looks up a declaration. The error is for a name that the reader should already have rejected.
 fn declared<'a, K: Ord + std::fmt::Display, V>(
     declarations: &'a BTreeMap<K, V>,
     name: &K,

@@ -38,7 +38,7 @@ pub(super) struct ModuleInstance {
     /// What everything in it depends on: the `count`, `for_each` and `depends_on` of the calls that
     /// lead to it.
     pub(super) trace: Trace,
-    /// The part of that which comes from `depends_on`.
+    /// The part of `trace` that comes from `depends_on`.
     pub(super) depends_on: Trace,
     /// The instances that those calls have read to decide that this one exists.
     pub(super) presence: Dependencies,
@@ -112,11 +112,13 @@ impl Mount {
             .collect()
     }
 
-    /// Creates the nodes of a new instance that have an effect even if nothing refers to them.
+    /// Creates the nodes of a new module instance that have an effect even if nothing refers to
+    /// them.
     pub(super) fn start_module(&mut self, id: ModuleId) {
         if self.overridden_outputs(id).is_some() || self.console.is_some() {
             return;
         }
+
         let module = self.declarations(id);
         let is_top = id == ModuleId::TOP;
         let instance = self.modules.get(id);
@@ -131,6 +133,7 @@ impl Mount {
             }
             return;
         }
+
         let judged = instance.tree.test.iter().filter(|test| test.is_judged());
         let mut items: Vec<_> = judged
             .flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion))
@@ -154,6 +157,7 @@ impl Mount {
                 .map(|name| completion(&module, name)),
         );
         items.extend(module.calls.keys().cloned().map(Item::Call));
+
         // A mistake in one of a project's outputs should stop the plan, and not be found after the
         // apply.
         let is_project = is_top && self.setup.address.is_none();
@@ -162,6 +166,7 @@ impl Mount {
             .values()
             .filter(|output| is_project || !output.preconditions.is_empty());
         items.extend(checked.map(|output| Item::Output(output.name.clone())));
+
         if self.provisions() {
             self.setup.memory.note_evaluation();
             items.extend(module.checks.keys().cloned().map(Item::Check));
@@ -171,6 +176,7 @@ impl Mount {
             });
             items.extend(pinned.map(|resource| Item::Objects(resource.name.clone())));
         }
+
         if self.setup.is_validation {
             items.extend(super::validation::further_items(&module));
         }
@@ -187,6 +193,7 @@ impl Mount {
                     .map(Item::Variable),
             );
         }
+
         // A deletion may need its provider before the resources that use it can be evaluated.
         if is_top && self.setup.purpose.is_apply {
             let packages = self
@@ -205,11 +212,14 @@ impl Mount {
                 })
             }));
         }
+
         for item in items {
             self.graph.want(id, item);
         }
     }
 
+    /// Evaluates the node of a variable before its validations. The value comes from the call's
+    /// argument, from an input of the mount, or from the default.
     pub(super) fn variable(
         &mut self,
         id: NodeId,
@@ -230,6 +240,7 @@ impl Mount {
             Some(given) => (Some(given.value), given.trace),
             None => (None, Trace::default()),
         };
+
         let marks = Marks {
             sensitive: variable.sensitive,
             ephemeral: variable.ephemeral,
@@ -240,6 +251,7 @@ impl Mount {
             names.variable(&variable, given, span)
         })?;
         self.check_choice(module, &variable, (&value, span))?;
+
         if let Some(given) = &given {
             if self.setup.is_validation
                 && module != ModuleId::TOP
@@ -259,7 +271,8 @@ impl Mount {
         })
     }
 
-    /// The argument of a call and its position, if there is one.
+    /// Evaluates the argument that `caller` passes for the variable `name`, in the calling module.
+    /// Returns the value and its position, if there is such an argument.
     fn argument(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -290,6 +303,7 @@ impl Mount {
         Ok((Some(Traced { value, trace }), Some(argument.value.span)))
     }
 
+    /// Evaluates the node of a variable after its validations, which fails if one of them is false.
     pub(super) fn valid_variable(
         &mut self,
         id: NodeId,
@@ -299,6 +313,9 @@ impl Mount {
     ) -> Step {
         let declarations = self.declarations(module);
         let variable = declared(&declarations.variables, name)?;
+
+        // The validations read variables before their validations, so that they can refer to their
+        // own variable without a cycle.
         let named = Edges::new(module, &declarations)
             .conditions(&variable.validations)
             .items
@@ -320,6 +337,7 @@ impl Mount {
         let own = self
             .graph
             .need_one(id, module, Item::Variable(name.clone()))?;
+
         let given_at = match &self.modules.get(module).caller {
             Some(caller) => caller
                 .call
@@ -339,6 +357,7 @@ impl Mount {
                 None => error,
             })
         })?;
+
         let named = self.graph.need(id, items)?;
         self.trace_valid_variable(id, own, &named);
         Ok(Traced {
@@ -350,6 +369,7 @@ impl Mount {
         })
     }
 
+    /// Evaluates the node of a local value.
     pub(super) fn local(
         &mut self,
         id: NodeId,
@@ -370,6 +390,8 @@ impl Mount {
         Ok(Traced { value, trace })
     }
 
+    /// Evaluates the node of an output: checks its preconditions, converts its value to its type,
+    /// and adds the marks that it declares. A test may override the value.
     pub(super) fn module_output(
         &mut self,
         id: NodeId,
@@ -387,6 +409,7 @@ impl Mount {
                 trace: self.modules.get(module).trace.clone(),
             });
         }
+
         let edges = Edges::new(module, &declarations).output(output);
         let read = self.graph.need_trace(id, edges.items)?;
         let trace = Trace::union([&read, &self.modules.get(module).trace]);
@@ -396,6 +419,7 @@ impl Mount {
             |functions| output.value.may_call(functions),
             turn,
         )?;
+
         let preconditions = if self.checks(trace.resources.iter()) || self.setup.is_validation {
             &output.preconditions[..]
         } else {
@@ -411,12 +435,14 @@ impl Mount {
                 .typed_output(output, &written)
                 .map(|value| (written, value))
         })?;
+
         if (self.setup.is_validation || module == ModuleId::TOP)
             && let Some(warning) = self.undeclared_marks(module, output, value.all_marks(), &read)
         {
             self.report(warning, turn);
         }
         self.trace_output((id, module), output, (&written, &value), turn);
+
         if module == ModuleId::TOP {
             self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));
         }
@@ -431,6 +457,8 @@ impl Mount {
         Ok(Traced { value, trace })
     }
 
+    /// Evaluates the node of a `module` block: expands its repetition, and starts an instance of
+    /// the called module for each key.
     pub(super) fn call(
         &mut self,
         id: NodeId,
@@ -452,12 +480,14 @@ impl Mount {
                 .order(call.depends_on.as_ref())
                 .items,
         )?;
+
         let parent = self.modules.get(module);
         let tree = declared(&parent.tree.children, name)?.clone();
         let path = parent.path.clone();
         let mut trace = Trace::union([&read, &after, &parent.trace]);
         let depends_on = Trace::union([&parent.depends_on, &after]);
         let presence = parent.presence.clone();
+
         let prefix = self.prefix(module, [Segment::Field(name.to_string())]);
         let Some(repeats) =
             self.expand((id, module), &call.repetition, &prefix, &mut trace, turn)?
@@ -495,7 +525,8 @@ impl Mount {
         Ok(trace.into())
     }
 
-    /// As in Terraform, whatever refers to a whole module comes after everything in it.
+    /// Evaluates `module.NAME` from the outputs of the call's instances: `only` one output, or all
+    /// of them. As in Terraform, whatever refers to a whole module comes after everything in it.
     pub(super) fn call_outputs(
         &mut self,
         id: NodeId,
@@ -508,6 +539,7 @@ impl Mount {
             let called = self.modules.called.get(&call).cloned().unwrap_or_default();
             return self.unknown_outputs((id, module), name, &called, only);
         }
+
         let Some((called, repeats)) = self
             .modules
             .called
@@ -539,6 +571,7 @@ impl Mount {
             items.extend(self.read_by_arguments(module, name, Item::Output(output.clone()))?);
         }
         let trace = self.graph.need_trace(id, items)?;
+
         let value = |instance, output: &Name| {
             Some(
                 self.graph
@@ -553,6 +586,7 @@ impl Mount {
                 .filter_map(|output| Some(((*output).clone(), value(*instance, output)?)));
             Value::object(entries.collect::<Entries>())
         };
+
         let repetition = &declared(&tree.module.calls, name)?.repetition;
         let value = combined(
             repetition,
@@ -588,6 +622,8 @@ impl Mount {
         Ok(edges.items)
     }
 
+    /// Evaluates the node that stands for everything in a call: the arguments and the contents of
+    /// all its instances.
     pub(super) fn call_contents(&mut self, id: NodeId, module: ModuleId, name: &Name) -> Step {
         let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
         let declarations = self.declarations(module);
@@ -611,6 +647,8 @@ impl Mount {
         Ok(self.graph.need_trace(id, needed)?.into())
     }
 
+    /// Evaluates the node that stands for all resources in a module instance and below it, except
+    /// for the data sources of `check` blocks.
     pub(super) fn contents(&mut self, id: NodeId, module: ModuleId) -> Step {
         if self.overridden_outputs(module).is_some() {
             return Ok(self.modules.get(module).trace.clone().into());
@@ -643,6 +681,7 @@ impl Names<'_> {
                 .at_known(span)
                 .at(variable.span, "")
         };
+
         let value = match (given, &variable.default) {
             (Some(given), _) if variable.nullable || !given.is_null() => given,
             (None, _)
@@ -675,6 +714,7 @@ impl Names<'_> {
                 );
             }
         };
+
         let Some(constraint) = &variable.constraint else {
             return Ok(value);
         };
@@ -685,7 +725,9 @@ impl Names<'_> {
             summary: format!("var.{name}: {}", error.summary),
             ..error
         })?;
-        // If it turns out to be null, it gets the default or is refused.
+
+        // If an unknown value turns out to be null, it gets the default or is refused. So the
+        // result is known not to be null.
         if !variable.nullable
             && !value.is_known()
             && value.bounds() == Default::default()

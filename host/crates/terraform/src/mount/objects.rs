@@ -115,6 +115,8 @@ impl Objects {
 }
 
 impl Mount {
+    /// Evaluates the node for the value of a block: asks the engine for the object of each
+    /// instance, checks the postconditions, and combines the objects.
     pub(super) fn objects(
         &mut self,
         id: NodeId,
@@ -127,6 +129,7 @@ impl Mount {
         if self.setup.is_validation {
             return self.unknown_objects((id, module), resource, turn);
         }
+
         let postconditions = if self.provisions() {
             &resource.lifecycle.postconditions[..]
         } else {
@@ -145,6 +148,7 @@ impl Mount {
         let Some(repeats) = self.known_repeats(block).cloned() else {
             return Ok(trace.into());
         };
+
         let owners = self
             .objects
             .emitted(block)
@@ -161,6 +165,7 @@ impl Mount {
         let values = self
             .objects
             .values(id, block, name, secrets, &self.setup.memory);
+
         if !postconditions.is_empty() {
             self.evaluate(id, module, turn, |names| {
                 for ((repeat, value), instance) in repeats
@@ -183,6 +188,7 @@ impl Mount {
                 Ok(())
             })?;
         }
+
         if self
             .objects
             .answers
@@ -191,6 +197,7 @@ impl Mount {
         {
             self.graph.note_failure(id);
         }
+
         self.trace_objects(
             (id, module),
             (block, &resource.repetition),
@@ -233,8 +240,9 @@ impl Mount {
         });
     }
 
-    /// In an apply, makes a node that reads files wait for all that it depends on, even without
-    /// reading it. That may yet write a file whose name the plan did not know.
+    /// In an apply, makes a node that reads files wait for every resource that it depends on, even
+    /// without reading the resource. Such a resource may yet write a file whose name the plan did
+    /// not know. `may_call` says whether the node calls any of the given functions.
     pub(super) fn await_writers(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -259,7 +267,8 @@ impl Mount {
         Ok(())
     }
 
-    /// Asks for objects, and waits, unless that has happened already.
+    /// Asks the engine for the objects at `owners`, and makes the node wait. Returns `Ok` if the
+    /// node has asked before, which means that the answers are there.
     pub(super) fn ask_for_objects(
         &mut self,
         id: NodeId,
@@ -291,6 +300,8 @@ fn has_failure(answers: &[(Answer, Vec<Path>)]) -> bool {
     answers.iter().any(|(answer, _)| *answer == Answer::Failed)
 }
 
+/// Converts the engine's `value` for one instance to what expressions see: an object of the type
+/// `ty`, with its marks.
 pub(super) fn object(
     schema: &ResourceSchema,
     ty: &Type,
@@ -312,10 +323,12 @@ pub(super) fn object(
                 .map(|name| (name.clone(), model::Value::Unknown)),
         ),
     };
+
     if *name.type_name == *certificates::TYPE_NAME {
         certificates::correct_id(&mut value, memory);
     }
     fill_blocks(&mut value, &schema.block);
+
     let mut sensitive = [instance.sensitive.clone(), schema.sensitive_by_rule(&value)].concat();
     in_block(&schema.block, &value, &Path::root(), &mut sensitive);
     let mut marked: Vec<_> = sensitive
@@ -333,6 +346,7 @@ pub(super) fn object(
                 .map(|path| (path.clone(), Marks::CONCEALED)),
         );
     }
+
     let object = from_model(&value, &refined(ty, &value, &instance.types), &marked);
     if *name.type_name == *remote_state::TYPE_NAME {
         remote_state::object(&object, &value, secrets)
@@ -343,7 +357,8 @@ pub(super) fn object(
     }
 }
 
-/// A `terraform_data` as the program that the project follows has it.
+/// Adjusts a `terraform_data` object to what it is in the program that the project follows.
+/// `is_new` says that its ID is not known yet.
 fn data_object(object: Value, is_new: bool, memory: &Memory) -> Value {
     let has_store = memory.peer().has_data_store();
     if !is_new && !has_store {

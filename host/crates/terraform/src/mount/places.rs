@@ -27,6 +27,7 @@ struct Place<'t> {
     children: BTreeMap<&'t Name, ModuleId>,
 }
 
+/// The modules of a tree, one for each chain of calls, with the top module first.
 pub struct Places<'t>(Vec<Place<'t>>);
 
 impl<'t> Places<'t> {
@@ -65,7 +66,8 @@ impl<'t> Places<'t> {
         &self.0[id.0].calls
     }
 
-    /// The other blocks that the block of an instance depends on, directly or not. They have no keys.
+    /// The other blocks that the block of an instance depends on, directly or not. The returned
+    /// paths have no keys.
     pub fn blocks_before(&self, path: &InstancePath) -> Vec<InstancePath> {
         let module = path.module.0.iter().try_fold(ModuleId(0), |id, (call, _)| {
             self.0[id.0].children.get(call).copied()
@@ -115,6 +117,7 @@ impl<'t> Places<'t> {
         let module = &tree.module;
         let edges = Edges::new(id, module);
         let outer = caller.map(|(outer, call)| (outer, &self.0[outer.0].tree.module, call));
+
         let mut items = match item {
             Item::Variable(name) => {
                 let (outer_id, outer_module, call) = outer?;
@@ -188,6 +191,8 @@ impl<'t> Places<'t> {
             }
             Item::Import(_) | Item::Check(_) | Item::Assertion(_) | Item::Entry => Vec::new(),
         };
+
+        // Everything in a called module also depends on its call.
         items.extend(caller.map(|(outer, call)| (outer, Item::Call(call.name.clone()))));
         Some(items)
     }

@@ -66,7 +66,7 @@ fn is_expected(slot: &Slot, module: &Module) -> bool {
     })
 }
 
-/// The caller's slot that a call passes for one of the module.
+/// The caller's slot that `call` passes for the `slot` of the called `module`.
 pub(crate) fn passed_for(
     slot: &Slot,
     module: &Module,
@@ -97,6 +97,8 @@ impl Mount {
         self.setup.schemas.get(package).cloned().ok_or_else(missing)
     }
 
+    /// The binding of a provider configuration, with the `$allow` granted to its alias or else to
+    /// its package.
     pub(super) fn binding(&self, package: &str, alias: Option<&Name>) -> ProviderBinding {
         let granted = |alias: Option<&Name>| {
             self.setup.grants.get(&Slot {
@@ -128,6 +130,8 @@ impl Mount {
         Ok((*instance, self.graph.trace(id)))
     }
 
+    /// Evaluates the node of a provider configuration. It either emits an instance in this module,
+    /// waits for one from CUE, or takes over an instance of the calling module.
     pub(super) fn provider(
         &mut self,
         id: NodeId,
@@ -145,6 +149,7 @@ impl Mount {
                 &self.declarations(caller.module),
             )
         });
+
         let (outer, slot) = match (caller, passed, block_for(slot, &declarations)) {
             (Some(caller), Some(passed), _) => (caller.module, passed),
             (None, ..) if self.is_mock(module, slot) => {
@@ -166,7 +171,9 @@ impl Mount {
             {
                 return self.configure(id, module, slot, None, turn);
             }
-            // A module that is validated by itself has no caller to pass its `configuration_aliases`.
+
+            // A module that is validated by itself has no caller to pass its
+            // `configuration_aliases`.
             (None, ..)
                 if (slot.alias.is_none()
                     || self.setup.is_validation && is_expected(slot, &declarations))
@@ -180,6 +187,7 @@ impl Mount {
                     .into());
             }
         };
+
         let (instance, trace) = self.need_provider(id, outer, slot)?;
         self.instances.insert(id, instance);
         Ok(trace.into())
@@ -240,6 +248,7 @@ impl Mount {
             .map(|block| block.span)
             .or(required.map(|(_, required)| required.span))
             .unwrap_or(self.setup.span);
+
         let (configured, trace) = match block {
             Some(block) => {
                 let trace = self.graph.need_trace(
@@ -258,6 +267,7 @@ impl Mount {
             }
             None => (Configured::empty(), Trace::default()),
         };
+
         let local = self.modules.get(module).tree.provider_label(&slot.package);
         let names = [PROVIDER_GROUP, &local]
             .into_iter()

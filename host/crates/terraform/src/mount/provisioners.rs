@@ -54,6 +54,8 @@ impl Mount {
         Ok([in_place, moved].concat())
     }
 
+    /// The rules that give destroy-time provisioners to the objects in `selection`, one for each
+    /// address that the mount has or had.
     fn rules_at(&self, selection: &Selection, tree: &Tree, pinned: &Pinned<'_>) -> Vec<BlockRule> {
         let Some((Part::Resource(name), instances)) = selection.last() else {
             return Vec::new();
@@ -98,6 +100,9 @@ impl Mount {
         if pinned.is_empty() {
             return Ok(());
         }
+
+        // The commands are evaluated later, apart from the mount, so capture the values that they
+        // refer to.
         let module_code = self.declarations(module);
         let values = Arc::new(self.evaluate(id, module, turn, |names| {
             let references = pinned.iter().flat_map(|(written, _)| written.references());
@@ -109,6 +114,7 @@ impl Mount {
             };
             Ok(references.filter_map(value).collect::<HashMap<_, _>>())
         })?);
+
         for (address, repeat, types) in instances {
             let instance = Instance::Declared {
                 binding: repeat.binding.clone(),
@@ -130,6 +136,7 @@ impl Mount {
         Ok(())
     }
 
+    /// Pairs each `local-exec` provisioner among `written` with the pin of its code.
     fn pinned<'a>(
         &self,
         calls: &[Name],

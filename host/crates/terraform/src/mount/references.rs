@@ -50,6 +50,7 @@ pub(super) fn item(
             &mut declared.iter(),
         ))
     };
+
     match reference.root {
         "var" => match module.variables.get(name(0)?) {
             Some(variable) if variable.validations.is_empty() => {
@@ -203,7 +204,8 @@ impl<'m> Edges<'m> {
         })
     }
 
-    /// A provisioner runs after its own object exists, so naming that is no cycle.
+    /// Adds the references of a resource's provisioners. A provisioner runs after its own object
+    /// exists, so naming that object is no cycle and is left out.
     pub(super) fn provisioners(mut self, resource: &Resource) -> Self {
         let own = Item::Objects(resource.name.clone());
         let references = resource
@@ -225,8 +227,8 @@ impl<'m> Edges<'m> {
             .order(output.depends_on.as_ref())
     }
 
-    /// Without a schema, the blocks in a JSON file are read as attributes, which have the same
-    /// references.
+    /// Adds the references in the arguments of a block. Without a schema, the blocks in a JSON file
+    /// are read as attributes, which have the same references.
     pub(super) fn arguments(self, arguments: &Arguments) -> Result<Self, Diagnostic> {
         self.content(&*arguments.content(&|_| None)?)
     }

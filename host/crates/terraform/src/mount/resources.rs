@@ -56,6 +56,9 @@ struct Evaluated {
 }
 
 impl Mount {
+    /// Evaluates the node of a `resource`, `data` or `ephemeral` block, and emits a body for each
+    /// of its instances. The result names those instances, and has no value: that comes from the
+    /// engine's answers, in [`Mount::objects`].
     pub(super) fn resource(
         &mut self,
         id: NodeId,
@@ -65,6 +68,8 @@ impl Mount {
     ) -> Step {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
+
+        // Wait for all that the block reads, and for all that it is only ordered after.
         let lifecycle = &resource.lifecycle;
         let edges = || Edges::new(module, &declarations);
         let read = edges()
@@ -107,6 +112,7 @@ impl Mount {
             .get(name.kind, &name.type_name)
             .ok_or_else(|| unknown_type(resource, Some(&provider_schema)))?;
         check_ignored(resource, &schema.block)?;
+
         if slot.package == BUILTIN_PROVIDER
             && *name.type_name == *remote_state::TYPE_NAME
             && self.modules.get(module).tree.download.is_some()
@@ -117,6 +123,7 @@ impl Mount {
         if self.setup.is_validation && !self.is_placeholder(module, resource) {
             self.require_passed(module, &slot)?;
         }
+
         let (provider, configuration) = self.need_provider(id, module, slot.clone())?;
         if let Some(to) = declarations.undeclared_imports.get(name) {
             if !self.generates_block(*to)? {
@@ -131,6 +138,7 @@ impl Mount {
             |functions| resource.arguments.may_call(functions),
             turn,
         )?;
+
         let mut warnings = Vec::new();
         let evaluated: Vec<Evaluated> = self.evaluate(id, module, turn, |names| {
             repeats
@@ -146,11 +154,13 @@ impl Mount {
                 })
                 .collect()
         })?;
+
         let instances = evaluated.iter().zip(repeats.iter());
         let instances =
             instances.map(|(one, repeat)| (&one.address, repeat, &one.configured.types));
         self.emit_create_rules((id, module), resource, instances, turn)?;
-        // Every instance has the same ones.
+
+        // Every instance has the same warnings, so report each once.
         warnings.sort_by_key(|warning| warning.labels.first().map(|label| label.span.start));
         warnings.dedup();
         turn.events.extend(
@@ -202,6 +212,7 @@ impl Mount {
             dependencies,
             trace,
         };
+
         let emitted = evaluated
             .into_iter()
             .map(|instance| {
@@ -215,6 +226,7 @@ impl Mount {
                 self.emit(&shared, instance, uses, turn)
             })
             .collect::<Result<Vec<_>, _>>()?;
+
         let resources: Dependencies = emitted
             .iter()
             .map(|instance| instance.address.clone())
@@ -254,6 +266,9 @@ impl Mount {
     /// The instances in the `depends_on` of a block, and of the modules around it.
     fn listed(&self, module: ModuleId, resource: &Resource) -> Dependencies {
         let declarations = self.declarations(module);
+
+        // An entry with a constant key names one instance. Any other entry stands for all that is
+        // behind it.
         let instance = |entry: &Expression| {
             let reference = entry.as_reference()?;
             let (Item::Objects(name), taken) = references::item(&declarations, &reference).ok()?
@@ -281,8 +296,9 @@ impl Mount {
     }
 
     /// The ancestors whose changes defer the read of a block without conditions, as in Terraform:
-    /// the managed ones that it names, and all that are behind the other entries of its
-    /// `depends_on` and behind that of its module.
+    /// the managed resources that the block names, and all that are behind the other entries of its
+    /// `depends_on` and behind the `depends_on` of its module. `read` are the items that the block
+    /// refers to, and `ordered` those in its `depends_on`.
     fn deferring(
         &self,
         module: ModuleId,
@@ -296,6 +312,7 @@ impl Mount {
                 None
             }
         };
+
         let named = read
             .iter()
             .chain(ordered)
@@ -314,6 +331,7 @@ impl Mount {
                 ..Trace::default()
             })
         });
+
         let others = ordered
             .iter()
             .filter(|entry| block(entry).is_none())
@@ -335,6 +353,8 @@ impl Mount {
         self.setup.from.iter().filter_map(rebased).collect()
     }
 
+    /// Sends the engine the triggers, the relations and the body of one instance. `uses` is what
+    /// the instance really reads, if that has been traced.
     fn emit(
         &mut self,
         shared: &Shared,
@@ -351,6 +371,9 @@ impl Mount {
         } = instance;
         self.check_target(&address, &shared.trace)?;
         self.claim(&address, Origin::Resource(resource.clone()))?;
+
+        // Collect the earlier addresses of the object: from `moved` blocks and changes of `count`,
+        // and from moves of the whole mount.
         let kind = resource.name.kind;
         let mount = self.setup.address.as_ref();
         let mut previous = if kind == Kind::Resource {
@@ -372,10 +395,12 @@ impl Mount {
         let mut mount_moves = mount_moves.into_iter();
         let from = mount_moves.next();
         previous.extend(mount_moves);
+
         let earlier = from.iter().chain(&previous).map(|moved| &moved.from);
         self.setup
             .memory
             .restore_archives([&address].into_iter().chain(earlier), &mut configured.value);
+
         let mut meta = Meta {
             create_before_destroy: kind == Kind::Resource
                 && self.create_first.contains(&path.module, &resource.name),
@@ -395,6 +420,7 @@ impl Mount {
             ..Meta::default()
         };
         self.imports.apply_to(&path, &mut meta);
+
         let types = with_copies(configured.types, &resource.name.type_name);
         self.list(|inventory| {
             _ = inventory.resources.insert(
@@ -443,6 +469,8 @@ impl Mount {
 }
 
 impl Names<'_> {
+    /// Evaluates the preconditions, arguments and triggers of one instance. `prefix` is the address
+    /// of its block.
     fn instance(
         &self,
         resource: &Resource,
@@ -545,7 +573,8 @@ pub(super) fn unknown_type(resource: &Resource, schema: Option<&ProviderSchema>)
     .with_help(help)
 }
 
-/// A misspelt name would let a change through that was meant to be ignored.
+/// Refuses an entry of `ignore_changes` that the type does not have. A misspelt name would let a
+/// change through that was meant to be ignored.
 fn check_ignored(resource: &Resource, block: &Block) -> Result<(), Diagnostic> {
     let Some((IgnoreChanges::Names(paths), span)) = &resource.lifecycle.ignore_changes else {
         return Ok(());
@@ -600,6 +629,7 @@ fn check_write_only(block: &Block, path: &Path, span: Span) -> Result<(), Diagno
             (None, None) => break,
         }
     }
+
     Err(Diagnostic::error(
         "specification.ephemeral",
         format!("an ephemeral value would be stored in `{path}`"),

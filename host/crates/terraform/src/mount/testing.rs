@@ -56,6 +56,7 @@ pub fn test_variables(
 }
 
 impl Mount {
+    /// The run of a test that this mount evaluates. A validation has none.
     pub(super) fn test(&self) -> Option<&Arc<TestRun>> {
         if self.setup.is_validation {
             return None;
@@ -71,7 +72,8 @@ impl Mount {
         self.test()?.module_outputs(&self.modules.get(module).path)
     }
 
-    /// The mock that serves the overridden instances of a block, if it has any and its provider is real.
+    /// The mock that serves the overridden instances of a block, if the block has any and its
+    /// provider is real.
     pub(super) fn need_mock(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -120,7 +122,8 @@ impl Mount {
         Ok(instance)
     }
 
-    /// Whatever goes wrong goes into the verdict, so that all assertions are judged.
+    /// Evaluates the test's `assert` block at `index`. Whatever goes wrong goes into the verdict,
+    /// so that all assertions are judged.
     pub(super) fn assertion(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
         let test = self.test().cloned();
         let declarations = self.declarations(ModuleId::TOP);

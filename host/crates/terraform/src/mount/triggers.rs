@@ -16,7 +16,8 @@ fn invalid(at: pravo_diag::Span, summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("terraform.lifecycle", summary).at(at, "")
 }
 
-/// Terraform finds nothing at a step that is not written as its type demands, so it never fires.
+/// Warns if an entry of `replace_triggered_by` can never fire. Terraform finds nothing at a step
+/// that is not written as its type demands. Each of `steps` is given as written and as evaluated.
 fn ineffective<'a>(
     mut ty: &Type,
     steps: impl Iterator<Item = (&'a Step, &'a PathStep)>,
@@ -49,6 +50,8 @@ fn ineffective<'a>(
 }
 
 impl Names<'_> {
+    /// Evaluates the `replace_triggered_by` of the instance at `resource` to one trigger for each
+    /// source.
     pub(super) fn triggers(
         &self,
         list: Option<&Expression>,
@@ -68,7 +71,8 @@ impl Names<'_> {
         Ok(triggers)
     }
 
-    /// The instances that an entry names, and the attribute.
+    /// Evaluates one entry of `replace_triggered_by`. Returns the instances that it names, and the
+    /// path of the attribute within them.
     fn trigger(
         &self,
         entry: &Expression,
@@ -99,6 +103,7 @@ impl Names<'_> {
         let Some(repeats) = self.mount.expansions.get(&block) else {
             return Ok(Default::default());
         };
+
         let mut sources = self.mount.objects.emitted(block);
         if !is_single && let Some(key) = steps.next().map(|step| self.key(step)).transpose()? {
             let index = repeats.binary_search_by(|repeat| repeat.key.as_ref().cmp(&Some(&key)));
@@ -107,6 +112,7 @@ impl Names<'_> {
                 .and_then(|index| sources.get(index..=index))
                 .ok_or_else(|| invalid(entry.span, format!("there is no {name}{key}")))?;
         }
+
         let step = |key: Key| match key {
             Key::Index(index) => PathStep::Index(index),
             Key::Name(name) => PathStep::Attribute(name.as_ref().into()),
@@ -117,6 +123,7 @@ impl Names<'_> {
                 .map(|written| self.key(written).map(step))
                 .collect::<Result<_, _>>()?,
         );
+
         if let [PathStep::Attribute(first), below @ ..] = attribute.steps()
             && let Some(model::Type::Object(types)) = self.mount.objects.object_type(block, &name)
         {

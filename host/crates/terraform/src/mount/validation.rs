@@ -1,8 +1,8 @@
 //! Checks code for any values, as `terraform validate` does.
 //!
-//! Each module is checked once. Its variables, its resources and the outputs of the modules that it calls
-//! are unknown, and each block has one placeholder for its instances. So a feature that is off is checked
-//! like one that is on, and no value makes a function read a file in another module.
+//! Each module is checked once. Its variables, its resources and the outputs of the modules that it
+//! calls are unknown, and each block has one placeholder for its instances. So a feature that is
+//! off is checked like one that is on, and no value makes a function read a file in another module.
 //!
 //! Terraform's validation passes over some code, such as the references in a `dynamic` block whose
 //! collection is unknown. Published modules may have mistakes there, so those are only warnings.
@@ -47,7 +47,8 @@ pub(super) struct Validation {
     reported: HashSet<(Span, bool)>,
 }
 
-/// The mistakes in a module and in all that it calls. This needs only the schemas, and reads no file.
+/// Finds the mistakes in a module and in all that it calls. This needs only the schemas, and reads
+/// no file.
 #[doc(hidden)]
 pub fn mistakes(
     tree: &Arc<Tree>,
@@ -77,6 +78,7 @@ pub fn mistakes(
         limits,
     });
     mount.validation.is_standalone = true;
+
     let mut errors = Vec::new();
     let mut turn = Turn {
         events: &mut Vec::new(),
@@ -102,6 +104,7 @@ pub fn mistakes(
             }
         }
     }
+
     errors.extend(mount.cycle());
     // Without a schema, nothing is known to be wrong.
     errors.retain(|error| error.code != "specification.provider");
@@ -109,8 +112,8 @@ pub fn mistakes(
 }
 
 impl Mount {
-    /// Warns about the wrong references that the evaluation has not reached, and about the blocks that
-    /// Terraform refuses.
+    /// Warns about the wrong references that the evaluation has not reached, and about the blocks
+    /// that Terraform refuses.
     pub(super) fn check_references(&mut self, turn: &mut Turn<'_>) {
         let top = Arc::clone(&self.setup.tree);
         let mut seen = HashSet::new();
@@ -130,7 +133,8 @@ impl Mount {
         }
     }
 
-    /// A validation reports each place in the code once, however often its module is called.
+    /// Passes an error or a warning on. A validation reports each place in the code once, however
+    /// often its module is called.
     pub(super) fn report(&mut self, error: Diagnostic, turn: &mut Turn<'_>) {
         let is_incompatible = error.code == INCOMPATIBLE;
         if is_incompatible && !self.checks_compatibility() {
@@ -153,7 +157,8 @@ impl Mount {
         }
     }
 
-    /// The value of a block. This also checks the parts of the block that can refer to `self`.
+    /// The unknown value of a block in a validation. This also checks the parts of the block that
+    /// can refer to `self`.
     pub(super) fn unknown_objects(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -182,6 +187,7 @@ impl Mount {
             }
             _ => Value::untyped(),
         };
+
         let conditions = postconditions
             .iter()
             .flat_map(|one| [&one.condition, &one.message]);
@@ -195,6 +201,7 @@ impl Mount {
                 self.check_steps(&declarations, resource, reference.steps)?;
             }
         }
+
         let own = (module, Item::Objects(resource.name.clone()));
         self.evaluate(id, module, turn, |names| {
             let binding = Repeat::placeholder(&resource.repetition).binding;
@@ -215,7 +222,8 @@ impl Mount {
         Ok(Traced { value, trace })
     }
 
-    /// The value of a call. `called` is its placeholder.
+    /// The unknown value of a call in a validation. `called` holds the placeholder for its
+    /// instances.
     pub(super) fn unknown_outputs(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -337,7 +345,8 @@ impl Names<'_> {
             .extend(result.err().map(tolerated));
     }
 
-    /// In a `check` block, Terraform validates the messages, but only the references of the conditions.
+    /// Validates the assertions of a `check` block. Terraform validates their messages, but only
+    /// the references of their conditions.
     pub(super) fn check_assertions(&self, assertions: &[Condition]) -> Result<(), Diagnostic> {
         for assertion in assertions {
             self.value(&assertion.message)?;

@@ -16,8 +16,8 @@ use crate::tree::{Request, Tree, TreeReader};
 /// Where tests are, besides the root directory.
 pub const DEFAULT_DIRECTORY: &str = "tests";
 
-/// The test files in the root and in `directory`, relative to the root and sorted. One of OpenTofu's own
-/// takes the place of its twin.
+/// The test files in the root and in `directory`, relative to the root and sorted. A `.tofutest`
+/// file takes the place of its `.tftest` twin if OpenTofu's files are read.
 pub fn find(root: &Path, directory: &Path, reads_tofu_files: bool) -> io::Result<Vec<PathBuf>> {
     let has_kind = |path: &PathBuf, kind: &str| {
         let name = path.to_string_lossy();
@@ -90,7 +90,8 @@ fn unreadable(path: &Path, error: &io::Error) -> Diagnostic {
 }
 
 impl TreeReader<'_> {
-    /// The modules that the tests run instead of the project, so that `init` can install what they need.
+    /// The modules that the tests run instead of the project, so that `init` can install what they
+    /// need.
     pub fn helper_modules(&mut self, directory: &Path) -> Result<Vec<Arc<Tree>>, Vec<Diagnostic>> {
         let paths = find(self.root, directory, self.options.reads_tofu_files)
             .map_err(|error| vec![unreadable(directory, &error)])?;
@@ -127,12 +128,14 @@ impl TreeReader<'_> {
             Some(module) => self.helper_module(&selection.path, &file, module)?,
             None => self.project()?,
         };
+
         for provider in file.providers.values_mut() {
             if let TestProvider::Mock(mock) = provider {
                 self.add_mock_files(mock).map_err(|error| vec![error])?;
             }
         }
         let block = std::mem::take(&mut file.runs).swap_remove(selection.index);
+
         // Nothing else has seen the tree yet.
         let mut tree = Arc::into_inner(tree).ok_or_else(changed)?;
         let used: Vec<_> = tree.required_providers().into_iter().cloned().collect();
@@ -147,6 +150,7 @@ impl TreeReader<'_> {
         let mocks = mocks::replace_providers(module, &used, &file, &block);
         let needed = variables::declare(module, &file, &block).map_err(|error| vec![error])?;
         module.is_tested = true;
+
         tree.test = Some(Arc::new(TestRun {
             block,
             file,
@@ -160,7 +164,8 @@ impl TreeReader<'_> {
         Ok(Arc::new(tree))
     }
 
-    /// Its key is the one that Terraform gives to the first run that uses it.
+    /// Reads the module that a run's `module` block names. Its key among the downloads is the one
+    /// that Terraform gives to the first run that uses it.
     fn helper_module(
         &mut self,
         path: &str,

@@ -1,4 +1,5 @@
-//! Which provider configurations and objects of a run are mocks, and which values the test gives them.
+//! Which provider configurations and objects of a run are mocks, and which values the test gives
+//! them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,7 +19,8 @@ use crate::values::{MarkedPaths, to_model};
 /// Takes the place of `$allow` in the binding of a provider instance that is a mock.
 pub const MOCK_BINDING: &str = "mock";
 
-/// The alias of the mock that serves the overridden objects of a real provider. No block can have it.
+/// The alias of the mock that serves the overridden objects of a real provider. No block can have
+/// this alias.
 const OF_OVERRIDES: &str = "$override";
 
 /// What a test says about one object.
@@ -40,8 +42,8 @@ pub struct RealUse {
     pub resource_types: BTreeSet<(String, Name)>,
 }
 
-/// Gives the module the configurations of the test file, and returns those that are mocks. `used` are the
-/// requirements of the module and of all below it.
+/// Gives the module the provider configurations of the test file, and returns those that are mocks.
+/// `used` are the requirements of the module and of all below it.
 pub(super) fn replace_providers(
     module: &mut Module,
     used: &[RequiredProvider],
@@ -52,6 +54,7 @@ pub(super) fn replace_providers(
         Some(passed) => passed.iter().collect::<Vec<_>>(),
         None => file.providers.keys().map(|name| (name, name)).collect(),
     };
+
     let mut mocks = BTreeMap::new();
     for (inner, outer) in passed {
         let package = module.package(&inner.local);
@@ -64,6 +67,7 @@ pub(super) fn replace_providers(
         let Some((required, provider)) = required.zip(file.providers.get(outer)) else {
             continue;
         };
+
         let local = module.required_providers.entry(inner.local.clone());
         let slot = Slot {
             package: local.or_insert_with(|| required.clone()).package.clone(),
@@ -127,6 +131,7 @@ impl Override {
         }
     }
 
+    /// How many keys the target has. An override with more keys is more specific.
     fn keys(&self) -> usize {
         let (module, key) = match &self.target {
             Target::Module(module) => (module, &None),
@@ -155,8 +160,8 @@ impl TestRun {
         }
     }
 
-    /// The run's override comes before the file's, and that before the provider's. Among those of one
-    /// level, the one with the most keys applies.
+    /// Finds the override for `target`. The run's overrides come before the file's, and those
+    /// before the mock provider's. Within one level, the override with the most keys applies.
     fn override_of<'a>(
         &'a self,
         target: &Target,
@@ -247,7 +252,8 @@ impl TestRun {
             .unwrap_or_default()
     }
 
-    /// Goes by the blocks, so one that turns out to have no instances counts too.
+    /// What the run does with real providers. This goes by the blocks, so a block that turns out to
+    /// have no instances counts too.
     pub fn real_use(&self, tree: &Tree) -> RealUse {
         let mut found = RealUse::default();
         self.add_real_use(

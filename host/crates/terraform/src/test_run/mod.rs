@@ -1,8 +1,8 @@
 //! One `run` block of a test file, attached to the module that it tests.
 //!
-//! The run replaces the module's provider configurations, sets its variables and marks objects as mocked.
-//! The module is then planned and applied like any project. A last evaluation, against the resulting
-//! objects, judges the assertions.
+//! The run replaces the module's provider configurations, sets its variables and marks objects as
+//! mocked. The module is then planned and applied like any project. A last evaluation, against the
+//! resulting objects, judges the assertions.
 //!
 //! | Question | Module |
 //! |---|---|
@@ -65,7 +65,8 @@ pub struct TestRun {
 
 #[derive(Debug, Default)]
 struct Progress {
-    /// The values of overrides and defaults. One that cannot be evaluated is an error only if it is used.
+    /// The values of overrides and defaults. A value that cannot be evaluated is an error only if
+    /// it is used.
     values: HashMap<Site, Result<Value, Diagnostic>>,
     objects: HashMap<Address, MockedObject>,
     /// Set while the assertions are judged.
@@ -131,7 +132,8 @@ impl TestRun {
 }
 
 impl ExpectedFailure {
-    /// Where the conditions are of what it names.
+    /// The positions of the conditions of the variable, output, check or resource that this entry
+    /// names.
     fn conditions(&self, module: &Module) -> Result<Vec<Span>, Diagnostic> {
         let spans =
             |all: &[Condition]| -> Vec<Span> { all.iter().map(|one| one.condition.span).collect() };

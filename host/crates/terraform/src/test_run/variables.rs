@@ -1,4 +1,5 @@
-//! The variables of a run. Its own take precedence over those of its file, and those over the operator's.
+//! The variables of a run. Its own take precedence over those of its file, and those over the
+//! operator's.
 //!
 //! They are evaluated once, before the plan, so that `timestamp()` and `uuid()` have values.
 
@@ -20,7 +21,8 @@ const MAX_DEPTH: usize = 64;
 /// The values of variables, each with the place where it is written.
 pub type Settings = BTreeMap<Name, (Value, Option<Span>)>;
 
-/// Declares in the module the variables that only the test uses. Returns those that the run has to supply.
+/// Declares in the module the variables that only the test uses. Returns the variables that the run
+/// has to supply.
 pub(super) fn declare(
     module: &mut Module,
     file: &TestFile,
@@ -39,6 +41,7 @@ pub(super) fn declare(
         .chain(read.keys())
         .cloned()
         .collect();
+
     let written = file
         .variables
         .values()
@@ -49,7 +52,8 @@ pub(super) fn declare(
         .flat_map(|one| names_in(one));
     for (name, span) in read.clone().into_iter().chain(others) {
         let undeclared = || {
-            // Whether one that another is computed from has a value is found out when it is used.
+            // A variable that only other values are computed from defaults to null here. Whether it
+            // has a value is found out when it is used.
             let default =
                 (!read.contains_key(&name)).then(|| Value::null(pravo_hcl::types::Type::Dynamic));
             Variable::untyped(name.clone(), span, default).into()
@@ -125,7 +129,8 @@ impl TestRun {
         self.block.variables.contains_key(name) || self.file.variables.contains_key(name)
     }
 
-    /// Evaluates the variables of the module and the values of the mocks. `given` are the operator's.
+    /// Evaluates the variables of the module and the values of the mocks. `given` are the
+    /// operator's variables.
     pub(crate) fn evaluate(
         &self,
         given: &Settings,
@@ -156,7 +161,8 @@ impl TestRun {
 }
 
 impl Resolver<'_> {
-    /// The value at the first of these levels that sets a variable. No variable is defined by itself.
+    /// The value at the first of these levels that sets a variable. A definition that is being
+    /// evaluated is passed over, so no variable is defined by itself.
     fn first_of(
         &mut self,
         levels: [Level; 3],
@@ -165,6 +171,8 @@ impl Resolver<'_> {
         for level in levels {
             let key = (level, name.clone());
             let test = self.test;
+
+            // `visible` are the levels that the definition's own references see, in order.
             let (written, visible) = match level {
                 Level::Run => (
                     &test.block.variables,
@@ -200,6 +208,7 @@ impl Resolver<'_> {
             if let Some(value) = self.known.get(&key) {
                 return Ok(Some((value.clone(), Some(span))));
             }
+
             self.open.push(key.clone());
             let value = self.value(&attribute.value, visible);
             self.open.pop();

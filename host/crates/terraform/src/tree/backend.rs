@@ -20,6 +20,8 @@ impl TreeReader<'_> {
         Ok(Walk::read_top(self)?.backend)
     }
 
+    /// Whether the project has a `cloud` block or a `remote` backend. Returns `None` if its files
+    /// cannot be read.
     fn has_hosted_backend(&mut self) -> Option<bool> {
         let place = Place {
             directory: self.root.to_owned(),

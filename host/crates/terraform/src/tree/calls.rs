@@ -26,6 +26,7 @@ fn provider_error(span: Span, summary: String) -> Diagnostic {
     Diagnostic::error("terraform.provider", summary).at(span, "")
 }
 
+/// Checks the arguments and the providers of `call` against the called module `child`.
 pub(super) fn check(caller: &Module, call: &Call, child: &Tree) -> Vec<Diagnostic> {
     let variables = &child.module.variables;
     let unknown = call
@@ -57,6 +58,7 @@ pub(super) fn check(caller: &Module, call: &Call, child: &Tree) -> Vec<Diagnosti
             )
             .at(variable.span, "it has no default")
         });
+
     let mut errors: Vec<Diagnostic> = unknown
         .chain(missing)
         .take(super::walk::MAXIMUM_ERRORS)
@@ -71,6 +73,7 @@ pub(super) fn check(caller: &Module, call: &Call, child: &Tree) -> Vec<Diagnosti
     errors
 }
 
+/// Checks that the caller's provider `outer` can be passed as the called module's `inner`.
 fn check_passed(
     caller: &Module,
     call: &Call,
@@ -135,8 +138,9 @@ fn check_aliases(call: &Call, child: &Module) -> Result<(), Diagnostic> {
     }
 }
 
-/// The objects of an instance that is gone could not be destroyed if their provider's configuration
-/// went with it.
+/// Refuses repetition and `depends_on` for a module that configures a provider, or calls one that
+/// does. The objects of an instance that is gone could not be destroyed if their provider's
+/// configuration went with it.
 fn check_own_providers(call: &Call, child: &Tree) -> Result<(), Diagnostic> {
     fn configured(tree: &Tree) -> Option<&Provider> {
         let own = tree
@@ -230,6 +234,7 @@ fn open_slots(tree: &Tree) -> BTreeSet<Slot> {
         .map(|name| slot(module, &name))
         .chain(required.map(|(_, required)| (required.package.clone(), None)))
         .collect();
+
     for (call, child) in module.calls.values().zip(tree.children.values()) {
         let passed: BTreeSet<Slot> = call
             .providers
@@ -242,6 +247,7 @@ fn open_slots(tree: &Tree) -> BTreeSet<Slot> {
                 .filter(|inherited| inherited.1.is_none() && !passed.contains(inherited)),
         );
     }
+
     for block in module.providers.values().filter(|block| !block.is_proxy) {
         open.remove(&slot(module, &block.name));
     }

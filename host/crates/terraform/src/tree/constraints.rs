@@ -32,6 +32,7 @@ pub fn version_constraints(directory: &Path, scope: &Scope, package: &str) -> Ve
         path: ".".into(),
         download: None,
     };
+
     let mut files = Vec::new();
     let mut bytes_left = MAXIMUM_BYTES;
     let names = directory::names(directory).unwrap_or_default();
@@ -40,6 +41,8 @@ pub fn version_constraints(directory: &Path, scope: &Scope, package: &str) -> Ve
             files.extend(reader.file(&place, name, &mut bytes_left));
         }
     }
+
+    // Overrides come last, so that their entries replace the originals in the map.
     files.sort_by_key(|file| file.is_override);
     let entries = files
         .iter()

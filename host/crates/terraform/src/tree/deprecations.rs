@@ -43,12 +43,16 @@ pub(super) fn warnings(top: &Tree) -> Vec<Diagnostic> {
     warnings.into_inner()
 }
 
+/// Warns if `reference` names a deprecated output of a module that `tree` calls.
 fn warning(tree: &Tree, reference: &Reference<'_>) -> Option<Diagnostic> {
     if reference.root != "module" {
         return None;
     }
     let (first, steps) = reference.steps.split_first()?;
     let call = tree.module.calls.get(label(first)?)?;
+
+    // Find the step that names the output. In a repeated call, it follows the key or is inside the
+    // splat.
     let mut steps = steps.iter().chain(reference.rest);
     let step = match (&call.repetition, steps.next()?) {
         (Repetition::Single | Repetition::Enabled(_), step) => step,

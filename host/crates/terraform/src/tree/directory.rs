@@ -84,7 +84,8 @@ pub(super) fn unreadable(shown: &Path, error: &io::Error) -> Diagnostic {
 }
 
 impl TreeReader<'_> {
-    /// `bytes_left` is how much more source code the tree may have.
+    /// Reads and parses the file `name` of a module, and records it as an input unless it is
+    /// downloaded. `bytes_left` is how much more source code the tree may have.
     pub(super) fn file(
         &mut self,
         place: &Place,
@@ -105,6 +106,7 @@ impl TreeReader<'_> {
                  PRAVO_TOFU_FILES=true",
             ));
         }
+
         let (stem, _) = without_json(name).rsplit_once('.').unwrap_or_default();
         let bytes = self
             .bytes(place, name)
@@ -116,6 +118,7 @@ impl TreeReader<'_> {
                 hash: blake3::hash(&bytes).to_hex().to_string(),
             });
         }
+
         let text = decode_text(bytes).map_err(|error| unreadable(&shown, &error))?;
         let id = self.sources.add(shown, text.as_str());
         let body = if name.ends_with(".json") {

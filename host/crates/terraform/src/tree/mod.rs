@@ -56,7 +56,7 @@ pub struct Tree {
     pub download: Option<PathBuf>,
     /// One for each of the module's calls, unless [`Options::skips_unreadable`] is set.
     pub children: BTreeMap<Name, Arc<Tree>>,
-    /// Where each of those comes from.
+    /// Where each of the children comes from.
     pub origins: BTreeMap<Name, Origin>,
     /// The values of the variables that have chosen the modules below it.
     pub chosen_by: BTreeMap<Name, Value>,
@@ -140,8 +140,8 @@ impl Tree {
             .collect()
     }
 
-    /// What the top module calls a provider. If only the modules below it use one, that is the provider's
-    /// own name, with its namespace if another provider has the name too.
+    /// What the top module calls a provider. If only the modules below it use the provider, that is
+    /// the provider's own name, with its namespace if another provider has the name too.
     pub fn provider_label(&self, package: &str) -> Name {
         let own = &self.module.required_providers;
         if let Some((local, _)) = own.iter().find(|(_, required)| required.package == package) {

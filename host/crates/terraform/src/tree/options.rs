@@ -14,7 +14,8 @@ use crate::variables::Source;
 pub struct Options {
     /// The run of a test whose module takes the place of the project.
     pub test_run: Option<Arc<crate::test_run::Selection>>,
-    /// Where the tests are whose helper modules are read too, so that `init` installs what they need.
+    /// Where the tests are whose helper modules are read too, so that `init` installs what they
+    /// need.
     pub test_directory: Option<std::path::PathBuf>,
     /// Whether `.tofu` files take the place of the `.tf` files with their names.
     pub reads_tofu_files: bool,
@@ -26,8 +27,9 @@ pub struct Options {
     /// Accepts references to what is not declared, and calls that do not fit their modules. Such a
     /// tree has the project's addresses, but must not be evaluated.
     pub skips_checks: bool,
-    /// Leaves out the blocks and the modules that cannot be read, unless they may decide where the state
-    /// is or how it is stored. Such a tree has the project's settings, but must not be evaluated.
+    /// Leaves out the blocks and the modules that cannot be read, unless they may decide where the
+    /// state is or how it is stored. Such a tree has the project's settings, but must not be
+    /// evaluated.
     pub skips_unreadable: bool,
 }
 
@@ -60,8 +62,8 @@ impl Options {
         self.skips_unreadable = true;
     }
 
-    /// Whether a directory is read as a project. Tests need no code in their own directory, but a plan
-    /// must not take a directory without code for one that destroys everything.
+    /// Whether a directory is read as a project. Tests need no code in their own directory, but a
+    /// plan must not take a directory without code for one that destroys everything.
     #[doc(hidden)]
     pub fn finds_project(&self, directory: &std::path::Path) -> bool {
         self.test_run.is_some() || self.test_directory.is_some() || super::is_project(directory)

@@ -47,8 +47,8 @@ fn invalid(span: Span, summary: &str) -> Diagnostic {
     Diagnostic::error("terraform.move", summary).at(span, "")
 }
 
-/// Whether an instance with a key exists is known only in a plan, and the engine refuses the move
-/// then.
+/// Whether what a `moved` block moves away certainly still exists. Whether an instance with a key
+/// exists is known only in a plan, and the engine refuses the move then.
 fn is_still_declared(mut tree: &Tree, moved: &Moved) -> bool {
     for (position, (part, key)) in (1..).zip(&moved.from) {
         let repetition = match part {

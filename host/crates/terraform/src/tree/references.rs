@@ -23,6 +23,7 @@ pub(crate) fn check_all(
         check,
         bound: vec!["path", "terraform", "tofu"],
     };
+
     let variables = module
         .variables
         .values()
@@ -75,6 +76,7 @@ pub(crate) fn check_all(
             .skip(1)
             .try_for_each(|reference| names.reference(reference))
     });
+
     let all = variables
         .chain(locals)
         .chain(outputs)
@@ -220,8 +222,8 @@ impl<'a> Names<'a> {
     }
 }
 
-/// Only a schema can tell whether an object in JSON is a block, which may have iterators and
-/// comments.
+/// Whether `value` is a JSON object, or a list with one. Only a schema can tell whether such an
+/// object is a block, which may have iterators and comments.
 fn may_be_block(value: &Expression) -> bool {
     value
         .as_list()

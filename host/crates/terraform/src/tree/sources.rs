@@ -17,7 +17,8 @@ use super::Origin;
 use crate::config::{Call, Condition, Module, Variable};
 use crate::mount::label;
 
-/// The values that a module's constant variables are given, each with the place where it is written.
+/// The values that a module's constant variables are given, each with the place where it is
+/// written.
 pub(super) type Given = BTreeMap<Name, (Value, Span)>;
 
 /// What is known in one call of a module while the tree is read.
@@ -28,7 +29,7 @@ pub(super) struct Known {
     path: Value,
     /// The constant variables that have a value.
     variables: BTreeMap<Name, Value>,
-    /// Those of them that have been used.
+    /// The constant variables that have been used.
     used: RefCell<BTreeMap<Name, Value>>,
     /// The local values that have been needed so far.
     locals: HashMap<Name, Value>,
@@ -103,6 +104,7 @@ impl Known {
         Ok(())
     }
 
+    /// Evaluates the `source` and the `version` of a call.
     pub(super) fn origin(
         &mut self,
         call: &Call,
@@ -151,7 +153,8 @@ impl Known {
         self.used.into_inner()
     }
 
-    /// A value that must be known, and may be shown.
+    /// Evaluates an expression whose value must be known, and must not be secret. `what` describes
+    /// the value in errors.
     fn constant(
         &mut self,
         expression: &Expression,
@@ -179,7 +182,7 @@ impl Known {
         ))
     }
 
-    /// Evaluates the local values that an expression needs first, without recursion.
+    /// Evaluates `expression`, after the local values that it needs. Uses no recursion for those.
     fn evaluate(
         &mut self,
         expression: &Expression,
@@ -194,6 +197,9 @@ impl Known {
                 .filter_map(|reference| module.locals.get(name_in(reference)?));
             locals.map(|local| (local, false)).collect::<Vec<_>>()
         };
+
+        // Each local value is visited twice: first to queue the local values that it needs, and
+        // then, with `is_ready`, to evaluate it.
         let mut pending = needed_by(expression);
         let mut started = HashSet::new();
         while let Some((local, is_ready)) = pending.pop() {

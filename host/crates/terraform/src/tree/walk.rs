@@ -117,7 +117,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         }
     }
 
-    /// A module that is called several times would repeat its errors.
+    /// Adds the errors that are new, and stops the walk once there are too many. A module that is
+    /// called several times would repeat its errors.
     fn report(&mut self, errors: impl IntoIterator<Item = Diagnostic>) {
         for error in errors {
             if !self.is_stopped && !self.errors.contains(&error) {
@@ -127,6 +128,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         }
     }
 
+    /// Reports an exceeded limit, and stops the walk. Always returns `None`.
     fn exceed<T>(&mut self, what: String, span: Option<Span>) -> Option<T> {
         self.report([Diagnostic::error("terraform.limit", what)
             .at_known(span)
@@ -135,6 +137,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         None
     }
 
+    /// Reads the module that a call in `from` names, with all below it. Returns `None` after an
+    /// error, which has been reported.
     fn follow(
         &mut self,
         from: &Place,
@@ -158,6 +162,7 @@ impl<'r, 'a> Walk<'r, 'a> {
                 Some(request.span),
             );
         }
+
         let place = self
             .locate(from, request)
             .map_err(|error| self.report([error]))
@@ -171,6 +176,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         Some(tree)
     }
 
+    /// Finds the directory that a call leads to. Refuses a source that leaves its download, and a
+    /// module that calls itself.
     fn locate(&self, caller: &Place, request: &Request<'_>) -> Result<Place, Diagnostic> {
         let source = request.source.replace('\\', "/");
         let is_local = matches!(source.split('/').next(), Some("." | ".."));
@@ -228,6 +235,7 @@ impl<'r, 'a> Walk<'r, 'a> {
                 ),
             )
         };
+
         if caller.download.is_none() {
             self.reader.scope.check(&expected).map_err(failed)?;
         }
@@ -265,6 +273,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         })
     }
 
+    /// The values that `caller` gives to the constant variables of `module`.
     fn given(&mut self, module: &Module, caller: Caller<'_>) -> Result<Given, Vec<Diagnostic>> {
         let reader = &mut *self.reader;
         let evaluator = &self.constants.evaluator;
@@ -287,6 +296,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         }
     }
 
+    /// Reads the module at `place`, and follows its calls. `key` holds the names of the calls that
+    /// lead to it. Returns `None` after an error, which has been reported.
     fn tree(&mut self, place: &Place, key: &str, caller: Caller<'_>) -> Option<Arc<Tree>> {
         let module = self.module(place)?;
         let path = place.path.to_string_lossy().into_owned();
@@ -297,6 +308,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         let mut known = Known::new(module.clone(), &path, given, &self.constants.evaluator)
             .map_err(|error| self.report([error]))
             .ok()?;
+
+        // Count the module's blocks against the limit for the whole tree.
         let arguments: usize = module
             .calls
             .values()
@@ -344,6 +357,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             }
         }
         self.callers.pop();
+
         let is_complete = children.len() == module.calls.len();
         if !is_complete && !self.reader.options.skips_unreadable {
             return None;
@@ -371,6 +385,8 @@ impl<'r, 'a> Walk<'r, 'a> {
         module
     }
 
+    /// Reads, decodes and checks the files of the module at `place`. Returns `None` if they cannot
+    /// be read or decoded, which has been reported.
     fn decode(&mut self, place: &Place) -> Option<Module> {
         let all = directory::names(&place.directory)
             .map_err(|error| self.report([unreadable(&place.path, &error)]))
@@ -396,6 +412,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         if files.len() < names.len() {
             return None;
         }
+
         let mut module = config::decode(files, &self.constants, options.skips_unreadable)
             .map_err(|errors| self.report(errors))
             .ok()?;
@@ -406,6 +423,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             module.calls.retain(|_, call| !call.is_variable());
             module.imports.clear();
         }
+
         module.has_tofu_files = all.iter().any(|name| directory::is_tofu_name(name));
         // The files of a download are no inputs, so a saved plan would not notice the other choice.
         if module.has_tofu_files {
@@ -414,6 +432,7 @@ impl<'r, 'a> Walk<'r, 'a> {
                 hash: options.reads_tofu_files.to_string(),
             });
         }
+
         self.warn(&module, place, names.is_empty());
         Some(module)
     }

@@ -31,7 +31,8 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
             .get(&name.text)
             .is_none_or(|variable| variable.is_secret())
         {
-            // A comment after a secret may have an earlier one.
+            // A comment after a secret may hold an earlier secret, so blank everything up to the
+            // next attribute.
             let start = value.span.start as usize;
             let end = attributes
                 .get(index + 1)
@@ -43,7 +44,8 @@ pub(super) fn file(module: &Module, text: &str, attributes: Option<&[Attribute]>
     copy + part(copied, text.len())
 }
 
-/// The defaults are in the module's own files, so they are concealed by their values.
+/// Conceals the defaults of secret variables in `sources`. They are in the module's own files, so
+/// they are concealed by their values.
 pub(super) fn conceal_defaults(module: &Module, sources: &mut SourceMap) {
     let secret = module
         .variables

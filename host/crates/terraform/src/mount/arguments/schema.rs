@@ -152,6 +152,8 @@ impl<'s> Members<'s> {
         })
     }
 
+    /// The schema of the nested blocks called `name`. Fails if that name cannot be written as a
+    /// block.
     pub(super) fn blocks(self, name: &str, span: Span) -> Result<Blocks<'s>, Diagnostic> {
         if let Self::Block(block) = self
             && let Some(nested) = block.blocks.get(name)

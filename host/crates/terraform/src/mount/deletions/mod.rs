@@ -43,7 +43,8 @@ fn reason(action_reason: &str, text: String) -> TerraformReason {
 }
 
 impl Mount {
-    /// `None` if the address cannot be that of a resource in this mount.
+    /// Explains why a plan deletes a resource. Returns `None` if its address cannot be that of a
+    /// resource in this mount.
     pub fn explain_deletion(
         &self,
         deleted: &DeletedResource,
@@ -70,6 +71,8 @@ impl Mount {
         })
     }
 
+    /// Explains the deletion of an object whose block is gone. `path` is where `moved` blocks have
+    /// taken its `recorded` address.
     fn explain_lost_block(
         &self,
         recorded: &InstancePath,
@@ -111,7 +114,9 @@ impl Mount {
         reason
     }
 
-    /// `None` if the instances of a block on the way are not known.
+    /// Explains the deletion of an object whose block still exists, by finding the first key in
+    /// `path` that is no longer produced. Returns `None` if the instances of a block on the way are
+    /// not known.
     fn explain_lost_instance(
         &self,
         path: &InstancePath,
@@ -240,7 +245,8 @@ impl Mount {
         }
     }
 
-    /// A name after that of a call is a key if the call has `for_each`, or has had it.
+    /// Reads `segments` as a path of module instances. A name after that of a call is a key if the
+    /// call has `for_each`, or has had it.
     fn module_path_of(&self, mut segments: &[Segment]) -> Option<ModulePath> {
         let mut path = ModulePath::default();
         let mut pattern = String::new();

@@ -37,7 +37,8 @@ pub(super) struct ChainWriter<'a> {
 #[derive(Clone, Copy)]
 pub(super) struct Scope {
     module: ModuleId,
-    /// For an argument of a call, the instance that it is passed to. That decides `each` and `count`.
+    /// For an argument of a call, the instance that it is passed to, which decides `each` and
+    /// `count`.
     called: Option<ModuleId>,
 }
 
@@ -197,6 +198,7 @@ impl<'a> ChainWriter<'a> {
         self.read(scope, reference)?.value.cloned()
     }
 
+    /// Looks up what `reference` has evaluated to, as far as its steps are names.
     fn read(&self, scope: Scope, reference: &Reference<'_>) -> Option<Read<'a>> {
         let mount = self.mount;
         let (item, own_steps, whole, trace) = if matches!(reference.root, "each" | "count") {
@@ -233,6 +235,8 @@ impl<'a> ChainWriter<'a> {
         })
     }
 
+    /// Adds a step with the value that a reference has read, followed by steps for the expression
+    /// that defines it.
     fn describe(&mut self, scope: Scope, read: &Read<'_>) {
         let definition = match &read.item {
             Some(item) => self.definition_of(scope.module, item),
@@ -315,6 +319,8 @@ impl<'a> ChainWriter<'a> {
         })
     }
 
+    /// Where the variable `name` of a module instance gets its value: from an input, from an
+    /// argument of the call, or from its default.
     fn variable(&self, module: ModuleId, name: &Name) -> Option<Definition<'a>> {
         let mount = self.mount;
         let instance = mount.modules.get(module);
@@ -356,6 +362,7 @@ impl<'a> ChainWriter<'a> {
         matches!(extension, Some("tfvars" | "json" | "cue" | "hcl"))
     }
 
+    /// Describes a value for a reason chain, without revealing a secret.
     fn shown(&self, read: &Read<'_>) -> String {
         let value = match read.value {
             _ if read.is_secret || self.hides_values => return "hidden".to_owned(),

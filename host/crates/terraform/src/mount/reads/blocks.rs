@@ -21,7 +21,8 @@ impl Tracer<'_> {
         }
     }
 
-    /// `None` if the body cannot be followed.
+    /// What one instance of a resource reads in its arguments, preconditions and provisioners.
+    /// Returns `None` if the body cannot be followed.
     pub(super) fn resource(&self, resource: &Resource, content: &Content) -> Option<Dependencies> {
         let commands = resource
             .provisioners
@@ -57,12 +58,15 @@ impl Tracer<'_> {
         Some(Dependencies::union_of(sets))
     }
 
+    /// What a nested block reads. For a `dynamic` block, that includes its collection and each
+    /// block that it generates.
     fn block(&self, block: &Block) -> Option<Dependencies> {
         let content = block.body.content(|_| None).ok()?;
         let label = match block.labels.first() {
             Some(label) if &*block.kind.text == DYNAMIC => label,
             _ => return self.content(&content),
         };
+
         let setting = |name: &str| {
             let mut attributes = content.attributes.iter();
             let found = attributes.find(|attribute| *attribute.name.text == *name)?;
@@ -79,6 +83,7 @@ impl Tracer<'_> {
             let labels = inside.all(setting("labels"));
             Some(inside.content(&template)?.union(&labels))
         };
+
         let entries = self
             .value(for_each)
             .and_then(|collection| self.entries(&collection, &reads));

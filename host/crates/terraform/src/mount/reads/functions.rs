@@ -1,5 +1,5 @@
-//! The functions that select parts of their arguments, or pass them on. Any other has read all of
-//! its arguments.
+//! The functions that select parts of their arguments, or pass them on. The result of any other
+//! function has read all of its arguments.
 
 use std::collections::BTreeMap;
 
@@ -42,7 +42,8 @@ impl Joined {
 }
 
 impl Tracer<'_> {
-    /// `None` if nothing is known about the result.
+    /// What the result of a function call has read, part by part. `whole` is the call as an
+    /// expression. Returns `None` if nothing is known about the parts.
     pub(super) fn function(&self, whole: &Expression, call: &Call) -> Option<Reads> {
         let name = call.name.strip_prefix("core::").unwrap_or(&call.name);
         match (name, call.arguments.as_slice()) {
@@ -98,7 +99,7 @@ impl Tracer<'_> {
         Some(joined)
     }
 
-    /// Lists are converted to a common type, unless there is a tuple among them.
+    /// Traces `concat`. Lists are converted to a common type, unless there is a tuple among them.
     fn concat(&self, whole: &Expression, call: &Call) -> Option<Reads> {
         let reads = self.joined(call)?.into_list();
         let result = self.value(whole)?;
@@ -147,7 +148,7 @@ impl Tracer<'_> {
         joined.into_map()
     }
 
-    /// The elements of a set of strings are its keys.
+    /// Traces `toset`. The elements of a set of strings are its keys.
     fn set(&self, list: &Expression) -> Option<Reads> {
         let reads = self.reads(list);
         reads.length()?;

@@ -36,7 +36,7 @@ const WORK_FACTOR: usize = 16;
 
 #[derive(Default)]
 pub(super) struct KnownReads {
-    /// What the values of nodes have read. Any other has read all that it depends on.
+    /// What the values of nodes have read. A node without an entry has read all that it depends on.
     values: HashMap<NodeId, Reads>,
     /// What has decided which instances a block or a call has.
     keys: HashMap<NodeId, Dependencies>,
@@ -100,7 +100,8 @@ impl Mount {
         self.note_reads(id, reads);
     }
 
-    /// `written` is the value of its expression, and `value` has its type.
+    /// Notes what an output has read. `written` is the value of its expression, and `value` is that
+    /// value converted to the output's type.
     pub(super) fn trace_output(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -108,7 +109,7 @@ impl Mount {
         (written, value): (&Value, &Value),
         turn: &mut Turn<'_>,
     ) {
-        // Nothing in the mount can refer to those of the top module.
+        // Nothing in the mount can refer to the outputs of the top module.
         if module == ModuleId::TOP {
             return;
         }
@@ -121,7 +122,8 @@ impl Mount {
         self.note_reads(id, reads);
     }
 
-    /// `given` is the value of its argument, and `value` that of the variable.
+    /// Notes what a variable has read. `given` is the value of its argument, and `value` that of
+    /// the variable.
     pub(super) fn trace_variable(
         &mut self,
         (id, module): (NodeId, ModuleId),
@@ -143,7 +145,8 @@ impl Mount {
         self.note_reads(id, reads);
     }
 
-    /// `own` is the variable before its validations, and `named` all that they refer to.
+    /// Notes what a validated variable has read. `own` is the variable before its validations, and
+    /// `named` is all that the validations refer to.
     pub(super) fn trace_valid_variable(&mut self, id: NodeId, own: NodeId, named: &[NodeId]) {
         let reads = self.traces().then(|| {
             let others = named
@@ -173,12 +176,14 @@ impl Mount {
         let Some(reads) = reads.filter(|reads| !reads.all().is_empty()) else {
             return;
         };
+
         for repeat in repeats {
             repeat.reads = match &repeat.key {
                 Some(Key::Name(name)) => reads.entry(name),
                 _ => Member::whole(reads.all().clone()),
             };
         }
+
         let references = reads.keys();
         if !references.is_empty()
             && let Ok(block) = Address::from_segments(prefix)
@@ -226,6 +231,7 @@ impl Mount {
         })
     }
 
+    /// Notes what the value of a block has read: each object reads itself and its postconditions.
     /// `block` has emitted the instances whose objects are `values`.
     pub(super) fn trace_objects(
         &mut self,

@@ -64,6 +64,8 @@ impl<'a> Tracer<'a> {
         }
     }
 
+    /// What `expression` has read, part by part. If tracing fails or the allowance is used up,
+    /// every part has read all that the expression refers to.
     pub(super) fn reads(&self, expression: &Expression) -> Reads {
         let references = expression.references();
         let named: Vec<Reads> = references
@@ -74,6 +76,9 @@ impl<'a> Tracer<'a> {
         if named.is_empty() {
             return Reads::default();
         }
+
+        // An expression without local bindings is the same in every instance, so a costly result is
+        // cached.
         let shared = &self.names.mount.reads.shared;
         let site = (self.names.module_id(), expression.site());
         let is_shared = references
@@ -82,6 +87,7 @@ impl<'a> Tracer<'a> {
         if is_shared && let Some(reads) = shared.borrow().get(&site) {
             return reads.clone();
         }
+
         let before = self.spent();
         let traced = self
             .spend(references.len())
@@ -196,6 +202,7 @@ impl<'a> Tracer<'a> {
         })
     }
 
+    /// Traces one expression by its kind. Returns `None` if that is not possible.
     fn trace(&self, expression: &Expression) -> Option<Reads> {
         Some(match &expression.kind {
             ExpressionKind::Literal(_) => Reads::default(),
@@ -304,11 +311,13 @@ impl<'a> Tracer<'a> {
             .with(self.reads(&choice.condition).all())
     }
 
+    /// Traces a `for` expression by running it again for each element of its collection.
     fn comprehension(&self, each: &For) -> Option<Reads> {
         let collection = self.reads(&each.collection);
         let mut keys = vec![collection.keys()];
         let mut elements = Vec::new();
         let mut entries = BTreeMap::<Name, Member>::new();
+
         for entry in self.entries(&self.value(&each.collection)?, &collection)? {
             let Member { presence, value } = entry.member;
             let inside = match &each.key_name {
@@ -339,6 +348,7 @@ impl<'a> Tracer<'a> {
             };
             entries.insert(name, member);
         }
+
         let keys = Dependencies::union_of(keys);
         // A position and the members of a group depend on all the other elements.
         Some(match each.key {

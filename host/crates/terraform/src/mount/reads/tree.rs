@@ -59,7 +59,7 @@ impl From<Reads> for Member {
 }
 
 impl Member {
-    /// A member of which nothing is known but this.
+    /// A member whose presence and whose whole value have read `all`.
     pub(super) fn whole(all: Dependencies) -> Self {
         Self {
             presence: all.clone(),
@@ -185,7 +185,8 @@ impl Reads {
         }
     }
 
-    /// Forgets the parts that a conversion has moved, as that to a set or from one does.
+    /// Adapts these reads to the converted `value`. Forgets the parts that the conversion has
+    /// moved, as a conversion to a set or from a set does.
     pub(super) fn fitted(&self, value: &Value) -> Self {
         let Some(parts) = &self.parts else {
             return self.clone();
