@@ -75,10 +75,10 @@ impl Remembered {
 /// What a state remembers, and what evaluations add to that. All conversations with one root share
 /// it.
 #[derive(Debug, Default)]
-pub struct Memory(Mutex<Contents>);
+pub struct Memory(Mutex<MemoryContents>);
 
 #[derive(Debug, Default)]
-struct Contents {
+struct MemoryContents {
     stored: Remembered,
     /// Whether a state has been recalled. It stays false in an evaluation without a state.
     has_state: bool,
@@ -97,7 +97,7 @@ struct Contents {
     types: ObjectTypes,
 }
 
-impl Contents {
+impl MemoryContents {
     fn peer(&self) -> Peer {
         if self.has_state {
             self.stored.peer()
@@ -116,7 +116,7 @@ fn digest(result: &str) -> String {
 }
 
 impl Memory {
-    fn contents(&self) -> MutexGuard<'_, Contents> {
+    fn contents(&self) -> MutexGuard<'_, MemoryContents> {
         self.0.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -206,7 +206,7 @@ impl Memory {
     /// decision is final. The result that the state has as an archive wins. A record may hold only
     /// a hash of a result, so the state's age decides if it has neither.
     pub(crate) fn keeps_earlier(&self, earlier: &str, corrected: &str) -> bool {
-        let Contents {
+        let MemoryContents {
             stored,
             archives,
             decisions,

@@ -13,7 +13,7 @@ use pravo_model::specification::Move;
 use pravo_model::{Address, Segment};
 
 use crate::address::{InstancePath, Key, ModulePath};
-use crate::config::{Endpoint, Moved, Part, Repetition};
+use crate::config::{AddressPart, MoveEndpoint, Moved, Repetition};
 use crate::peer::Program;
 
 /// How many earlier addresses one address may have. Blocks that apply independently of each other
@@ -29,45 +29,53 @@ pub(crate) enum Instances {
 }
 
 /// A set of instances, with all that they contain, relative to the mounted module.
-pub(crate) type Selection = Vec<(Part, Instances)>;
+pub(crate) type InstanceSelection = Vec<(AddressPart, Instances)>;
 
 /// Selects a path in all instances of the module that the calls lead to.
-pub(crate) fn select_all(calls: &[Name], path: impl IntoIterator<Item = Part>) -> Selection {
+pub(crate) fn select_all(
+    calls: &[Name],
+    path: impl IntoIterator<Item = AddressPart>,
+) -> InstanceSelection {
     calls
         .iter()
         .cloned()
-        .map(Part::Call)
+        .map(AddressPart::Call)
         .chain(path)
         .map(|part| (part, Instances::All))
         .collect()
 }
 
 /// A `moved` block at one place in the tree.
-struct Statement {
+struct MoveStatement {
     span: Span,
     /// How many calls lead to its module.
     depth: usize,
     /// Both are relative to its module.
-    from: Selection,
-    to: Selection,
+    from: InstanceSelection,
+    to: InstanceSelection,
 }
 
-impl Statement {
+impl MoveStatement {
     /// Where an instance within the source is afterwards.
-    fn apply(&self, instance: &Selection) -> Selection {
+    fn apply(&self, instance: &InstanceSelection) -> InstanceSelection {
         self.replace(instance, &self.from, &self.to)
     }
 
     /// Where a selection that overlaps the target was before.
-    fn undo(&self, selection: &Selection) -> Selection {
+    fn undo(&self, selection: &InstanceSelection) -> InstanceSelection {
         self.replace(selection, &self.to, &self.from)
     }
 
     /// Replaces `old` with `new` in a selection, after the calls that lead to the statement's
     /// module. If `new` means all instances, the selection keeps its own key there.
-    fn replace(&self, selection: &Selection, old: &Selection, new: &Selection) -> Selection {
+    fn replace(
+        &self,
+        selection: &InstanceSelection,
+        old: &InstanceSelection,
+        new: &InstanceSelection,
+    ) -> InstanceSelection {
         let end = self.depth + old.len();
-        let mut result: Selection = selection
+        let mut result: InstanceSelection = selection
             .iter()
             .take(self.depth)
             .chain(new)
@@ -85,8 +93,8 @@ impl Statement {
 
 /// The instances that one address of a `moved` block selects. If neither address ends with a key,
 /// the block moves all instances, and each keeps its key.
-pub(crate) fn selection(moved: &Moved, endpoint: &Endpoint) -> Selection {
-    let mut steps: Selection = endpoint
+pub(crate) fn selection(moved: &Moved, endpoint: &MoveEndpoint) -> InstanceSelection {
+    let mut steps: InstanceSelection = endpoint
         .iter()
         .map(|(part, key)| (part.clone(), Instances::One(key.clone())))
         .collect();
@@ -100,13 +108,13 @@ pub(crate) fn selection(moved: &Moved, endpoint: &Endpoint) -> Selection {
 
 /// Statements by one of their addresses.
 #[derive(Default)]
-struct Trie {
+struct MoveTrie {
     statements: Vec<usize>,
-    children: BTreeMap<Part, BTreeMap<Instances, Self>>,
+    children: BTreeMap<AddressPart, BTreeMap<Instances, Self>>,
 }
 
-impl Trie {
-    fn at(&mut self, address: Selection) -> &mut Vec<usize> {
+impl MoveTrie {
+    fn at(&mut self, address: InstanceSelection) -> &mut Vec<usize> {
         let end = address.into_iter().fold(self, |node, (part, instances)| {
             node.children
                 .entry(part)
@@ -117,14 +125,14 @@ impl Trie {
         &mut end.statements
     }
 
-    fn overlaps(&self, selection: &Selection) -> bool {
+    fn overlaps(&self, selection: &InstanceSelection) -> bool {
         let mut found = Vec::new();
         self.overlapping(selection, &mut found);
         !found.is_empty()
     }
 
     /// Collects the statements whose address contains the selection, or is contained in it.
-    fn overlapping(&self, selection: &[(Part, Instances)], found: &mut Vec<usize>) {
+    fn overlapping(&self, selection: &[(AddressPart, Instances)], found: &mut Vec<usize>) {
         found.extend(&self.statements);
         let Some(((part, instances), rest)) = selection.split_first() else {
             for child in self.children.values().flat_map(BTreeMap::values) {
@@ -150,11 +158,11 @@ impl Trie {
 /// The `moved` blocks of a whole tree, which the reader has checked.
 #[derive(Default)]
 pub struct Moves {
-    statements: Vec<Statement>,
-    by_source: Trie,
-    by_target: Trie,
+    statements: Vec<MoveStatement>,
+    by_source: MoveTrie,
+    by_target: MoveTrie,
     /// One statement for each resource that is mentioned in `from` or `to`.
-    by_resource: Trie,
+    by_resource: MoveTrie,
 }
 
 impl Moves {
@@ -163,16 +171,17 @@ impl Moves {
         let index = self.statements.len();
         let from = selection(moved, &moved.from);
         let to = selection(moved, &moved.to);
-        let in_module = |relative: &Selection| [select_all(calls, []), relative.clone()].concat();
+        let in_module =
+            |relative: &InstanceSelection| [select_all(calls, []), relative.clone()].concat();
         for mut address in [in_module(&from), in_module(&to)] {
-            if let Some((Part::Resource(_), instances)) = address.last_mut() {
+            if let Some((AddressPart::Resource(_), instances)) = address.last_mut() {
                 *instances = Instances::All;
                 *self.by_resource.at(address) = vec![index];
             }
         }
         self.by_source.at(in_module(&from)).push(index);
         self.by_target.at(in_module(&to)).push(index);
-        self.statements.push(Statement {
+        self.statements.push(MoveStatement {
             span: moved.span,
             depth: calls.len(),
             from,
@@ -184,8 +193,8 @@ impl Moves {
     /// block that has moved it from there.
     pub(crate) fn earlier(
         &self,
-        selection: &Selection,
-    ) -> Result<Vec<(Selection, Span)>, Diagnostic> {
+        selection: &InstanceSelection,
+    ) -> Result<Vec<(InstanceSelection, Span)>, Diagnostic> {
         let mut earlier = Vec::new();
         let mut seen = HashSet::from([selection.clone()]);
         // A record passes each statement at most once, so each selection carries those that have
@@ -229,7 +238,7 @@ impl Moves {
     }
 
     /// Whether a block or a call, or anything in it, may be the target of a move.
-    pub(crate) fn lead_to(&self, module: &ModulePath, part: Part) -> bool {
+    pub(crate) fn lead_to(&self, module: &ModulePath, part: AddressPart) -> bool {
         let calls: Vec<_> = module.0.iter().map(|(name, _)| name.clone()).collect();
         self.by_target.overlaps(&select_all(&calls, [part]))
     }
@@ -246,7 +255,7 @@ impl Moves {
         let mut earlier = self.earlier(&current)?;
         let implied = self.implied(&current, &earlier, dialect);
         earlier.extend(implied.into_iter().map(|selection| (selection, at)));
-        let moved = |(selection, span): (Selection, Span)| {
+        let moved = |(selection, span): (InstanceSelection, Span)| {
             Some(Move {
                 from: address(&selection, mount)?,
                 group: false,
@@ -285,8 +294,8 @@ impl Moves {
                 Instances::All => None,
             };
             match part {
-                Part::Call(name) => path.module.0.push((name.clone(), key)),
-                Part::Resource(resource) => {
+                AddressPart::Call(name) => path.module.0.push((name.clone(), key)),
+                AddressPart::Resource(resource) => {
                     path.resource = resource.clone();
                     path.key = key;
                 }
@@ -311,10 +320,10 @@ impl Moves {
     /// that for a resource, and OpenTofu also for one of the calls around it.
     fn implied(
         &self,
-        current: &Selection,
-        explicit: &[(Selection, Span)],
+        current: &InstanceSelection,
+        explicit: &[(InstanceSelection, Span)],
         dialect: impl FnOnce() -> Program,
-    ) -> Vec<Selection> {
+    ) -> Vec<InstanceSelection> {
         let calls = current.len().saturating_sub(1);
         let of_resource = match toggle_count(current, calls) {
             Some(before) if !self.by_resource.overlaps(current) => Some(before),
@@ -337,17 +346,20 @@ impl Moves {
     }
 }
 
-fn select(instance: &InstancePath) -> Selection {
+fn select(instance: &InstancePath) -> InstanceSelection {
     let calls = instance.module.0.iter();
     calls
-        .map(|(name, key)| (Part::Call(name.clone()), key))
-        .chain([(Part::Resource(instance.resource.clone()), &instance.key)])
+        .map(|(name, key)| (AddressPart::Call(name.clone()), key))
+        .chain([(
+            AddressPart::Resource(instance.resource.clone()),
+            &instance.key,
+        )])
         .map(|(part, key)| (part, Instances::One(key.clone())))
         .collect()
 }
 
 /// The same instance before `count` was added to the block at a step, or removed from it.
-fn toggle_count(instance: &Selection, step: usize) -> Option<Selection> {
+fn toggle_count(instance: &InstanceSelection, step: usize) -> Option<InstanceSelection> {
     let mut other = instance.clone();
     let (_, instances) = other.get_mut(step)?;
     *instances = match instances {
@@ -359,7 +371,7 @@ fn toggle_count(instance: &Selection, step: usize) -> Option<Selection> {
 }
 
 /// The address of a single instance. No record can be at one that is not valid.
-fn address(instance: &Selection, mount: Option<&Address>) -> Option<Address> {
+fn address(instance: &InstanceSelection, mount: Option<&Address>) -> Option<Address> {
     let mut segments: Vec<Segment> = mount.into_iter().flat_map(Address::segments).collect();
     for (part, instances) in instance {
         segments.extend(part.segments());

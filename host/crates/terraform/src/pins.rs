@@ -10,7 +10,7 @@ use pravo_hcl::syntax::{ExpressionKind, Reference};
 use pravo_hcl::value::Name;
 use pravo_model::front_end::provisioner::Pin;
 
-use crate::config::{Expr, Module, Part, Provisioner, Repetition, Resource};
+use crate::config::{AddressPart, Expr, Module, Provisioner, Repetition, Resource};
 use crate::mount::label;
 use crate::tree::Tree;
 
@@ -36,10 +36,10 @@ pub fn all(top: &Tree, sources: &SourceMap) -> Result<Vec<Code>, Diagnostic> {
 }
 
 /// The provisioners that can run, with the path from the module to their resource.
-pub(crate) fn blocks(module: &Module) -> impl Iterator<Item = (Vec<Part>, &[Provisioner])> {
+pub(crate) fn blocks(module: &Module) -> impl Iterator<Item = (Vec<AddressPart>, &[Provisioner])> {
     let resources = module.resources.iter().map(|(name, resource)| {
         (
-            vec![Part::Resource(name.clone())],
+            vec![AddressPart::Resource(name.clone())],
             &resource.provisioners[..],
         )
     });
@@ -62,7 +62,7 @@ impl Code {
     pub(crate) fn of(
         top: &Tree,
         calls: &[Name],
-        path: &[Part],
+        path: &[AddressPart],
         provisioner: &Provisioner,
         sources: &SourceMap,
     ) -> Result<Self, Diagnostic> {
@@ -71,7 +71,7 @@ impl Code {
             definitions.push("when = destroy".to_owned());
         }
         let resource = match path {
-            [Part::Resource(name)] => {
+            [AddressPart::Resource(name)] => {
                 below(top, calls).and_then(|tree| tree.module.resources.get(name))
             }
             _ => None,
@@ -116,11 +116,11 @@ impl Code {
         let parts = calls
             .iter()
             .cloned()
-            .map(Part::Call)
+            .map(AddressPart::Call)
             .chain(path.iter().cloned());
         let names = parts.map(|part| match part {
-            Part::Call(name) => format!("module.{name}"),
-            Part::Resource(name) => name.to_string(),
+            AddressPart::Call(name) => format!("module.{name}"),
+            AddressPart::Resource(name) => name.to_string(),
         });
         let pin = Pin {
             block: names.collect::<Vec<_>>().join("."),

@@ -6,9 +6,9 @@ use pravo_model::Address;
 use pravo_model::front_end::{BlockRule, Effect};
 use pravo_model::pattern::{AddressPattern, PatternStep};
 
-use crate::config::{Moved, Part, Provisioner, Removed, Resource};
+use crate::config::{AddressPart, Moved, Provisioner, Removed, Resource};
 use crate::mount::Setup;
-use crate::moves::{Instances, Moves, Selection, select_all, selection};
+use crate::moves::{InstanceSelection, Instances, Moves, select_all, selection};
 use crate::peer::Program;
 use crate::tree::Tree;
 
@@ -18,7 +18,7 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
     let top = &setup.tree;
     let mut rules = Vec::new();
     let mounts = mounts(setup);
-    let mut add = |selection: Selection, effects: Vec<Effect>| {
+    let mut add = |selection: InstanceSelection, effects: Vec<Effect>| {
         let earlier = moves.earlier(&selection)?;
         for effect in effects {
             let selections = [&selection]
@@ -44,10 +44,12 @@ pub(crate) fn rules(setup: &Setup, moves: &Moves) -> Result<Vec<BlockRule>, Diag
     };
 
     for (calls, tree) in top.all() {
-        let resources =
-            tree.module.resources.iter().map(|(name, resource)| {
-                (vec![Part::Resource(name.clone())], of_resource(resource))
-            });
+        let resources = tree.module.resources.iter().map(|(name, resource)| {
+            (
+                vec![AddressPart::Resource(name.clone())],
+                of_resource(resource),
+            )
+        });
         let removals = tree.module.removals.iter().map(|removed| {
             (
                 removed.from.iter().map(|(part, _)| part.clone()).collect(),
@@ -183,7 +185,7 @@ fn refusal(provisioner: &Provisioner) -> Option<Effect> {
 /// `mount`.
 pub(crate) fn pattern(
     top: &Tree,
-    selection: &Selection,
+    selection: &InstanceSelection,
     mount: Option<&Address>,
 ) -> AddressPattern {
     let mut steps: Vec<PatternStep> = mount
@@ -195,12 +197,12 @@ pub(crate) fn pattern(
     let mut caller = Some(top);
     let mut rest = &selection[..];
     while let [(part, instances), below @ ..] = rest {
-        if matches!(part, Part::Resource(_)) {
+        if matches!(part, AddressPart::Resource(_)) {
             steps.push(PatternStep::BeforeType);
         }
         steps.extend(part.segments().into_iter().map(PatternStep::Exact));
         let called = caller.and_then(|caller| {
-            if let Part::Call(name) = part {
+            if let AddressPart::Call(name) = part {
                 caller.module.calls.get(name).zip(caller.children.get(name))
             } else {
                 None
@@ -226,7 +228,7 @@ pub(crate) fn pattern(
         rest = below;
     }
 
-    if matches!(selection.last(), Some((Part::Call(_), _))) {
+    if matches!(selection.last(), Some((AddressPart::Call(_), _))) {
         steps.push(PatternStep::InModule);
     }
     AddressPattern(steps)

@@ -75,7 +75,7 @@ impl Variable {
 }
 
 /// The assignment that has won so far.
-enum Written<'a> {
+enum Assignment<'a> {
     Expression(Arc<Expression>),
     Text { origin: &'a str, text: &'a str },
 }
@@ -97,7 +97,7 @@ impl Variables {
                     Some(variable) => {
                         _ = last.insert(
                             &variable.name,
-                            (variable, index, Written::Text { origin, text }),
+                            (variable, index, Assignment::Text { origin, text }),
                         )
                     }
                     // It may be for another run of the test.
@@ -118,7 +118,7 @@ impl Variables {
                         if let Some(variable) = module.variables.get(&name.text) {
                             last.insert(
                                 &variable.name,
-                                (variable, index, Written::Expression(value)),
+                                (variable, index, Assignment::Expression(value)),
                             );
                         }
                     }
@@ -187,16 +187,16 @@ fn parse_file(
 /// its value.
 fn evaluate(
     variable: &Variable,
-    written: Written<'_>,
+    written: Assignment<'_>,
     sources: &mut SourceMap,
 ) -> Result<(Value, Span), Diagnostic> {
     let (value, span, help) = match written {
-        Written::Expression(expression) => (
+        Assignment::Expression(expression) => (
             constant(&expression),
             expression.span,
             "a file of variables has only constants; a string is in double quotes",
         ),
-        Written::Text { origin, text } => {
+        Assignment::Text { origin, text } => {
             let shown = if variable.is_secret() {
                 pravo_secrets::SENSITIVE
             } else {

@@ -34,7 +34,7 @@ pub(crate) fn suggestion<'a>(name: &str, names: impl IntoIterator<Item = &'a str
 
 /// The names that Terraform itself defines in a kind of block.
 #[derive(Debug)]
-pub(super) struct Schema {
+pub(super) struct BlockSchema {
     /// What messages call the block.
     pub(super) what: &'static str,
     pub(super) attributes: &'static [&'static str],
@@ -42,7 +42,7 @@ pub(super) struct Schema {
     pub(super) blocks: &'static [(&'static str, usize)],
 }
 
-impl Schema {
+impl BlockSchema {
     /// The number of labels of the nested block `name`, if the schema has such a block.
     fn labels(&self, name: &str) -> Option<usize> {
         self.blocks
@@ -64,7 +64,7 @@ impl Schema {
         self.check(body.content(|name| self.labels(name))?)
     }
 
-    /// Like [`Schema::content`], without the newer syntax that pravo knows by name.
+    /// Like [`BlockSchema::content`], without the newer syntax that pravo knows by name.
     pub(super) fn supported_content(&self, body: &Body) -> Decoded<Arc<Content>> {
         let mut content = Arc::unwrap_or_clone(body.content(|name| self.labels(name))?);
         let is_supported = |name: &Label| newer::refusal(self.what, name).is_none();
@@ -113,14 +113,14 @@ impl Schema {
 
 /// A block, and those that override it.
 #[derive(Clone, Debug)]
-pub(super) struct Merged {
+pub(super) struct MergedBlock {
     /// The header of the original block.
     pub(super) span: Span,
     pub(super) labels: Vec<Label>,
     pub(super) bodies: Vec<Body>,
 }
 
-impl From<&Block> for Merged {
+impl From<&Block> for MergedBlock {
     fn from(block: &Block) -> Self {
         Self {
             span: header(block),
@@ -137,7 +137,7 @@ pub(super) fn header(block: &Block) -> Span {
         .map_or(block.kind.span, |last| block.kind.span.to(last.span))
 }
 
-impl Merged {
+impl MergedBlock {
     /// The label at `index`, which must be an identifier.
     pub(super) fn name(&self, index: usize) -> Decoded<Name> {
         let label = self
@@ -148,12 +148,12 @@ impl Merged {
     }
 
     /// The contents of a block that may have only the names in the schema.
-    pub(super) fn fields(&self, schema: &Schema) -> Decoded<Fields> {
+    pub(super) fn fields(&self, schema: &BlockSchema) -> Decoded<BlockFields> {
         let layers = self
             .bodies
             .iter()
             .map(|body| schema.content(body).map(Arc::unwrap_or_clone));
-        Ok(Fields {
+        Ok(BlockFields {
             span: self.span,
             content: overlay(layers)?,
         })
@@ -169,7 +169,7 @@ impl Merged {
     }
 
     /// Splits the block into its meta-arguments, which `meta` names, and the remaining arguments.
-    pub(super) fn split(&self, meta: &'static Schema) -> Decoded<(Fields, Arguments)> {
+    pub(super) fn split(&self, meta: &'static BlockSchema) -> Decoded<(BlockFields, Arguments)> {
         let layers = self.bodies.iter().map(|body| {
             let content = body.content(|name| meta.labels(name))?;
             let attributes = content
@@ -189,7 +189,7 @@ impl Merged {
             })
         });
         Ok((
-            Fields {
+            BlockFields {
                 span: self.span,
                 content: overlay(layers)?,
             },
@@ -203,7 +203,7 @@ impl Merged {
     /// Collects the nested block `kind` from the original and from each override. This is for
     /// blocks such as `lifecycle`, which an override changes argument by argument instead of
     /// replacing them.
-    pub(super) fn nested(&self, schema: &Schema, kind: &str) -> Decoded<Self> {
+    pub(super) fn nested(&self, schema: &BlockSchema, kind: &str) -> Decoded<Self> {
         let mut nested = Self {
             span: self.span,
             labels: Vec::new(),
@@ -275,13 +275,13 @@ fn overlay(mut layers: impl Iterator<Item = Decoded<Content>>) -> Decoded<Conten
 }
 
 /// The contents of a block whose names have been checked.
-pub(super) struct Fields {
+pub(super) struct BlockFields {
     /// The header of the block.
     pub(super) span: Span,
     content: Content,
 }
 
-impl Fields {
+impl BlockFields {
     pub(super) fn get(&self, name: &str) -> Option<&Expr> {
         self.content
             .attributes
@@ -301,21 +301,21 @@ impl Fields {
             .ok_or_else(|| invalid(self.span, format!("this block needs the argument `{name}`")))
     }
 
-    pub(super) fn blocks(&self, kind: &str) -> impl Iterator<Item = Merged> {
+    pub(super) fn blocks(&self, kind: &str) -> impl Iterator<Item = MergedBlock> {
         self.content
             .blocks
             .iter()
             .filter(move |block| *block.kind.text == *kind)
-            .map(Merged::from)
+            .map(MergedBlock::from)
     }
 
     /// A block of which there may be at most one.
-    pub(super) fn block(&self, kind: &str) -> Decoded<Option<Merged>> {
-        Ok(single(&self.content, kind)?.map(Merged::from))
+    pub(super) fn block(&self, kind: &str) -> Decoded<Option<MergedBlock>> {
+        Ok(single(&self.content, kind)?.map(MergedBlock::from))
     }
 
     /// Refuses names that have no meaning in Terraform, but that it does not pass on either.
-    pub(super) fn refuse_reserved(&self, schema: &Schema, reserved: &[&str]) -> Decoded<()> {
+    pub(super) fn refuse_reserved(&self, schema: &BlockSchema, reserved: &[&str]) -> Decoded<()> {
         newer::check_names(schema.what, &self.content)?;
         let mut names = self
             .content
@@ -343,7 +343,7 @@ impl Fields {
 #[derive(Clone, Debug)]
 pub struct Arguments {
     bodies: Vec<Body>,
-    meta: &'static Schema,
+    meta: &'static BlockSchema,
 }
 
 impl Arguments {

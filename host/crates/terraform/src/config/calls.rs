@@ -4,12 +4,12 @@ use std::collections::BTreeMap;
 
 use pravo_hcl::syntax::Expression;
 
-use super::blocks::{Decoded, ESCAPE, Merged, Schema, invalid};
+use super::blocks::{BlockSchema, Decoded, ESCAPE, MergedBlock, invalid};
 use super::providers::provider_name;
 use super::resources::{depends_on, enabled, repetition};
 use super::{Call, Constants, ProviderName};
 
-const CALL: Schema = Schema {
+const CALL: BlockSchema = BlockSchema {
     what: "a `module` block",
     attributes: &[
         "source",
@@ -22,13 +22,13 @@ const CALL: Schema = Schema {
     ],
     blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)],
 };
-const LIFECYCLE: Schema = Schema {
+const LIFECYCLE: BlockSchema = BlockSchema {
     what: "the `lifecycle` of a `module` block",
     attributes: &["enabled"],
     blocks: &[],
 };
 
-pub(super) fn call(block: &Merged, constants: &Constants) -> Decoded<Call> {
+pub(super) fn call(block: &MergedBlock, constants: &Constants) -> Decoded<Call> {
     let (fields, arguments) = block.split(&CALL)?;
     fields.refuse_reserved(&CALL, &["locals"])?;
     let content = arguments.content(&|_| None)?;

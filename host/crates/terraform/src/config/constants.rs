@@ -7,7 +7,7 @@ use pravo_hcl::syntax::Expression;
 use pravo_hcl::types::Type;
 use pravo_hcl::value::Value;
 
-use super::blocks::{Decoded, Fields, invalid};
+use super::blocks::{BlockFields, Decoded, invalid};
 
 /// Evaluates constant arguments. All constants of a tree share one limit on work.
 pub struct Constants {
@@ -39,14 +39,14 @@ impl Constants {
             .ok_or_else(|| invalid(expression.span, "this must be a string, not null"))
     }
 
-    pub(super) fn text(&self, fields: &Fields, name: &str) -> Decoded<Option<String>> {
+    pub(super) fn text(&self, fields: &BlockFields, name: &str) -> Decoded<Option<String>> {
         fields
             .get(name)
             .map(|expression| self.string(expression))
             .transpose()
     }
 
-    pub(super) fn flag(&self, fields: &Fields, name: &str, default: bool) -> Decoded<bool> {
+    pub(super) fn flag(&self, fields: &BlockFields, name: &str, default: bool) -> Decoded<bool> {
         let Some(expression) = fields.get(name) else {
             return Ok(default);
         };

@@ -9,11 +9,11 @@ use pravo_hcl::syntax::{Block, Body};
 use pravo_hcl::value::Name;
 use pravo_model::specification::Kind;
 
-use super::blocks::{Decoded, Merged, Schema, duplicate, header, invalid};
-use super::settings::Settings;
+use super::blocks::{BlockSchema, Decoded, MergedBlock, duplicate, header, invalid};
+use super::settings::SettingsDecoder;
 use super::{Constants, Module, Resource, calls, providers, refactoring, resources, values};
 
-const FILE: Schema = Schema {
+const FILE: BlockSchema = BlockSchema {
     what: "a file",
     attributes: &[],
     blocks: &[
@@ -33,7 +33,7 @@ const FILE: Schema = Schema {
     ],
 };
 
-pub(crate) struct File {
+pub(crate) struct ParsedFile {
     pub(crate) body: Body,
     pub(crate) is_override: bool,
 }
@@ -41,14 +41,14 @@ pub(crate) struct File {
 /// Decodes the files of a directory, which are in the order of their names. Each block gives at
 /// most one error. See [`Options::skips_unreadable`](crate::tree::Options::skips_unreadable).
 pub(crate) fn decode(
-    mut files: Vec<File>,
+    mut files: Vec<ParsedFile>,
     constants: &Constants,
     skips_unreadable: bool,
 ) -> Result<Module, Vec<Diagnostic>> {
-    let mut decoder = Decoder {
+    let mut decoder = ModuleDecoder {
         constants,
         module: Module::default(),
-        settings: Settings::new(skips_unreadable),
+        settings: SettingsDecoder::new(skips_unreadable),
         blocks: Vec::new(),
         named: HashMap::new(),
     };
@@ -56,7 +56,7 @@ pub(crate) fn decode(
 
     // Originals come before their overrides. The sort is stable, so each group keeps its order.
     files.sort_by_key(|file| file.is_override);
-    for File { body, is_override } in files {
+    for ParsedFile { body, is_override } in files {
         let content = if skips_unreadable {
             FILE.supported_content(&body)
         } else {
@@ -95,22 +95,22 @@ pub(crate) fn decode(
     }
 }
 
-struct Decoder<'a> {
+struct ModuleDecoder<'a> {
     constants: &'a Constants,
     module: Module,
-    settings: Settings,
+    settings: SettingsDecoder,
     /// The blocks that are yet to be decoded, with their kinds.
-    blocks: Vec<(Name, Merged)>,
+    blocks: Vec<(Name, MergedBlock)>,
     /// The positions in `blocks` of the blocks that have a name, by how messages call them.
     named: HashMap<String, usize>,
 }
 
-impl Decoder<'_> {
+impl ModuleDecoder<'_> {
     /// Queues a top-level block for decoding, or attaches it to its original if it is an override.
     /// `terraform` and `locals` blocks are decoded at once.
     fn collect(&mut self, block: &Block, is_override: bool) -> Decoded<()> {
         let kind = &*block.kind.text;
-        let merged = Merged::from(block);
+        let merged = MergedBlock::from(block);
         let (name, needs_original) = match kind {
             "terraform" => {
                 return self
@@ -178,7 +178,7 @@ impl Decoder<'_> {
     }
 
     /// Decodes a queued block, with its overrides, and adds the result to the module.
-    fn add(&mut self, kind: &str, block: &Merged) -> Decoded<()> {
+    fn add(&mut self, kind: &str, block: &MergedBlock) -> Decoded<()> {
         let module = &mut self.module;
         let constants = self.constants;
 

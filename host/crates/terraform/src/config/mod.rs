@@ -40,7 +40,7 @@ use pravo_model::specification::IgnoreChanges;
 pub use self::blocks::Arguments;
 pub(crate) use self::blocks::suggestion;
 pub use self::constants::{Constants, constant};
-pub(crate) use self::files::{File, decode};
+pub(crate) use self::files::{ParsedFile, decode};
 pub(crate) use self::providers::requirement;
 use crate::address::{Key, ResourceName};
 
@@ -269,12 +269,12 @@ pub enum ImportKey {
 
 /// What a step of an address names.
 #[derive(Clone, Debug, PartialEq, Eq, Hash, PartialOrd, Ord)]
-pub(crate) enum Part {
+pub(crate) enum AddressPart {
     Call(Name),
     Resource(ResourceName),
 }
 
-impl Part {
+impl AddressPart {
     pub(crate) fn segments(&self) -> Vec<Segment> {
         match self {
             Self::Call(name) => vec![Segment::Field(name.to_string())],
@@ -285,14 +285,14 @@ impl Part {
 
 /// An address in a `moved` or `removed` block. It is not empty, and only its last step can be a
 /// resource.
-pub(crate) type Endpoint = Vec<(Part, Option<Key>)>;
+pub(crate) type MoveEndpoint = Vec<(AddressPart, Option<Key>)>;
 
 /// A `moved` block, whose addresses are both modules or both resources.
 #[derive(Debug)]
 pub(crate) struct Moved {
     pub(crate) span: Span,
-    pub(crate) from: Endpoint,
-    pub(crate) to: Endpoint,
+    pub(crate) from: MoveEndpoint,
+    pub(crate) to: MoveEndpoint,
 }
 
 impl Moved {
@@ -307,7 +307,7 @@ impl Moved {
 #[derive(Debug)]
 pub(crate) struct Removed {
     pub(crate) span: Span,
-    pub(crate) from: Endpoint,
+    pub(crate) from: MoveEndpoint,
     pub(crate) destroys: bool,
     /// Whether `destroy` is written. If not, Terraform destroys, but OpenTofu forgets.
     pub(crate) is_explicit: bool,

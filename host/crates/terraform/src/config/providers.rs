@@ -5,12 +5,12 @@ use pravo_diag::Span;
 use pravo_hcl::syntax::{Attribute, Expression};
 use pravo_hcl::value::Name;
 
-use super::blocks::{Decoded, ESCAPE, Merged, Schema, identifier, invalid, suggestion};
+use super::blocks::{BlockSchema, Decoded, ESCAPE, MergedBlock, identifier, invalid, suggestion};
 use super::newer::{OPENTOFU, unsupported};
-use super::traversal::{Step, Traversal, list};
+use super::traversal::{Traversal, TraversalStep, list};
 use super::{BUILTIN_PROVIDER, Constants, Module, Provider, ProviderName, RequiredProvider};
 
-const PROVIDER: Schema = Schema {
+const PROVIDER: BlockSchema = BlockSchema {
     what: "a `provider` block",
     attributes: &[
         "alias",
@@ -30,11 +30,11 @@ pub(super) fn provider_name(written: &Expression) -> Decoded<ProviderName> {
         .as_ref()
         .map(|traversal| &traversal.steps[..])
     {
-        Some([Step::Name(local)]) => Ok(ProviderName {
+        Some([TraversalStep::Name(local)]) => Ok(ProviderName {
             local: local.clone(),
             alias: None,
         }),
-        Some([Step::Name(local), Step::Name(alias)]) => Ok(ProviderName {
+        Some([TraversalStep::Name(local), TraversalStep::Name(alias)]) => Ok(ProviderName {
             local: local.clone(),
             alias: Some(alias.clone()),
         }),
@@ -59,7 +59,7 @@ fn has_key(written: &Expression) -> bool {
 }
 
 /// The name that a `provider` block declares.
-pub(super) fn declared_name(block: &Merged, constants: &Constants) -> Decoded<ProviderName> {
+pub(super) fn declared_name(block: &MergedBlock, constants: &Constants) -> Decoded<ProviderName> {
     let (fields, _) = block.split(&PROVIDER)?;
     let alias = fields
         .get("alias")
@@ -95,7 +95,11 @@ impl Module {
     }
 
     /// Decodes a `provider` block, and adds it and its requirement to the module.
-    pub(super) fn add_provider(&mut self, block: &Merged, constants: &Constants) -> Decoded<()> {
+    pub(super) fn add_provider(
+        &mut self,
+        block: &MergedBlock,
+        constants: &Constants,
+    ) -> Decoded<()> {
         let name = declared_name(block, constants)?;
         let (fields, arguments) = block.split(&PROVIDER)?;
         fields.refuse_reserved(

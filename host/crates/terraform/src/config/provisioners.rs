@@ -6,16 +6,16 @@ use pravo_hcl::syntax::Reference;
 use pravo_hcl::value::Name;
 use pravo_model::front_end::provisioner::{LOCAL_EXEC, OnFailure};
 
-use super::blocks::{Decoded, ESCAPE, Fields, Merged, Schema, invalid};
-use super::traversal::{Step, Traversal};
+use super::blocks::{BlockFields, BlockSchema, Decoded, ESCAPE, MergedBlock, invalid};
+use super::traversal::{Traversal, TraversalStep};
 use super::{Arguments, Expr, Provisioner};
 
-const PROVISIONER: Schema = Schema {
+const PROVISIONER: BlockSchema = BlockSchema {
     what: "a `provisioner` block",
     attributes: &["when", "on_failure"],
     blocks: &[("connection", 0), (ESCAPE, 0)],
 };
-const COMMAND: Schema = Schema {
+const COMMAND: BlockSchema = BlockSchema {
     what: "a `local-exec` provisioner",
     attributes: &[
         "command",
@@ -37,14 +37,14 @@ impl Provisioner {
     }
 }
 
-pub(super) fn provisioners(fields: &Fields) -> Decoded<Vec<Provisioner>> {
+pub(super) fn provisioners(fields: &BlockFields) -> Decoded<Vec<Provisioner>> {
     fields
         .blocks("provisioner")
         .map(|block| provisioner(&block))
         .collect()
 }
 
-fn provisioner(block: &Merged) -> Decoded<Provisioner> {
+fn provisioner(block: &MergedBlock) -> Decoded<Provisioner> {
     let (fields, arguments) = block.split(&PROVISIONER)?;
     let mut provisioner = Provisioner {
         name: block.name(0)?,
@@ -69,7 +69,7 @@ fn provisioner(block: &Merged) -> Decoded<Provisioner> {
 }
 
 /// The meaning of an argument that is one of two words. The first is the default.
-fn keyword<T>(fields: &Fields, name: &str, choices: [(&str, T); 2]) -> Decoded<T> {
+fn keyword<T>(fields: &BlockFields, name: &str, choices: [(&str, T); 2]) -> Decoded<T> {
     let [(first, default), (second, other)] = choices;
     let Some(written) = fields.get(name) else {
         return Ok(default);
@@ -78,8 +78,8 @@ fn keyword<T>(fields: &Fields, name: &str, choices: [(&str, T); 2]) -> Decoded<T
         .as_ref()
         .map(|traversal| &traversal.steps[..])
     {
-        Some([Step::Name(word)]) if **word == *first => Ok(default),
-        Some([Step::Name(word)]) if **word == *second => Ok(other),
+        Some([TraversalStep::Name(word)]) if **word == *first => Ok(default),
+        Some([TraversalStep::Name(word)]) if **word == *second => Ok(other),
         _ => Err(invalid(
             written.span,
             format!("`{name}` must be `{first}` or `{second}`"),
@@ -88,7 +88,7 @@ fn keyword<T>(fields: &Fields, name: &str, choices: [(&str, T); 2]) -> Decoded<T
 }
 
 /// Decodes the arguments of a `local-exec` provisioner.
-fn command(block: &Merged, arguments: &Arguments) -> Decoded<BTreeMap<Name, Expr>> {
+fn command(block: &MergedBlock, arguments: &Arguments) -> Decoded<BTreeMap<Name, Expr>> {
     let content = COMMAND.check(arguments.content(&|_| None)?)?;
     let arguments: BTreeMap<_, _> = content
         .attributes

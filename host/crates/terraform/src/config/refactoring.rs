@@ -3,43 +3,45 @@
 use pravo_hcl::syntax::{Expression, Label};
 use pravo_model::specification::Kind;
 
-use super::blocks::{Decoded, Merged, Schema, invalid};
+use super::blocks::{BlockSchema, Decoded, MergedBlock, invalid};
 use super::providers::provider_name;
 use super::provisioners::provisioners;
 use super::resources::resource;
 use super::traversal::Traversal;
-use super::{Constants, Endpoint, Import, ImportKey, Module, Moved, Part, Removed, Resource};
+use super::{
+    AddressPart, Constants, Import, ImportKey, Module, MoveEndpoint, Moved, Removed, Resource,
+};
 
-const MOVED: Schema = Schema {
+const MOVED: BlockSchema = BlockSchema {
     what: "a `moved` block",
     attributes: &["from", "to"],
     blocks: &[],
 };
-const REMOVED: Schema = Schema {
+const REMOVED: BlockSchema = BlockSchema {
     what: "a `removed` block",
     attributes: &["from"],
     blocks: &[("lifecycle", 0), ("provisioner", 1), ("connection", 0)],
 };
-const REMOVED_LIFECYCLE: Schema = Schema {
+const REMOVED_LIFECYCLE: BlockSchema = BlockSchema {
     what: "the `lifecycle` of a `removed` block",
     attributes: &["destroy"],
     blocks: &[],
 };
-const IMPORT: Schema = Schema {
+const IMPORT: BlockSchema = BlockSchema {
     what: "an `import` block",
     attributes: &["to", "id", "identity", "for_each", "provider"],
     blocks: &[],
 };
 
 /// The address that a traversal consists of. Returns `None` if further steps follow the address.
-fn whole_address(traversal: Option<Traversal>) -> Option<Endpoint> {
+fn whole_address(traversal: Option<Traversal>) -> Option<MoveEndpoint> {
     traversal?
         .address()
         .filter(|(_, rest)| rest.is_empty())
         .map(|(address, _)| address)
 }
 
-fn endpoint(written: &Expression) -> Decoded<Endpoint> {
+fn endpoint(written: &Expression) -> Decoded<MoveEndpoint> {
     whole_address(Traversal::constant(written)).ok_or_else(|| {
         invalid(
             written.span,
@@ -50,15 +52,15 @@ fn endpoint(written: &Expression) -> Decoded<Endpoint> {
 }
 
 /// The kind of resource that an address names, or `None` for a module.
-fn kind(address: &Endpoint) -> Option<Kind> {
-    if let Some((Part::Resource(name), _)) = address.last() {
+fn kind(address: &MoveEndpoint) -> Option<Kind> {
+    if let Some((AddressPart::Resource(name), _)) = address.last() {
         Some(name.kind)
     } else {
         None
     }
 }
 
-pub(super) fn moved(block: &Merged) -> Decoded<Moved> {
+pub(super) fn moved(block: &MergedBlock) -> Decoded<Moved> {
     let fields = block.fields(&MOVED)?;
     let from = endpoint(fields.required("from")?)?;
     let to = endpoint(fields.required("to")?)?;
@@ -75,7 +77,7 @@ pub(super) fn moved(block: &Merged) -> Decoded<Moved> {
     })
 }
 
-pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed> {
+pub(super) fn removed(block: &MergedBlock, constants: &Constants) -> Decoded<Removed> {
     let fields = block.fields(&REMOVED)?;
     let written = fields.required("from")?;
     let from = endpoint(written)?;
@@ -118,13 +120,13 @@ pub(super) fn removed(block: &Merged, constants: &Constants) -> Decoded<Removed>
 }
 
 /// Decodes an `import` block. `module` must already have all its resources.
-pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
+pub(super) fn import(block: &MergedBlock, module: &Module) -> Decoded<Import> {
     let fields = block.fields(&IMPORT)?;
     let to = fields.required("to")?;
     let mut address = whole_address(Traversal::of(to))
         .filter(|address| kind(address) == Some(Kind::Resource))
         .unwrap_or_default();
-    let Some((Part::Resource(resource), _)) = address.pop() else {
+    let Some((AddressPart::Resource(resource), _)) = address.pop() else {
         return Err(invalid(
             to.span,
             "`to` must be the address of a managed resource",
@@ -133,7 +135,7 @@ pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
     let calls: Vec<_> = address
         .into_iter()
         .filter_map(|(part, _)| {
-            if let Part::Call(name) = part {
+            if let AddressPart::Call(name) = part {
                 Some(name)
             } else {
                 None
@@ -182,7 +184,7 @@ pub(super) fn import(block: &Merged, module: &Module) -> Decoded<Import> {
 /// can be generated. As in Terraform, that is only possible for a single resource in the module
 /// itself.
 pub(super) fn undeclared(
-    block: &Merged,
+    block: &MergedBlock,
     import: &Import,
     module: &Module,
     constants: &Constants,
@@ -199,7 +201,7 @@ pub(super) fn undeclared(
         text: text.clone(),
         span,
     });
-    let empty = Merged {
+    let empty = MergedBlock {
         span,
         labels: labels.into(),
         bodies: Vec::new(),

@@ -5,18 +5,18 @@ use pravo_hcl::syntax::{Expression, ExpressionKind};
 use pravo_model::specification::{IgnoreChanges, Kind};
 use pravo_model::{Address, Segment};
 
-use super::blocks::{Decoded, ESCAPE, Fields, Merged, Schema, invalid};
+use super::blocks::{BlockFields, BlockSchema, Decoded, ESCAPE, MergedBlock, invalid};
 use super::providers::provider_name;
 use super::provisioners::provisioners;
-use super::traversal::{Step, Traversal, list};
+use super::traversal::{Traversal, TraversalStep, list};
 use super::values::conditions;
 use super::{
-    Check, Constants, DATA, Expr, Lifecycle, Part, ProviderName, Repetition, Resource, newer,
+    AddressPart, Check, Constants, DATA, Expr, Lifecycle, ProviderName, Repetition, Resource, newer,
 };
 use crate::address::ResourceName;
 
 const META: &[&str] = &["count", "for_each", "provider", "depends_on"];
-const MANAGED: Schema = Schema {
+const MANAGED: BlockSchema = BlockSchema {
     what: "a `resource` block",
     attributes: META,
     blocks: &[
@@ -27,13 +27,13 @@ const MANAGED: Schema = Schema {
         (ESCAPE, 0),
     ],
 };
-const UNMANAGED: Schema = Schema {
+const UNMANAGED: BlockSchema = BlockSchema {
     what: "a `data` or `ephemeral` block",
     attributes: META,
     blocks: &[("lifecycle", 0), ("locals", 0), (ESCAPE, 0)],
 };
 const CONDITIONS: &[(&str, usize)] = &[("precondition", 0), ("postcondition", 0)];
-const LIFECYCLE: Schema = Schema {
+const LIFECYCLE: BlockSchema = BlockSchema {
     what: "a `lifecycle` block",
     attributes: &[
         "create_before_destroy",
@@ -44,19 +44,23 @@ const LIFECYCLE: Schema = Schema {
     ],
     blocks: CONDITIONS,
 };
-const UNMANAGED_LIFECYCLE: Schema = Schema {
+const UNMANAGED_LIFECYCLE: BlockSchema = BlockSchema {
     what: "the `lifecycle` of a `data` or `ephemeral` block",
     attributes: &["enabled"],
     blocks: CONDITIONS,
 };
-const CHECK: Schema = Schema {
+const CHECK: BlockSchema = BlockSchema {
     what: "a `check` block",
     attributes: &[],
     blocks: &[("data", 2), ("assert", 0)],
 };
 
 /// Decodes a `resource`, `data` or `ephemeral` block, as `kind` says.
-pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Decoded<Resource> {
+pub(super) fn resource(
+    kind: Kind,
+    block: &MergedBlock,
+    constants: &Constants,
+) -> Decoded<Resource> {
     let name = ResourceName {
         kind,
         type_name: block.name(0)?,
@@ -103,7 +107,10 @@ pub(super) fn resource(kind: Kind, block: &Merged, constants: &Constants) -> Dec
 }
 
 /// A `check` block and its data source.
-pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Option<Resource>)> {
+pub(super) fn check(
+    block: &MergedBlock,
+    constants: &Constants,
+) -> Decoded<(Check, Option<Resource>)> {
     let fields = block.fields(&CHECK)?;
     let check = Check {
         name: block.name(0)?,
@@ -144,11 +151,11 @@ pub(super) fn check(block: &Merged, constants: &Constants) -> Decoded<(Check, Op
 /// The `enabled` in a block's `lifecycle`. As in OpenTofu, an `enabled` in an override has no
 /// effect.
 pub(super) fn enabled(
-    block: &Merged,
-    schema: &Schema,
-    lifecycle: &Schema,
+    block: &MergedBlock,
+    schema: &BlockSchema,
+    lifecycle: &BlockSchema,
 ) -> Decoded<Option<Expr>> {
-    let layers: Vec<Fields> = block
+    let layers: Vec<BlockFields> = block
         .layers()
         .map(|layer| layer.nested(schema, "lifecycle")?.fields(lifecycle))
         .collect::<Decoded<_>>()?;
@@ -158,7 +165,7 @@ pub(super) fn enabled(
 }
 
 /// Decides how a block is repeated. At most one of `count`, `for_each` and `enabled` may be set.
-pub(super) fn repetition(fields: &Fields, enabled: Option<Expr>) -> Decoded<Repetition> {
+pub(super) fn repetition(fields: &BlockFields, enabled: Option<Expr>) -> Decoded<Repetition> {
     let count = fields.get("count");
     let each = fields.get("for_each");
     if let Some((enabled, other)) = enabled.as_ref().zip(count.or(each)) {
@@ -179,7 +186,7 @@ pub(super) fn repetition(fields: &Fields, enabled: Option<Expr>) -> Decoded<Repe
 
 /// Decodes a block's `depends_on` to a list of references, with any quotes taken off its entries.
 /// Returns `None` if the list is missing or empty.
-pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
+pub(super) fn depends_on(fields: &BlockFields) -> Decoded<Option<Expr>> {
     let Some(written) = fields.get("depends_on") else {
         return Ok(None);
     };
@@ -213,8 +220,8 @@ pub(super) fn depends_on(fields: &Fields) -> Decoded<Option<Expr>> {
 /// neither `replace_triggered_by` nor `ignore_changes = all`, and an empty `ignore_changes` in an
 /// override has no effect.
 fn merged_lifecycle(
-    block: &Merged,
-    decode: impl Fn(&Merged) -> Decoded<Lifecycle>,
+    block: &MergedBlock,
+    decode: impl Fn(&MergedBlock) -> Decoded<Lifecycle>,
 ) -> Decoded<Lifecycle> {
     let layers: Vec<Lifecycle> = block
         .layers()
@@ -236,7 +243,7 @@ fn merged_lifecycle(
     })
 }
 
-fn lifecycle(fields: &Fields, constants: &Constants) -> Decoded<Lifecycle> {
+fn lifecycle(fields: &BlockFields, constants: &Constants) -> Decoded<Lifecycle> {
     let triggers = fields.get("replace_triggered_by");
     if let Some(triggers) = triggers {
         for trigger in list(triggers, "replace_triggered_by")? {
@@ -264,7 +271,7 @@ fn check_trigger(entry: &Expression) -> Decoded<()> {
     if !matches!(
         address.as_deref(),
         Some([(
-            Part::Resource(ResourceName {
+            AddressPart::Resource(ResourceName {
                 kind: Kind::Resource,
                 ..
             }),
@@ -301,10 +308,10 @@ fn ignore_changes(written: &Expression) -> Decoded<IgnoreChanges> {
     if written.as_keyword() == Some("all") {
         return Ok(IgnoreChanges::All);
     }
-    let segment = |step: &Step| match step {
-        Step::Name(name) => Some(Segment::Field(name.to_string())),
-        Step::Key(key) => Some(key.segment()),
-        Step::Computed => None,
+    let segment = |step: &TraversalStep| match step {
+        TraversalStep::Name(name) => Some(Segment::Field(name.to_string())),
+        TraversalStep::Key(key) => Some(key.segment()),
+        TraversalStep::Computed => None,
     };
     let path = |entry: &Expression| {
         let segments: Option<Vec<Segment>> = Traversal::legacy(entry)

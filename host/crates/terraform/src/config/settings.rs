@@ -7,11 +7,11 @@ use pravo_diag::Span;
 use pravo_hcl::syntax::{Block, Body};
 use pravo_hcl::value::{Name, Value};
 
-use super::blocks::{Decoded, Merged, Schema, duplicate, header, invalid};
+use super::blocks::{BlockSchema, Decoded, MergedBlock, duplicate, header, invalid};
 use super::providers::requirement;
 use super::{Backend, Constants, Module, newer};
 
-const SETTINGS: Schema = Schema {
+const SETTINGS: BlockSchema = BlockSchema {
     what: "a `terraform` block",
     attributes: &["required_version", "language"],
     blocks: &[
@@ -26,14 +26,14 @@ const SETTINGS: Schema = Schema {
 const RELEASES: [(u64, u64); 6] = [(11, 4), (12, 2), (13, 5), (14, 9), (15, 9), (16, 3)];
 
 /// Where the settings that a module may have only once were first seen, outside its override files.
-pub(super) struct Settings {
+pub(super) struct SettingsDecoder {
     requirements: Option<Span>,
     backend: Option<Span>,
     /// Whether a required provider that cannot be read is left out.
     skips_unreadable: bool,
 }
 
-impl Settings {
+impl SettingsDecoder {
     pub(super) fn new(skips_unreadable: bool) -> Self {
         Self {
             requirements: None,
@@ -51,7 +51,7 @@ impl Settings {
         is_override: bool,
         constants: &Constants,
     ) -> Decoded<()> {
-        let fields = Merged::from(block).fields(&SETTINGS)?;
+        let fields = MergedBlock::from(block).fields(&SETTINGS)?;
         if let Some(language) = fields
             .get("language")
             .filter(|language| language.as_keyword() != Some("TF2021"))

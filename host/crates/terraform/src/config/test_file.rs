@@ -8,14 +8,16 @@ use pravo_hcl::syntax::{Attribute, Body, Expression};
 use pravo_hcl::value::Name;
 use pravo_model::specification::Kind;
 
-use super::blocks::{Decoded, Fields, Merged, Schema, duplicate, invalid};
+use super::blocks::{BlockFields, BlockSchema, Decoded, MergedBlock, duplicate, invalid};
 use super::calls::passed_providers;
 use super::providers::declared_name;
-use super::traversal::{Step, Traversal, list};
-use super::{Condition, Constants, Expr, Module, Part, Provider, ProviderName, Variable, values};
+use super::traversal::{Traversal, TraversalStep, list};
+use super::{
+    AddressPart, Condition, Constants, Expr, Module, Provider, ProviderName, Variable, values,
+};
 use crate::address::{InstancePath, ModulePath, ResourceName, Target};
 
-const FILE: Schema = Schema {
+const FILE: BlockSchema = BlockSchema {
     what: "a test file",
     attributes: &[],
     blocks: &[
@@ -30,12 +32,12 @@ const FILE: Schema = Schema {
         ("override_module", 0),
     ],
 };
-const TEST: Schema = Schema {
+const TEST: BlockSchema = BlockSchema {
     what: "a `test` block",
     attributes: &["parallel"],
     blocks: &[],
 };
-const RUN: Schema = Schema {
+const RUN: BlockSchema = BlockSchema {
     what: "a `run` block",
     attributes: &[
         "command",
@@ -54,12 +56,12 @@ const RUN: Schema = Schema {
         ("override_module", 0),
     ],
 };
-const PLAN_OPTIONS: Schema = Schema {
+const PLAN_OPTIONS: BlockSchema = BlockSchema {
     what: "a `plan_options` block",
     attributes: &["mode", "refresh", "replace", "target"],
     blocks: &[],
 };
-const MODULE: Schema = Schema {
+const MODULE: BlockSchema = BlockSchema {
     what: "the `module` block of a run",
     attributes: &["source", "version"],
     blocks: &[],
@@ -70,27 +72,27 @@ const MOCK_BLOCKS: &[(&str, usize)] = &[
     ("override_resource", 0),
     ("override_data", 0),
 ];
-const MOCK_PROVIDER: Schema = Schema {
+const MOCK_PROVIDER: BlockSchema = BlockSchema {
     what: "a `mock_provider` block",
     attributes: &["alias", "source", "override_during"],
     blocks: MOCK_BLOCKS,
 };
-const MOCK_FILE: Schema = Schema {
+const MOCK_FILE: BlockSchema = BlockSchema {
     what: "a mock file",
     attributes: &["override_during"],
     blocks: MOCK_BLOCKS,
 };
-const MOCK_TYPE: Schema = Schema {
+const MOCK_TYPE: BlockSchema = BlockSchema {
     what: "the mock of a type",
     attributes: &["defaults", "override_during"],
     blocks: &[],
 };
-const OVERRIDE: Schema = Schema {
+const OVERRIDE: BlockSchema = BlockSchema {
     what: "an override",
     attributes: &["target", "values", "override_during"],
     blocks: &[],
 };
-const OVERRIDE_MODULE: Schema = Schema {
+const OVERRIDE_MODULE: BlockSchema = BlockSchema {
     what: "an `override_module` block",
     attributes: &["target", "outputs", "override_during"],
     blocks: &[],
@@ -264,7 +266,7 @@ impl TestProvider {
 }
 
 impl MockProvider {
-    fn decode(fields: &Fields, constants: &Constants) -> Decoded<Self> {
+    fn decode(fields: &BlockFields, constants: &Constants) -> Decoded<Self> {
         let mut defaults = BTreeMap::new();
         for (kind, block_kind) in [(Kind::Resource, "mock_resource"), (Kind::Data, "mock_data")] {
             for block in fields.blocks(block_kind) {
@@ -302,7 +304,7 @@ impl MockProvider {
 }
 
 impl MockValues {
-    fn decode(fields: &Fields, name: &str) -> Decoded<Self> {
+    fn decode(fields: &BlockFields, name: &str) -> Decoded<Self> {
         Ok(Self {
             object: fields.get(name).cloned(),
             is_known_in_plan: is_known_in_plan(fields)?,
@@ -311,11 +313,11 @@ impl MockValues {
 }
 
 impl Run {
-    fn decode(block: &Merged, constants: &Constants) -> Decoded<Self> {
+    fn decode(block: &MergedBlock, constants: &Constants) -> Decoded<Self> {
         let fields = block.fields(&RUN)?;
         let options = match fields.block("plan_options")? {
             Some(options) => options.fields(&PLAN_OPTIONS)?,
-            None => Merged {
+            None => MergedBlock {
                 bodies: Vec::new(),
                 ..block.clone()
             }
@@ -330,7 +332,7 @@ impl Run {
             return Err(error.with_help("a normal plan refreshes too"));
         }
 
-        let module = |block: Merged| {
+        let module = |block: MergedBlock| {
             let fields = block.fields(&MODULE)?;
             let source = fields.required("source")?;
             Decoded::Ok(HelperModule {
@@ -362,15 +364,15 @@ impl Run {
 }
 
 /// A file as if it were a block.
-fn whole(body: &Body, span: Span) -> Merged {
-    Merged {
+fn whole(body: &Body, span: Span) -> MergedBlock {
+    MergedBlock {
         span,
         labels: Vec::new(),
         bodies: vec![body.clone()],
     }
 }
 
-fn variables(fields: &Fields) -> Decoded<BTreeMap<Name, Attribute>> {
+fn variables(fields: &BlockFields) -> Decoded<BTreeMap<Name, Attribute>> {
     let mut variables = BTreeMap::new();
     for body in fields
         .block("variables")?
@@ -388,7 +390,7 @@ fn variables(fields: &Fields) -> Decoded<BTreeMap<Name, Attribute>> {
 
 /// Decodes an optional argument that is one of two `allowed` words, written without quotes.
 fn keyword(
-    fields: &Fields,
+    fields: &BlockFields,
     name: &str,
     allowed: [&'static str; 2],
 ) -> Decoded<Option<&'static str>> {
@@ -407,12 +409,12 @@ fn keyword(
     })
 }
 
-fn is_known_in_plan(fields: &Fields) -> Decoded<Option<bool>> {
+fn is_known_in_plan(fields: &BlockFields) -> Decoded<Option<bool>> {
     Ok(keyword(fields, "override_during", ["plan", "apply"])?.map(|word| word == "plan"))
 }
 
 fn entries<T>(
-    fields: &Fields,
+    fields: &BlockFields,
     name: &str,
     decode: fn(&Expression) -> Decoded<T>,
 ) -> Decoded<Vec<T>> {
@@ -423,7 +425,7 @@ fn entries<T>(
 }
 
 /// Decodes the `override_resource`, `override_data` and `override_module` blocks among `fields`.
-fn overrides(fields: &Fields) -> Decoded<Vec<Override>> {
+fn overrides(fields: &BlockFields) -> Decoded<Vec<Override>> {
     let mut overrides: Vec<Override> = Vec::new();
     for (name, kind, what) in [
         ("override_resource", Some(Kind::Resource), "a resource"),
@@ -471,8 +473,8 @@ fn target(written: &Expression) -> Decoded<Target> {
     let mut module = ModulePath::default();
     for (part, key) in parts {
         match part {
-            Part::Call(name) => module.0.push((name, key)),
-            Part::Resource(resource) => {
+            AddressPart::Call(name) => module.0.push((name, key)),
+            AddressPart::Resource(resource) => {
                 return Ok(Target::Resource(InstancePath {
                     module,
                     resource,
@@ -496,28 +498,33 @@ fn expected_failure(written: &Expression) -> Decoded<ExpectedFailure> {
     };
 
     let subject = match traversal.as_ref().map(|traversal| &traversal.steps[..]) {
-        Some([Step::Name(root), Step::Name(name), ..]) if &**root == "var" => {
+        Some([TraversalStep::Name(root), TraversalStep::Name(name), ..]) if &**root == "var" => {
             Checkable::Variable(name.clone())
         }
-        Some([Step::Name(root), Step::Name(name), ..]) if &**root == "output" => {
+        Some([TraversalStep::Name(root), TraversalStep::Name(name), ..]) if &**root == "output" => {
             Checkable::Output(name.clone())
         }
-        Some([Step::Name(root), Step::Name(name), ..]) if &**root == "check" => {
+        Some([TraversalStep::Name(root), TraversalStep::Name(name), ..]) if &**root == "check" => {
             Checkable::Check(name.clone())
         }
         // As in Terraform, an attribute stands for what it belongs to.
         Some(
             [
-                Step::Name(root),
-                Step::Name(type_name),
-                Step::Name(name),
+                TraversalStep::Name(root),
+                TraversalStep::Name(type_name),
+                TraversalStep::Name(name),
                 _,
                 ..,
             ],
         ) if &**root == "data" => resource(Kind::Data, type_name, name),
-        Some([Step::Name(type_name), Step::Name(name), _, ..])
-            if !["data", "ephemeral", "module", "resource"].contains(&&**type_name) =>
-        {
+        Some(
+            [
+                TraversalStep::Name(type_name),
+                TraversalStep::Name(name),
+                _,
+                ..,
+            ],
+        ) if !["data", "ephemeral", "module", "resource"].contains(&&**type_name) => {
             resource(Kind::Resource, type_name, name)
         }
         _ => match target(written) {

@@ -7,10 +7,10 @@ use pravo_hcl::value::{Name, Value};
 use pravo_model::specification::Kind;
 
 use super::blocks::{Decoded, invalid};
-use super::{Endpoint, Part};
+use super::{AddressPart, MoveEndpoint};
 use crate::address::{Key, ResourceName};
 
-pub(super) enum Step {
+pub(super) enum TraversalStep {
     Name(Name),
     Key(Key),
     /// An index that has to be evaluated.
@@ -19,7 +19,7 @@ pub(super) enum Step {
 
 pub(super) struct Traversal {
     /// The first step is always a name.
-    pub(super) steps: Vec<Step>,
+    pub(super) steps: Vec<TraversalStep>,
     pub(super) span: Span,
 }
 
@@ -32,13 +32,13 @@ impl Traversal {
             .iter()
             .chain(rest)
             .map(|step| match (&step.kind, step.key()) {
-                (StepKind::Attribute(name), _) => Some(Step::Name(name.clone())),
-                (_, Some(literal)) => key(literal).map(Step::Key),
-                (StepKind::Index(_), None) => Some(Step::Computed),
+                (StepKind::Attribute(name), _) => Some(TraversalStep::Name(name.clone())),
+                (_, Some(literal)) => key(literal).map(TraversalStep::Key),
+                (StepKind::Index(_), None) => Some(TraversalStep::Computed),
                 (StepKind::Splat(_), None) => None,
             });
         Some(Self {
-            steps: [Some(Step::Name(reference.root.into()))]
+            steps: [Some(TraversalStep::Name(reference.root.into()))]
                 .into_iter()
                 .chain(steps)
                 .collect::<Option<_>>()?,
@@ -51,7 +51,7 @@ impl Traversal {
             !traversal
                 .steps
                 .iter()
-                .any(|step| matches!(step, Step::Computed))
+                .any(|step| matches!(step, TraversalStep::Computed))
         })
     }
 
@@ -73,18 +73,18 @@ impl Traversal {
     /// The expression for a constant traversal.
     pub(super) fn expression(&self) -> Option<Expression> {
         let span = self.span;
-        let [Step::Name(root), rest @ ..] = &self.steps[..] else {
+        let [TraversalStep::Name(root), rest @ ..] = &self.steps[..] else {
             return None;
         };
         let index = |value| StepKind::Index(Expression::new(ExpressionKind::Literal(value), span));
         let steps = rest.iter().map(|step| {
             let kind = match step {
-                Step::Name(name) => StepKind::Attribute(name.clone()),
-                Step::Key(Key::Name(name)) => index(Value::string(name)),
-                Step::Key(Key::Index(position)) => {
+                TraversalStep::Name(name) => StepKind::Attribute(name.clone()),
+                TraversalStep::Key(Key::Name(name)) => index(Value::string(name)),
+                TraversalStep::Key(Key::Index(position)) => {
                     index(Number::from(i64::try_from(*position).ok()?).into())
                 }
-                Step::Computed => return None,
+                TraversalStep::Computed => return None,
             };
             Some(syntax::Step { kind, span })
         });
@@ -97,14 +97,14 @@ impl Traversal {
 
     /// The module or resource that the traversal starts with, and the steps after that. Computed
     /// keys are left out.
-    pub(super) fn address(&self) -> Option<(Endpoint, &[Step])> {
-        let mut address = Endpoint::new();
+    pub(super) fn address(&self) -> Option<(MoveEndpoint, &[TraversalStep])> {
+        let mut address = MoveEndpoint::new();
         let mut rest = &self.steps[..];
-        while !rest.is_empty() && !matches!(address.last(), Some((Part::Resource(_), _))) {
+        while !rest.is_empty() && !matches!(address.last(), Some((AddressPart::Resource(_), _))) {
             let (part, after) = part(rest)?;
             let (key, after) = match after {
-                [Step::Key(key), after @ ..] => (Some(key.clone()), after),
-                [Step::Computed, after @ ..] => (None, after),
+                [TraversalStep::Key(key), after @ ..] => (Some(key.clone()), after),
+                [TraversalStep::Computed, after @ ..] => (None, after),
                 _ => (None, after),
             };
             address.push((part, key));
@@ -122,12 +122,14 @@ fn key(literal: &Value) -> Option<Key> {
 }
 
 /// Splits the module call or the resource off the start of `steps`.
-fn part(steps: &[Step]) -> Option<(Part, &[Step])> {
-    let [Step::Name(first), after @ ..] = steps else {
+fn part(steps: &[TraversalStep]) -> Option<(AddressPart, &[TraversalStep])> {
+    let [TraversalStep::Name(first), after @ ..] = steps else {
         return None;
     };
     let (kind, steps) = match (&**first, after) {
-        ("module", [Step::Name(name), rest @ ..]) => return Some((Part::Call(name.clone()), rest)),
+        ("module", [TraversalStep::Name(name), rest @ ..]) => {
+            return Some((AddressPart::Call(name.clone()), rest));
+        }
         ("module" | "var" | "local" | "path" | "terraform" | "count" | "each" | "self", _) => {
             return None;
         }
@@ -136,11 +138,16 @@ fn part(steps: &[Step]) -> Option<(Part, &[Step])> {
         ("resource", _) => (Kind::Resource, after),
         _ => (Kind::Resource, steps),
     };
-    let [Step::Name(type_name), Step::Name(name), rest @ ..] = steps else {
+    let [
+        TraversalStep::Name(type_name),
+        TraversalStep::Name(name),
+        rest @ ..,
+    ] = steps
+    else {
         return None;
     };
     Some((
-        Part::Resource(ResourceName {
+        AddressPart::Resource(ResourceName {
             kind,
             type_name: type_name.clone(),
             name: name.clone(),

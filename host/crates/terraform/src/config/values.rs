@@ -4,11 +4,11 @@ use pravo_diag::Span;
 use pravo_hcl::types::Constraint;
 use pravo_hcl::value::{Name, Value};
 
-use super::blocks::{Decoded, Fields, Merged, Schema, invalid};
+use super::blocks::{BlockFields, BlockSchema, Decoded, MergedBlock, invalid};
 use super::resources::depends_on;
 use super::{Condition, Constants, Output, Variable};
 
-const VARIABLE: Schema = Schema {
+const VARIABLE: BlockSchema = BlockSchema {
     what: "a `variable` block",
     attributes: &[
         "type",
@@ -22,7 +22,7 @@ const VARIABLE: Schema = Schema {
     ],
     blocks: &[("validation", 0)],
 };
-const OUTPUT: Schema = Schema {
+const OUTPUT: BlockSchema = BlockSchema {
     what: "an `output` block",
     attributes: &[
         "value",
@@ -35,7 +35,7 @@ const OUTPUT: Schema = Schema {
     ],
     blocks: &[("precondition", 0)],
 };
-const CONDITION: Schema = Schema {
+const CONDITION: BlockSchema = BlockSchema {
     what: "a condition",
     attributes: &["condition", "error_message"],
     blocks: &[],
@@ -53,7 +53,7 @@ const RESERVED: [&str; 8] = [
     "locals",
 ];
 
-pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variable> {
+pub(super) fn variable(block: &MergedBlock, constants: &Constants) -> Decoded<Variable> {
     let name = block.name(0)?;
     let fields = block.fields(&VARIABLE)?;
     if RESERVED.contains(&&*name) {
@@ -103,7 +103,7 @@ pub(super) fn variable(block: &Merged, constants: &Constants) -> Decoded<Variabl
 /// Decodes a variable's `type` and `default`. As in Terraform, the default is converted to the type
 /// of each override in turn.
 fn type_and_default(
-    block: &Merged,
+    block: &MergedBlock,
     constants: &Constants,
 ) -> Decoded<(Option<Constraint>, Option<Value>)> {
     let evaluator = &constants.evaluator;
@@ -136,7 +136,7 @@ fn type_and_default(
     Ok((constraint, default.map(|(value, _)| value)))
 }
 
-pub(super) fn output(block: &Merged, constants: &Constants) -> Decoded<Output> {
+pub(super) fn output(block: &MergedBlock, constants: &Constants) -> Decoded<Output> {
     let fields = block.fields(&OUTPUT)?;
     Ok(Output {
         name: block.name(0)?,
@@ -155,8 +155,8 @@ pub(super) fn output(block: &Merged, constants: &Constants) -> Decoded<Output> {
     })
 }
 
-pub(super) fn conditions(fields: &Fields, kind: &str) -> Decoded<Vec<Condition>> {
-    let condition = |block: Merged| {
+pub(super) fn conditions(fields: &BlockFields, kind: &str) -> Decoded<Vec<Condition>> {
+    let condition = |block: MergedBlock| {
         let fields = block.fields(&CONDITION)?;
         Ok(Condition {
             condition: fields.required("condition")?.clone(),

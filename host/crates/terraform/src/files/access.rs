@@ -24,7 +24,7 @@ pub struct Paths {
 
 /// Decides which paths a module may read. All its paths have their links resolved.
 #[derive(Clone, Debug)]
-pub(super) struct Access {
+pub(super) struct FileAccess {
     root: PathBuf,
     scope: Scope,
     /// The repository of the root, and the user's modules.
@@ -33,7 +33,7 @@ pub(super) struct Access {
     secret: Vec<PathBuf>,
 }
 
-impl Access {
+impl FileAccess {
     pub(super) fn new(
         root: &Path,
         Paths {
@@ -75,7 +75,7 @@ impl Access {
         self.check(download, path)
     }
 
-    /// Like [`Access::admit`], but the names of Git's files are no secret.
+    /// Like [`FileAccess::admit`], but the names of Git's files are no secret.
     pub(super) fn admit_listing(
         &self,
         download: Option<&Path>,

@@ -21,19 +21,19 @@ pub(super) fn id(parts: &[&str]) -> String {
 
 /// The calls of file functions, by their IDs, each with the moment whose files it sees.
 #[derive(Debug)]
-pub(super) enum Calls {
+pub(super) enum FileCalls {
     Recorded(BTreeMap<String, Moment>),
     /// The plan is from a release that did not list its calls, so it may have made any of them.
     Unrecorded,
 }
 
-impl Default for Calls {
+impl Default for FileCalls {
     fn default() -> Self {
         Self::Recorded(BTreeMap::new())
     }
 }
 
-impl Calls {
+impl FileCalls {
     pub(super) fn of_plan(inputs: &[Input]) -> Option<Self> {
         let ids = inputs
             .iter()

@@ -19,9 +19,9 @@ use pravo_hcl::value::Value;
 use pravo_model::front_end::Purpose;
 use pravo_model::specification::Input;
 
-use self::access::Access;
+use self::access::FileAccess;
 pub use self::access::Paths;
-use self::calls::Calls;
+use self::calls::FileCalls;
 use crate::paths::relative;
 
 /// The names of inputs start with one of these. The last is followed by a directory, a line break
@@ -51,20 +51,20 @@ type Listing = Vec<(String, FileKind)>;
 /// the same files.
 #[derive(Debug)]
 pub struct Files {
-    access: Access,
+    access: FileAccess,
     home: Option<PathBuf>,
-    seen: Mutex<Seen>,
+    seen: Mutex<SeenFiles>,
 }
 
 #[derive(Debug, Default)]
-struct Seen {
+struct SeenFiles {
     kinds: BTreeMap<PathBuf, Result<FileKind, FileError>>,
     listings: BTreeMap<PathBuf, Result<Listing, FileError>>,
     /// The hashes of the inputs, by their names.
     inputs: BTreeMap<String, String>,
     /// The files and directories whose contents have yet to be written.
     pending: BTreeSet<PathBuf>,
-    calls: Calls,
+    calls: FileCalls,
 }
 
 /// In each method, `download` is that of the module that asks, and `path` is as
@@ -73,7 +73,7 @@ impl Files {
     /// `root` is absolute.
     pub fn new(root: &Path, home: Option<&Path>, paths: Paths) -> Self {
         Self {
-            access: Access::new(root, paths),
+            access: FileAccess::new(root, paths),
             home: home.map(Path::to_owned),
             seen: Mutex::default(),
         }
@@ -285,7 +285,7 @@ impl Files {
             == *hash
     }
 
-    fn seen(&self) -> MutexGuard<'_, Seen> {
+    fn seen(&self) -> MutexGuard<'_, SeenFiles> {
         self.seen.lock().unwrap_or_else(PoisonError::into_inner)
     }
 }

@@ -8,7 +8,7 @@ use pravo_hcl::syntax::parse_expression;
 use pravo_hcl::value::{Entries, Value};
 use pravo_model::specification::Input;
 
-use super::{CONTENTS, Calls, Files, Listing, MATCHES, PRESENCE};
+use super::{CONTENTS, FileCalls, Files, Listing, MATCHES, PRESENCE};
 
 impl Files {
     /// Reads the files behind a plan's inputs again, and returns those inputs as they are now. An
@@ -19,8 +19,8 @@ impl Files {
             _ = fresh.look_at(&input.name);
         }
         let has_read = !fresh.seen().inputs.is_empty();
-        fresh.seen().calls = match Calls::of_plan(planned) {
-            None if has_read => Calls::Unrecorded,
+        fresh.seen().calls = match FileCalls::of_plan(planned) {
+            None if has_read => FileCalls::Unrecorded,
             calls => calls.unwrap_or_default(),
         };
         let inputs = fresh.inputs();

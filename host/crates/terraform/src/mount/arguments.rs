@@ -12,9 +12,9 @@ use pravo_hcl::value::{Marks, Name, Value};
 use pravo_model::schema::{Attribute, AttributeKind, Block, Nesting, fill_blocks};
 use pravo_model::{self as model, Entries, Path, PathStep};
 
-use self::schema::{Member, Members};
+use self::schema::{SchemaMember, SchemaMembers};
 use super::compatibility::refused;
-use super::evaluation::Names;
+use super::evaluation::ModuleScope;
 use super::expansion::object;
 use crate::config::Arguments;
 use crate::dynamic::DynamicTypes;
@@ -24,17 +24,17 @@ mod schema;
 
 /// The number of labels, if a name is that of a block within this one.
 pub fn block_labels(schema: &Block, name: &str) -> Option<usize> {
-    Members::Block(schema).labels(name)
+    SchemaMembers::Block(schema).labels(name)
 }
 
 /// The evaluated arguments of a block, with their marks and the types in dynamic attributes.
-pub(super) struct Configured {
+pub(super) struct EvaluatedArguments {
     pub(super) value: model::Value,
     pub(super) marked: MarkedPaths,
     pub(super) types: DynamicTypes,
 }
 
-impl Configured {
+impl EvaluatedArguments {
     pub(super) fn empty() -> Self {
         Self {
             value: model::Value::Map(Entries::new()),
@@ -45,8 +45,8 @@ impl Configured {
 }
 
 /// A nested block as it is written, or one that a `dynamic` block has generated.
-struct Nested<'a> {
-    names: Names<'a>,
+struct WrittenBlock<'a> {
+    names: ModuleScope<'a>,
     body: syntax::Body,
     /// For a map of blocks.
     key: Option<Name>,
@@ -54,8 +54,8 @@ struct Nested<'a> {
 }
 
 /// The nested blocks of one name.
-struct Group<'a> {
-    blocks: Vec<Nested<'a>>,
+struct BlockGroup<'a> {
+    blocks: Vec<WrittenBlock<'a>>,
     /// Whether a `dynamic` block iterates over an unknown value.
     is_unknown: bool,
     /// The marks of the values that `dynamic` blocks iterate over.
@@ -65,13 +65,13 @@ struct Group<'a> {
 
 /// Where in the configuration the evaluation is, and the marks that it has found.
 #[derive(Default)]
-struct Position {
+struct ConfigCursor {
     path: Path,
     marked: MarkedPaths,
     types: DynamicTypes,
 }
 
-impl Position {
+impl ConfigCursor {
     fn at<T>(&mut self, step: PathStep, work: impl FnOnce(&mut Self) -> T) -> T {
         self.path.0.push(step);
         let result = work(self);
@@ -90,7 +90,7 @@ fn invalid(span: Span, summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("terraform.argument", summary).at(span, "")
 }
 
-impl<'a> Names<'a> {
+impl<'a> ModuleScope<'a> {
     /// Evaluates `arguments` to a configuration for the schema `block`. `header` is where a missing
     /// argument is reported.
     pub(super) fn configuration(
@@ -98,9 +98,9 @@ impl<'a> Names<'a> {
         block: &Block,
         arguments: &Arguments,
         header: Span,
-    ) -> Decoded<Configured> {
-        let members = Members::Block(block);
-        let mut position = Position::default();
+    ) -> Decoded<EvaluatedArguments> {
+        let members = SchemaMembers::Block(block);
+        let mut position = ConfigCursor::default();
         let mut entries = self.entries(
             members,
             &*arguments.content(&|name| members.labels(name))?,
@@ -108,7 +108,7 @@ impl<'a> Names<'a> {
             &mut position,
         )?;
         entries.retain(|_, value| !value.is_null());
-        Ok(Configured {
+        Ok(EvaluatedArguments {
             value: model::Value::Map(entries),
             marked: position.marked.sorted(),
             types: position.types,
@@ -119,10 +119,10 @@ impl<'a> Names<'a> {
     /// the required ones are set.
     fn entries(
         &self,
-        members: Members<'_>,
+        members: SchemaMembers<'_>,
         content: &Content,
         header: Span,
-        position: &mut Position,
+        position: &mut ConfigCursor,
     ) -> Decoded<Entries> {
         let mut entries = Entries::new();
         for syntax::Attribute {
@@ -188,23 +188,23 @@ impl<'a> Names<'a> {
     /// dynamic attribute at the top level.
     fn attribute(
         &self,
-        member: Member<'_>,
+        member: SchemaMember<'_>,
         value: &Value,
         expression: &Expression,
-        position: &mut Position,
+        position: &mut ConfigCursor,
     ) -> Decoded {
         let ty = match member {
-            Member::Attribute(Attribute {
+            SchemaMember::Attribute(Attribute {
                 kind: AttributeKind::Nested(nesting, attributes),
                 ..
             }) => {
                 return self.nested_attribute(*nesting, attributes, value, expression, position);
             }
-            Member::Attribute(Attribute {
+            SchemaMember::Attribute(Attribute {
                 kind: AttributeKind::Type(ty),
                 ..
             })
-            | Member::Field(ty) => hcl_type(ty),
+            | SchemaMember::Field(ty) => hcl_type(ty),
         };
         let converted = self.evaluator.convert(value, &ty, expression.span)?;
         if let (Type::Dynamic, [PathStep::Attribute(name)]) = (&ty, position.path.steps()) {
@@ -224,7 +224,7 @@ impl<'a> Names<'a> {
         attributes: &BTreeMap<model::Name, Attribute>,
         value: &Value,
         expression: &Expression,
-        position: &mut Position,
+        position: &mut ConfigCursor,
     ) -> Decoded {
         position.mark(value.marks());
         if value.is_null() {
@@ -234,7 +234,7 @@ impl<'a> Names<'a> {
             return Ok(model::Value::Unknown);
         }
 
-        let element = |value: &Value, position: &mut Position| {
+        let element = |value: &Value, position: &mut ConfigCursor| {
             self.nested_attribute(Nesting::Single, attributes, value, expression, position)
         };
         match (nesting, value.as_sequence(), value.as_mapping()) {
@@ -254,7 +254,7 @@ impl<'a> Names<'a> {
                         Some(part) => {
                             position.at(PathStep::Attribute(name.clone()), |position| {
                                 self.attribute(
-                                    Member::Attribute(attribute),
+                                    SchemaMember::Attribute(attribute),
                                     part,
                                     expression,
                                     position,
@@ -287,9 +287,9 @@ impl<'a> Names<'a> {
     /// The nested blocks by name, with those that `dynamic` blocks generate.
     fn groups(
         &self,
-        members: Members<'_>,
+        members: SchemaMembers<'_>,
         content: &Content,
-    ) -> Decoded<BTreeMap<Name, Group<'a>>> {
+    ) -> Decoded<BTreeMap<Name, BlockGroup<'a>>> {
         let mut groups = BTreeMap::new();
         for block in &content.blocks {
             let generated = if &*block.kind.text == "dynamic" {
@@ -310,7 +310,7 @@ impl<'a> Names<'a> {
                 None => {
                     let key = block.labels.first().map(|label| label.text.clone());
                     (
-                        vec![Nested {
+                        vec![WrittenBlock {
                             names: self.clone(),
                             body: block.body.clone(),
                             key,
@@ -321,7 +321,7 @@ impl<'a> Names<'a> {
                 }
             };
 
-            let group = groups.entry(name.clone()).or_insert(Group {
+            let group = groups.entry(name.clone()).or_insert(BlockGroup {
                 blocks: Vec::new(),
                 is_unknown: self.is_template,
                 marks,
@@ -336,7 +336,11 @@ impl<'a> Names<'a> {
 
     /// The blocks that a `dynamic` block stands for, and the marks of its collection. If that is
     /// unknown, there is one template.
-    fn generate(&self, name: &Name, dynamic: &syntax::Block) -> Decoded<(Vec<Nested<'a>>, Marks)> {
+    fn generate(
+        &self,
+        name: &Name,
+        dynamic: &syntax::Block,
+    ) -> Decoded<(Vec<WrittenBlock<'a>>, Marks)> {
         let span = dynamic.kind.span;
         let content = dynamic
             .body
@@ -396,7 +400,7 @@ impl<'a> Names<'a> {
             names.is_template = true;
             let body = template.body.clone();
             return Ok((
-                vec![Nested {
+                vec![WrittenBlock {
                     names,
                     body,
                     key: None,
@@ -414,7 +418,7 @@ impl<'a> Names<'a> {
             let key = setting("labels")
                 .map(|labels| names.label(labels))
                 .transpose()?;
-            Ok(Nested {
+            Ok(WrittenBlock {
                 names,
                 body: template.body.clone(),
                 key,
@@ -446,7 +450,12 @@ impl<'a> Names<'a> {
 }
 
 /// The value of the nested blocks of one name. It is null if there are none.
-fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Position) -> Decoded {
+fn blocks(
+    members: SchemaMembers<'_>,
+    name: &str,
+    group: BlockGroup<'_>,
+    position: &mut ConfigCursor,
+) -> Decoded {
     let schema = members.blocks(name, group.span)?;
     position.mark(group.marks);
     let blocks = group.blocks;
@@ -456,14 +465,19 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
     if group.is_unknown {
         // Terraform stops after the first block that is unknown.
         let mut is_reached = true;
-        for Nested {
+        for WrittenBlock {
             names, body, span, ..
         } in blocks
             .iter()
             .filter(|block| block.names.mount.setup.is_validation)
         {
             let content = body.content(|name| schema.members.labels(name))?;
-            let checked = names.entries(schema.members, &content, *span, &mut Position::default());
+            let checked = names.entries(
+                schema.members,
+                &content,
+                *span,
+                &mut ConfigCursor::default(),
+            );
             if is_reached {
                 checked?;
             } else {
@@ -495,7 +509,7 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
         ));
     }
 
-    let element = |block: &Nested<'_>, position: &mut Position| {
+    let element = |block: &WrittenBlock<'_>, position: &mut ConfigCursor| {
         let content = block.body.content(|name| schema.members.labels(name))?;
         let mut entries = block
             .names
@@ -505,7 +519,7 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
             .names()
             .for_each(|name| _ = entries.entry(name.clone()).or_default());
         let mut value = model::Value::Map(entries);
-        if let Members::Block(block) = schema.members {
+        if let SchemaMembers::Block(block) = schema.members {
             fill_blocks(&mut value, block);
         }
         Ok(value)
@@ -538,8 +552,8 @@ fn blocks(members: Members<'_>, name: &str, group: Group<'_>, position: &mut Pos
 fn sequence<T>(
     nesting: Nesting,
     elements: &[T],
-    position: &mut Position,
-    element: impl Fn(&T, &mut Position) -> Decoded,
+    position: &mut ConfigCursor,
+    element: impl Fn(&T, &mut ConfigCursor) -> Decoded,
 ) -> Decoded {
     if nesting == Nesting::List {
         let converted = (0..).zip(elements).map(|(index, one)| {
@@ -548,7 +562,7 @@ fn sequence<T>(
         return converted.collect::<Decoded<_>>().map(model::Value::List);
     }
     // The elements of a set have no paths, so the set takes their marks.
-    let mut inside = Position::default();
+    let mut inside = ConfigCursor::default();
     let converted = elements
         .iter()
         .map(|one| element(one, &mut inside))
@@ -560,8 +574,8 @@ fn sequence<T>(
 /// Converts each of `entries` with `element`, and builds a map.
 fn mapping<'e, T: 'e>(
     entries: impl Iterator<Item = (model::Name, &'e T)>,
-    position: &mut Position,
-    element: impl Fn(&T, &mut Position) -> Decoded,
+    position: &mut ConfigCursor,
+    element: impl Fn(&T, &mut ConfigCursor) -> Decoded,
 ) -> Decoded {
     let converted = entries.map(|(key, one)| {
         Ok((

@@ -8,8 +8,8 @@ use pravo_hcl::syntax::{Reference, Step};
 use pravo_model::Type;
 use pravo_model::schema::ResourceSchema;
 
-use super::graph::Item;
-use super::references::{item, label};
+use super::graph::NodeItem;
+use super::references::{label, referenced_item};
 use super::{Mount, Slot};
 use crate::config::{Module, Repetition, Resource, suggestion};
 
@@ -65,7 +65,7 @@ impl Mount {
             .with_help("name its output with `.NAME`"));
         }
 
-        let Ok((Item::Objects(name), taken)) = item(module, reference) else {
+        let Ok((NodeItem::Objects(name), taken)) = referenced_item(module, reference) else {
             return Ok(());
         };
         let steps = reference.steps.get(taken..).unwrap_or_default();

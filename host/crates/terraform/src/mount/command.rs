@@ -16,11 +16,11 @@ use pravo_model::{Address, Path, Segment};
 
 use super::Setup;
 use super::evaluation::built_in;
-use super::expansion::Repeat;
-use super::graph::Item;
+use super::expansion::BlockInstance;
+use super::graph::NodeItem;
 use super::host::ModuleHost;
-use super::objects::{Emitted, object};
-use super::references::item;
+use super::objects::{EmittedInstance, object};
+use super::references::referenced_item;
 use crate::address::{Key, ResourceName};
 use crate::config::{Expr, Module};
 use crate::dynamic::DynamicTypes;
@@ -38,17 +38,17 @@ pub(super) struct CommandTemplate {
     pub(super) download: Option<PathBuf>,
     pub(super) resource: ResourceName,
     pub(super) arguments: BTreeMap<Name, Expr>,
-    pub(super) instance: Arc<Instance>,
+    pub(super) instance: Arc<ProvisionedObject>,
 }
 
 /// What is known about an object besides its attributes.
-pub(super) enum Instance {
+pub(super) enum ProvisionedObject {
     /// It is created from a body.
     Declared {
         /// `count` or `each`.
         binding: Option<(Name, Value)>,
         /// What its provisioners refer to, except for its own block.
-        values: Arc<HashMap<Item, Value>>,
+        values: Arc<HashMap<NodeItem, Value>>,
         types: DynamicTypes,
     },
     /// It is destroyed, and its address has its key.
@@ -89,7 +89,7 @@ impl Template for CommandTemplate {
     }
 
     fn operands(&self) -> HashSet<(pravo_model::Value, Vec<Path>)> {
-        let Instance::Declared {
+        let ProvisionedObject::Declared {
             binding, values, ..
         } = &*self.instance
         else {
@@ -114,13 +114,13 @@ impl Template for CommandTemplate {
 impl CommandTemplate {
     /// The value of `self`.
     fn own_value(&self, owner: &Owner<'_>) -> Value {
-        let emitted = Emitted {
+        let emitted = EmittedInstance {
             address: owner.address.clone(),
             sensitive: owner.sensitive.to_vec(),
             concealed: Vec::new(),
             types: match &*self.instance {
-                Instance::Declared { types, .. } => types.clone(),
-                Instance::Recorded | Instance::Moving => DynamicTypes::new(),
+                ProvisionedObject::Declared { types, .. } => types.clone(),
+                ProvisionedObject::Recorded | ProvisionedObject::Moving => DynamicTypes::new(),
             },
         };
         let ty = hcl_type(&owner.schema.block.value_type());
@@ -138,9 +138,9 @@ impl CommandTemplate {
     /// The name and the value of `count` or `each` for the object at `address`, if it has one.
     fn binding(&self, address: &Address) -> Option<(Name, Value)> {
         match &*self.instance {
-            Instance::Declared { binding, .. } => binding.clone(),
-            Instance::Moving => None,
-            Instance::Recorded => {
+            ProvisionedObject::Declared { binding, .. } => binding.clone(),
+            ProvisionedObject::Moving => None,
+            ProvisionedObject::Recorded => {
                 let segments = address.segments();
                 let (last, block) = segments.split_last()?;
                 let key = match last {
@@ -152,7 +152,7 @@ impl CommandTemplate {
                     Segment::Field(name) => Key::Name(name.as_str().into()),
                     Segment::Hidden(..) => return None,
                 };
-                Repeat::of_key(key).binding
+                BlockInstance::of_key(key).binding
             }
         }
     }
@@ -249,8 +249,8 @@ impl Scope for CommandNames<'_> {
                 Ok((built_in(setup, self.purpose, directory, reference)?, 1))
             }
             (root, Some((name, value)), _) if *root == **name => Ok((value.clone(), 0)),
-            (_, binding, Instance::Declared { values, .. }) => {
-                let (item, steps) = item(module, reference)?;
+            (_, binding, ProvisionedObject::Declared { values, .. }) => {
+                let (item, steps) = referenced_item(module, reference)?;
                 match values.get(&item) {
                     Some(value) => Ok((value.clone(), steps)),
                     None if binding.is_none() => Ok((self.own.clone(), steps)),
@@ -260,11 +260,11 @@ impl Scope for CommandNames<'_> {
                     ),
                 }
             }
-            (.., Instance::Recorded) => error(
+            (.., ProvisionedObject::Recorded) => error(
                 "its provisioner refers to a kind of key that the object does not have",
                 "give the object such a key with a `moved` block, or change the provisioner",
             ),
-            (.., Instance::Moving) => error(
+            (.., ProvisionedObject::Moving) => error(
                 "its provisioner refers to its key, which a `moved` block changes",
                 "apply the move before you destroy the object",
             ),

@@ -8,7 +8,7 @@ use pravo_hcl::syntax::{Expression, ExpressionKind, Reference};
 use pravo_hcl::value::Marks;
 use pravo_model::{Address, Segment};
 
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::modules::ModuleId;
 use super::{Mount, Trace, label, references};
 use crate::config::{Module, Output};
@@ -139,7 +139,9 @@ impl Mount {
     fn names_secret(&self, expression: &Expression) -> bool {
         let module = &self.setup.tree.module;
         let is_secret = |reference: &Reference<'_>| {
-            let (Item::Objects(name), taken) = references::item(module, reference).ok()? else {
+            let (NodeItem::Objects(name), taken) =
+                references::referenced_item(module, reference).ok()?
+            else {
                 return None;
             };
             let schema = self.schema_of(module, module.resources.get(&name)?)?;

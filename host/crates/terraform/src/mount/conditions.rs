@@ -9,15 +9,15 @@ use pravo_hcl::value::Name;
 use pravo_model::Address;
 use pravo_model::front_end::Event;
 
-use super::evaluation::Names;
-use super::graph::{NodeId, Step};
+use super::evaluation::ModuleScope;
+use super::graph::{NodeId, NodeResult};
 use super::modules::ModuleId;
 use super::references::Edges;
 use super::{Mount, Turn, declared};
 use crate::config::Condition;
 use crate::test_run::FAILED_CONDITION;
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Fails at the first condition that is false, with `summary` and the condition's own message.
     pub(super) fn require(
         &self,
@@ -84,7 +84,7 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let assertions = &declared(&declarations.checks, name)?.assertions;
         let trace = self.graph.need_trace(
@@ -102,7 +102,7 @@ impl Mount {
         }
 
         let summary = format!("the check {name} has failed");
-        let failures = |names: &Names<'_>| {
+        let failures = |names: &ModuleScope<'_>| {
             Ok(assertions
                 .chunks(1)
                 .filter_map(|one| names.require(one, &summary).err())

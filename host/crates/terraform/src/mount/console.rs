@@ -14,9 +14,9 @@ use pravo_model::front_end::Purpose;
 use pravo_model::specification::{Answer, Kind};
 use pravo_model::{self as model, Address, Path, Segment};
 
-use super::graph::{Item, NodeId, Step};
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::modules::ModuleId;
-use super::objects::{Emitted, object};
+use super::objects::{EmittedInstance, object};
 use super::references::Edges;
 use super::resources::unknown_type;
 use super::usage::{MAXIMUM_INSTANCES, too_many};
@@ -113,12 +113,12 @@ impl Mount {
             expression: None,
             purpose,
         });
-        mount.graph.want(ModuleId::TOP, Item::Entry);
+        mount.graph.want(ModuleId::TOP, NodeItem::Entry);
         mount
     }
 
     /// Evaluates the console's expression, and stores the result in its [`Entry`].
-    pub(super) fn entry(&mut self, id: NodeId, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn entry(&mut self, id: NodeId, turn: &mut Turn<'_>) -> NodeResult {
         let Some(console) = &mut self.console else {
             return Ok(Trace::default().into());
         };
@@ -152,7 +152,7 @@ impl Mount {
         module: ModuleId,
         name: &ResourceName,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
         let prefix = self.prefix(module, name.segments());
@@ -206,7 +206,7 @@ impl Mount {
             let ty = memory.stored_type(value.attribute("id").as_str()?, name)?;
             Some((name.into(), ty))
         });
-        let instance = Emitted {
+        let instance = EmittedInstance {
             address,
             sensitive: Vec::new(),
             concealed,

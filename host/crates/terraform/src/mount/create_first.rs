@@ -8,7 +8,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use pravo_hcl::value::Name;
 
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::places::Places;
 use crate::address::{ModulePath, ResourceName};
 use crate::tree::Tree;
@@ -25,11 +25,11 @@ impl CreateFirst {
                 .resources
                 .values()
                 .filter(|resource| resource.lifecycle.create_before_destroy)
-                .map(move |resource| (id, Item::Resource(resource.name.clone())))
+                .map(move |resource| (id, NodeItem::Resource(resource.name.clone())))
         });
         let mut found = HashMap::<_, BTreeSet<_>>::new();
         for (id, item) in places.reach(declared.collect()) {
-            if let Item::Resource(name) = item {
+            if let NodeItem::Resource(name) = item {
                 found
                     .entry(places.calls(id).to_vec())
                     .or_default()

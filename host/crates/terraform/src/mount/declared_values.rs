@@ -7,7 +7,7 @@ use pravo_hcl::types::Type;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::front_end::Event;
 
-use super::evaluation::Names;
+use super::evaluation::ModuleScope;
 use super::modules::ModuleId;
 use super::{Mount, Turn};
 use crate::config::{Module, Output, Repetition, Variable};
@@ -66,7 +66,7 @@ impl Mount {
     }
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Converts the value of an output to its type.
     pub(super) fn typed_output(&self, output: &Output, value: &Value) -> Result<Value, Diagnostic> {
         let Some(constraint) = &output.constraint else {

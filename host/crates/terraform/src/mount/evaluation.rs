@@ -14,7 +14,7 @@ use pravo_model::front_end::Purpose;
 
 use super::attributes::check_repetition;
 use super::functions::Call;
-use super::graph::{Item, NodeId, Step, Stop};
+use super::graph::{NodeId, NodeItem, NodeResult, NodeStop};
 use super::host::ModuleHost;
 use super::modules::{ModuleId, ModuleInstance};
 use super::validation::unknown_variable;
@@ -36,7 +36,7 @@ pub(super) struct CallLog {
 
 /// The names that an expression can use at one place in a module instance.
 #[derive(Clone)]
-pub(super) struct Names<'a> {
+pub(super) struct ModuleScope<'a> {
     pub(super) mount: &'a Mount,
     pub(super) evaluator: &'a Evaluator<'a>,
     pub(super) calls: &'a CallLog,
@@ -51,7 +51,7 @@ pub(super) struct Names<'a> {
     pub(super) is_template: bool,
 }
 
-impl<'a> Names<'a> {
+impl<'a> ModuleScope<'a> {
     pub(super) fn new(
         mount: &'a Mount,
         evaluator: &'a Evaluator<'a>,
@@ -96,7 +96,7 @@ impl<'a> Names<'a> {
     }
 
     /// The node of an item in this module instance.
-    pub(super) fn find(&self, item: Item) -> Option<NodeId> {
+    pub(super) fn find(&self, item: NodeItem) -> Option<NodeId> {
         self.mount.graph.find(self.module, item)
     }
 }
@@ -133,7 +133,7 @@ pub(super) fn built_in(
     }
 }
 
-impl Scope for Names<'_> {
+impl Scope for ModuleScope<'_> {
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         if let Some((_, value)) = self
             .bindings
@@ -164,12 +164,13 @@ impl Scope for Names<'_> {
             return Ok((test.earlier_outputs(), 0));
         }
 
-        let (item, steps) = match references::item(&self.module().tree.module, reference)? {
-            (Item::ValidVariable(name), steps) if self.validated.is_some() => {
-                (Item::Variable(name), steps)
-            }
-            found => found,
-        };
+        let (item, steps) =
+            match references::referenced_item(&self.module().tree.module, reference)? {
+                (NodeItem::ValidVariable(name), steps) if self.validated.is_some() => {
+                    (NodeItem::Variable(name), steps)
+                }
+                found => found,
+            };
         let module = &self.module().tree.module;
         if self.mount.setup.is_validation || self.mount.test().is_some() {
             self.mount.check_attributes(module, reference)?;
@@ -178,7 +179,7 @@ impl Scope for Names<'_> {
         // A validation checks the code for any value of a variable, except in the variable's own
         // validations.
         if self.mount.setup.is_validation
-            && let Item::Variable(name) | Item::ValidVariable(name) = &item
+            && let NodeItem::Variable(name) | NodeItem::ValidVariable(name) = &item
             && self.validated.as_ref() != Some(name)
         {
             return Ok((unknown_variable(declared(&module.variables, name)?), steps));
@@ -246,8 +247,8 @@ impl Mount {
         id: NodeId,
         module: ModuleId,
         turn: &mut Turn<'_>,
-        work: impl FnOnce(&Names<'_>) -> Result<T, Diagnostic>,
-    ) -> Step<T> {
+        work: impl FnOnce(&ModuleScope<'_>) -> Result<T, Diagnostic>,
+    ) -> NodeResult<T> {
         let templates = std::mem::take(&mut self.templates);
         let calls = CallLog::default();
         let host = self.host(module, turn.sources, templates);
@@ -261,7 +262,7 @@ impl Mount {
         .after(self.usage.work, turn.errors.len())
         .with_memo(&self.memo)
         .with_patterns(self.patterns.clone());
-        let result = work(&Names::new(self, &evaluator, &calls, module));
+        let result = work(&ModuleScope::new(self, &evaluator, &calls, module));
         let spent = evaluator.work();
         self.templates = host.templates.into_inner();
         self.graph.add_work(id, spent - self.usage.work);
@@ -284,6 +285,6 @@ impl Mount {
         turn.events
             .extend(secrets.into_iter().map(Event::SecretArgument));
         self.await_calls(id, unanswered, turn);
-        Err(Stop::Waiting)
+        Err(NodeStop::Waiting)
     }
 }

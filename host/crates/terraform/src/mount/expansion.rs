@@ -9,10 +9,10 @@ use pravo_hcl::value::{Name, Value};
 use pravo_model::specification::Demand;
 use pravo_model::{Address, Segment};
 
-use super::evaluation::Names;
-use super::graph::{Item, NodeId, Step};
+use super::evaluation::ModuleScope;
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::modules::ModuleId;
-use super::reads::Member;
+use super::reads::MemberReads;
 use super::usage::{MAXIMUM_INSTANCES, too_many};
 use super::{Mount, Trace, Turn};
 use crate::address::Key;
@@ -20,22 +20,22 @@ use crate::config::Repetition;
 
 /// One instance of a block.
 #[derive(Clone, Default)]
-pub(super) struct Repeat {
+pub(super) struct BlockInstance {
     pub(super) key: Option<Key>,
     /// `count` or `each`.
     pub(super) binding: Option<(Name, Value)>,
     /// What its key and its value have read.
-    pub(super) reads: Member,
+    pub(super) reads: MemberReads,
 }
 
-pub(super) type Repeats = Arc<[Repeat]>;
+pub(super) type BlockInstances = Arc<[BlockInstance]>;
 
-impl Repeat {
+impl BlockInstance {
     fn new<const N: usize>(key: Key, name: &str, attributes: [(&str, Value); N]) -> Self {
         Self {
             key: Some(key),
             binding: Some((name.into(), object(attributes))),
-            reads: Member::default(),
+            reads: MemberReads::default(),
         }
     }
 
@@ -81,10 +81,10 @@ pub(super) fn object<const N: usize>(attributes: [(&str, Value); N]) -> Value {
 /// null of the type that `absent` gives.
 pub(super) fn combined<'a>(
     repetition: &Repetition,
-    mut instances: impl Iterator<Item = (&'a Repeat, Value)>,
+    mut instances: impl Iterator<Item = (&'a BlockInstance, Value)>,
     absent: impl FnOnce() -> Type,
 ) -> Value {
-    let entry = |(repeat, value): (&Repeat, Value)| {
+    let entry = |(repeat, value): (&BlockInstance, Value)| {
         if let Some(Key::Name(name)) = &repeat.key {
             Some((name.clone(), value))
         } else {
@@ -107,9 +107,9 @@ fn invalid(expression: &Expression, summary: impl Into<String>) -> Diagnostic {
     Diagnostic::error("terraform.repetition", summary).at(expression.span, "")
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Evaluates `count` to the instances of a block. Returns `None` if the number is unknown.
-    fn count(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
+    fn count(&self, expression: &Expression) -> Result<Option<Vec<BlockInstance>>, Diagnostic> {
         let value =
             self.evaluator
                 .convert(&self.value(expression)?, &Type::Number, expression.span)?;
@@ -135,7 +135,11 @@ impl Names<'_> {
             count => Ok(Some(
                 (0..count)
                     .map(|index| {
-                        Repeat::new(Key::Index(index as u64), "count", [("index", index.into())])
+                        BlockInstance::new(
+                            Key::Index(index as u64),
+                            "count",
+                            [("index", index.into())],
+                        )
                     })
                     .collect(),
             )),
@@ -143,7 +147,7 @@ impl Names<'_> {
     }
 
     /// Evaluates `enabled` to one instance or none. Returns `None` if the value is unknown.
-    fn enabled(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
+    fn enabled(&self, expression: &Expression) -> Result<Option<Vec<BlockInstance>>, Diagnostic> {
         let value = self.value(expression)?;
         if value.marks().restricts() {
             return Err(invalid(
@@ -163,7 +167,7 @@ impl Names<'_> {
             .convert(&value, &Type::Bool, expression.span)?;
         Ok(value.as_bool().map(|is_enabled| {
             if is_enabled {
-                vec![Repeat::default()]
+                vec![BlockInstance::default()]
             } else {
                 Vec::new()
             }
@@ -171,7 +175,7 @@ impl Names<'_> {
     }
 
     /// Evaluates `for_each` to the instances of a block. Returns `None` if the keys are unknown.
-    fn for_each(&self, expression: &Expression) -> Result<Option<Vec<Repeat>>, Diagnostic> {
+    fn for_each(&self, expression: &Expression) -> Result<Option<Vec<BlockInstance>>, Diagnostic> {
         let value = self.value(expression)?;
         if value.marks().restricts() {
             let error = invalid(
@@ -213,7 +217,7 @@ impl Names<'_> {
                     "the elements of a set in `for_each` must be strings, and not null",
                 )
             })?;
-            Ok(Repeat::new(
+            Ok(BlockInstance::new(
                 Key::Name(name.into()),
                 "each",
                 [("key", key.clone()), ("value", value.clone())],
@@ -237,12 +241,12 @@ impl Mount {
         prefix: &[Segment],
         trace: &mut Trace,
         turn: &mut Turn<'_>,
-    ) -> Step<Option<Repeats>> {
+    ) -> NodeResult<Option<BlockInstances>> {
         if let Some(repeats) = self.expansions.get(&id) {
             return Ok(Some(repeats.clone()));
         }
         let (name, expression, repeats) = match repetition {
-            Repetition::Single => return Ok(Some(self.admit(id, vec![Repeat::default()])?)),
+            Repetition::Single => return Ok(Some(self.admit(id, vec![BlockInstance::default()])?)),
             Repetition::Count(count) => (
                 "count",
                 count,
@@ -261,9 +265,9 @@ impl Mount {
         };
 
         match repeats {
-            _ if self.setup.is_validation => {
-                Ok(Some(self.admit(id, vec![Repeat::placeholder(repetition)])?))
-            }
+            _ if self.setup.is_validation => Ok(Some(
+                self.admit(id, vec![BlockInstance::placeholder(repetition)])?,
+            )),
             Some(mut repeats) => {
                 self.trace_expansion((id, module), repetition, prefix, &mut repeats, turn);
                 Ok(Some(self.admit(id, repeats)?))
@@ -291,7 +295,7 @@ impl Mount {
     }
 
     /// The instances of a block that has been expanded, if they are known.
-    pub(super) fn known_repeats(&self, id: NodeId) -> Option<&Repeats> {
+    pub(super) fn known_repeats(&self, id: NodeId) -> Option<&BlockInstances> {
         if self.setup.is_validation {
             return None;
         }
@@ -304,8 +308,8 @@ impl Mount {
         let segments = address.segments();
         self.expansions.iter().any(|(id, repeats)| {
             let block = match self.graph.place(*id) {
-                (module, Item::Resource(name)) => self.prefix(module, name.segments()),
-                (module, Item::Call(name)) => {
+                (module, NodeItem::Resource(name)) => self.prefix(module, name.segments()),
+                (module, NodeItem::Call(name)) => {
                     self.prefix(module, [Segment::Field(name.to_string())])
                 }
                 _ => return false,
@@ -320,7 +324,11 @@ impl Mount {
     }
 
     /// Stores the instances of a block, and counts them against the limit for the mount.
-    fn admit(&mut self, id: NodeId, repeats: Vec<Repeat>) -> Result<Repeats, Diagnostic> {
+    fn admit(
+        &mut self,
+        id: NodeId,
+        repeats: Vec<BlockInstance>,
+    ) -> Result<BlockInstances, Diagnostic> {
         self.usage.instances += repeats.len();
         if self.usage.instances > MAXIMUM_INSTANCES {
             return Err(too_many());

@@ -7,18 +7,18 @@ use pravo_hcl::syntax::Content;
 use pravo_model::{Address, Segment};
 
 use super::Mount;
-use super::graph::{Item, NodeId};
+use super::graph::{NodeId, NodeItem};
 use crate::config::{Provider, Resource};
 
 /// The block that an address comes from.
-pub(super) enum Origin {
+pub(super) enum SourceBlock {
     Resource(Arc<Resource>),
     Provider(Arc<Provider>),
     /// An empty provider configuration, with the position of its requirement.
     Implied(Span),
 }
 
-impl Origin {
+impl SourceBlock {
     fn span(&self) -> Span {
         match self {
             Self::Resource(resource) => resource.span,
@@ -60,7 +60,7 @@ impl Mount {
     pub fn addresses(&self) -> impl Iterator<Item = &Address> {
         self.origins
             .iter()
-            .filter(|(_, origin)| matches!(origin, Origin::Resource(_)))
+            .filter(|(_, origin)| matches!(origin, SourceBlock::Resource(_)))
             .map(|(address, _)| address)
     }
 
@@ -97,9 +97,9 @@ impl Mount {
     /// The inputs and provider configurations that the mount waits for, as they are written in the
     /// module.
     pub fn awaited(&self) -> Vec<String> {
-        let name = |item: &Item| match item {
-            Item::Variable(name) => Some(format!("var.{name}")),
-            Item::Provider(slot) => Some(format!("provider.{}", slot.name())),
+        let name = |item: &NodeItem| match item {
+            NodeItem::Variable(name) => Some(format!("var.{name}")),
+            NodeItem::Provider(slot) => Some(format!("provider.{}", slot.name())),
             _ => None,
         };
         self.graph.awaited_inputs().filter_map(name).collect()
@@ -107,7 +107,11 @@ impl Mount {
 
     /// Reserves an address. Two blocks can ask for the same one, for example if a module has the
     /// name of a resource type.
-    pub(super) fn claim(&mut self, address: &Address, origin: Origin) -> Result<(), Diagnostic> {
+    pub(super) fn claim(
+        &mut self,
+        address: &Address,
+        origin: SourceBlock,
+    ) -> Result<(), Diagnostic> {
         let span = origin.span();
         let Some(other) = self.origins.insert(address.clone(), origin) else {
             return Ok(());
@@ -129,40 +133,42 @@ impl Mount {
         let instance = self.modules.get(module);
         let declared = &instance.tree.module;
         let (name, span) = match &item {
-            Item::Variable(name) | Item::ValidVariable(name) => (
+            NodeItem::Variable(name) | NodeItem::ValidVariable(name) => (
                 format!("var.{name}"),
                 declared.variables.get(name).map(|one| one.span),
             ),
-            Item::Local(name) => (
+            NodeItem::Local(name) => (
                 format!("local.{name}"),
                 declared.locals.get(name).map(|one| one.name.span),
             ),
-            Item::Output(name) => (
+            NodeItem::Output(name) => (
                 format!("output.{name}"),
                 declared.outputs.get(name).map(|one| one.span),
             ),
-            Item::Call(name) | Item::CallOutputs(name, _) | Item::CallContents(name) => (
+            NodeItem::Call(name)
+            | NodeItem::CallOutputs(name, _)
+            | NodeItem::CallContents(name) => (
                 format!("module.{name}"),
                 declared.calls.get(name).map(|one| one.span),
             ),
-            Item::Contents => {
+            NodeItem::Contents => {
                 return (
                     instance.path.to_string(),
                     instance.caller.as_ref().map(|caller| caller.call.span),
                 );
             }
-            Item::Provider(slot) => (format!("provider.{}", slot.name()), None),
-            Item::Resource(name) | Item::Objects(name) => (
+            NodeItem::Provider(slot) => (format!("provider.{}", slot.name()), None),
+            NodeItem::Resource(name) | NodeItem::Objects(name) => (
                 name.to_string(),
                 declared.resources.get(name).map(|one| one.span),
             ),
-            Item::Import(index) => (
+            NodeItem::Import(index) => (
                 "import".to_owned(),
                 declared.imports.get(*index).map(|one| one.span),
             ),
-            Item::Entry => ("the expression".to_owned(), None),
-            Item::Assertion(_) => ("an assertion".to_owned(), None),
-            Item::Check(name) => (
+            NodeItem::Entry => ("the expression".to_owned(), None),
+            NodeItem::Assertion(_) => ("an assertion".to_owned(), None),
+            NodeItem::Check(name) => (
                 format!("check.{name}"),
                 declared.checks.get(name).map(|one| one.span),
             ),

@@ -10,9 +10,9 @@ use pravo_model::specification::{Answer, CallSite, QuestionKind};
 use pravo_model::{self as model, Path};
 
 use super::compatibility::refused;
-use super::evaluation::Names;
+use super::evaluation::ModuleScope;
 use super::graph::NodeId;
-use super::{Asked, Mount, Turn};
+use super::{Mount, OpenQuestion, Turn};
 use crate::values::{MarkedPaths, from_model, hcl_type, to_model};
 
 #[derive(Clone, PartialEq, Eq, Hash)]
@@ -24,12 +24,12 @@ pub(super) struct Call {
 
 /// The answers to calls of provider functions, and the nodes that wait for an answer.
 #[derive(Default)]
-pub(super) struct Calls {
+pub(super) struct FunctionCalls {
     answers: HashMap<Call, Answer>,
     waiters: HashMap<Call, Vec<NodeId>>,
 }
 
-impl Calls {
+impl FunctionCalls {
     /// Returns the nodes that have waited for the answer.
     pub(super) fn answer(&mut self, call: Call, answer: Answer) -> Vec<NodeId> {
         let waiters = self.waiters.remove(&call).unwrap_or_default();
@@ -38,7 +38,7 @@ impl Calls {
     }
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Calls `provider::NAME::FUNCTION`. Returns `None` if `name` is no such function. The result
     /// is unknown until the engine has answered.
     pub(super) fn provider_function(
@@ -217,7 +217,7 @@ impl Mount {
                     arguments,
                     at: CallSite { path, span },
                 };
-                self.ask(question, Asked::Call(call), turn);
+                self.ask(question, OpenQuestion::Call(call), turn);
             }
         }
     }

@@ -19,7 +19,7 @@ pub(super) struct NodeId(usize);
 
 /// What a node stands for, within its module instance.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub(super) enum Item {
+pub(super) enum NodeItem {
     /// The value of a variable before its validations.
     Variable(Name),
     ValidVariable(Name),
@@ -47,23 +47,23 @@ pub(super) enum Item {
 }
 
 /// Why a node has no result.
-pub(super) enum Stop {
+pub(super) enum NodeStop {
     /// It is tried again when all that it waits for is there.
     Waiting,
     Invalid(Diagnostic),
 }
 
-impl From<Diagnostic> for Stop {
+impl From<Diagnostic> for NodeStop {
     fn from(error: Diagnostic) -> Self {
         Self::Invalid(error)
     }
 }
 
-pub(super) type Step<T = Traced> = Result<T, Stop>;
+pub(super) type NodeResult<T = Traced> = Result<T, NodeStop>;
 
 struct Node {
     module: ModuleId,
-    item: Item,
+    item: NodeItem,
     result: Option<Traced>,
     /// How many nodes, answers and inputs it waits for.
     open: usize,
@@ -79,14 +79,14 @@ struct Node {
 #[derive(Default)]
 pub(super) struct Graph {
     nodes: Vec<Node>,
-    ids: HashMap<(ModuleId, Item), NodeId>,
+    ids: HashMap<(ModuleId, NodeItem), NodeId>,
     ready: VecDeque<NodeId>,
     unfinished: usize,
 }
 
 impl Graph {
     /// The node of an item, which is queued if it is new.
-    pub(super) fn want(&mut self, module: ModuleId, item: Item) -> NodeId {
+    pub(super) fn want(&mut self, module: ModuleId, item: NodeItem) -> NodeId {
         *self
             .ids
             .entry((module, item))
@@ -112,8 +112,8 @@ impl Graph {
     pub(super) fn need(
         &mut self,
         waiter: NodeId,
-        items: impl IntoIterator<Item = (ModuleId, Item)>,
-    ) -> Step<Vec<NodeId>> {
+        items: impl IntoIterator<Item = (ModuleId, NodeItem)>,
+    ) -> NodeResult<Vec<NodeId>> {
         let mut ids: Vec<NodeId> = items
             .into_iter()
             .map(|(module, item)| self.want(module, item))
@@ -129,7 +129,7 @@ impl Graph {
         if self.nodes[waiter.0].open == 0 {
             Ok(ids)
         } else {
-            Err(Stop::Waiting)
+            Err(NodeStop::Waiting)
         }
     }
 
@@ -138,8 +138,8 @@ impl Graph {
         &mut self,
         waiter: NodeId,
         module: ModuleId,
-        item: Item,
-    ) -> Step<NodeId> {
+        item: NodeItem,
+    ) -> NodeResult<NodeId> {
         self.need(waiter, [(module, item.clone())])?;
         Ok(self.want(module, item))
     }
@@ -148,8 +148,8 @@ impl Graph {
     pub(super) fn need_trace(
         &mut self,
         waiter: NodeId,
-        items: impl IntoIterator<Item = (ModuleId, Item)>,
-    ) -> Step<Trace> {
+        items: impl IntoIterator<Item = (ModuleId, NodeItem)>,
+    ) -> NodeResult<Trace> {
         let ids = self.need(waiter, items)?;
         Ok(Trace::union(
             ids.iter()
@@ -171,14 +171,14 @@ impl Graph {
     }
 
     /// Makes a node wait for [`Graph::supply`].
-    pub(super) fn await_input(&mut self, id: NodeId) -> Stop {
+    pub(super) fn await_input(&mut self, id: NodeId) -> NodeStop {
         self.nodes[id.0].awaits_input = true;
         self.hold(id);
-        Stop::Waiting
+        NodeStop::Waiting
     }
 
     /// Releases the node of `item`, if it waits for an input.
-    pub(super) fn supply(&mut self, module: ModuleId, item: Item) {
+    pub(super) fn supply(&mut self, module: ModuleId, item: NodeItem) {
         if let Some(id) = self.find(module, item)
             && std::mem::take(&mut self.nodes[id.0].awaits_input)
         {
@@ -226,11 +226,11 @@ impl Graph {
         self.unfinished == 0
     }
 
-    pub(super) fn find(&self, module: ModuleId, item: Item) -> Option<NodeId> {
+    pub(super) fn find(&self, module: ModuleId, item: NodeItem) -> Option<NodeId> {
         self.ids.get(&(module, item)).copied()
     }
 
-    pub(super) fn place(&self, id: NodeId) -> (ModuleId, Item) {
+    pub(super) fn place(&self, id: NodeId) -> (ModuleId, NodeItem) {
         (self.nodes[id.0].module, self.nodes[id.0].item.clone())
     }
 
@@ -246,7 +246,7 @@ impl Graph {
     }
 
     /// The items that wait for the caller of the mount.
-    pub(super) fn awaited_inputs(&self) -> impl Iterator<Item = &Item> {
+    pub(super) fn awaited_inputs(&self) -> impl Iterator<Item = &NodeItem> {
         self.nodes
             .iter()
             .filter(|node| node.awaits_input)

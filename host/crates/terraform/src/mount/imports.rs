@@ -9,9 +9,9 @@ use pravo_hcl::value::{Name, Value};
 use pravo_model::specification::Meta;
 use pravo_model::{self as model, Path};
 
-use super::evaluation::Names;
+use super::evaluation::ModuleScope;
 use super::expansion::object;
-use super::graph::{Item, NodeId, Step};
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::modules::ModuleId;
 use super::references::Edges;
 use super::{Mount, Trace, Turn};
@@ -96,7 +96,7 @@ impl Mount {
         id: NodeId,
         module: ModuleId,
         name: &ResourceName,
-    ) -> Step<Trace> {
+    ) -> NodeResult<Trace> {
         if !self.imports.blocks.is_empty() {
             let calls = self
                 .modules
@@ -114,7 +114,7 @@ impl Mount {
                 .flatten();
             return self.graph.need_trace(
                 id,
-                blocks.map(|index| (ModuleId::TOP, Item::Import(*index))),
+                blocks.map(|index| (ModuleId::TOP, NodeItem::Import(*index))),
             );
         }
         Ok(Trace::default())
@@ -122,7 +122,7 @@ impl Mount {
 
     /// Evaluates the project's `import` block at `index`, and notes the ID or the identity for each
     /// of its targets.
-    pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn import(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> NodeResult {
         let declarations = self.declarations(ModuleId::TOP);
         let is_generated = |import: &Import| {
             let (calls, name) = &import.target;
@@ -180,11 +180,12 @@ impl Mount {
     }
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Evaluates an `import` block to its targets, each with its ID or identity.
     fn imports(&self, import: &Import) -> Result<Vec<(InstancePath, model::Value)>, Diagnostic> {
-        let one =
-            |names: &Names<'_>| Ok((names.import_target(import)?, names.import_key(&import.key)?));
+        let one = |names: &ModuleScope<'_>| {
+            Ok((names.import_target(import)?, names.import_key(&import.key)?))
+        };
         let Some(for_each) = &import.for_each else {
             return Ok(vec![one(self)?]);
         };

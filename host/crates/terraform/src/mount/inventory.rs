@@ -1,6 +1,6 @@
 //! Fills in the [`Inventory`] of a project, if one is wanted.
 
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::modules::ModuleId;
 use super::{Mount, Slot};
 use crate::config::BUILTIN_PROVIDER;
@@ -19,7 +19,7 @@ impl Mount {
         {
             self.graph.want(
                 ModuleId::TOP,
-                Item::Provider(Slot {
+                NodeItem::Provider(Slot {
                     package: package.to_owned(),
                     alias: None,
                 }),
@@ -44,7 +44,7 @@ impl Mount {
     }
 
     /// Changes the inventory with `add`, if an inventory is kept.
-    pub(super) fn list(&self, add: impl FnOnce(&mut Inventory)) {
+    pub(super) fn update_inventory(&self, add: impl FnOnce(&mut Inventory)) {
         if let Some(inventory) = &self.inventory {
             inventory.update(add);
         }

@@ -84,10 +84,10 @@ pub use self::arguments::block_labels;
 pub use self::compatibility::{INCOMPATIBLE, ONLY_IN_A_ROOT};
 use self::create_first::CreateFirst;
 pub use self::deletions::Removal;
-use self::expansion::Repeats;
-use self::explain::Origin;
-use self::functions::{Call, Calls};
-use self::graph::{Graph, Item, NodeId, Step, Stop};
+use self::expansion::BlockInstances;
+use self::explain::SourceBlock;
+use self::functions::{Call, FunctionCalls};
+use self::graph::{Graph, NodeId, NodeItem, NodeResult, NodeStop};
 use self::imports::Imports;
 use self::modules::{ModuleId, Modules};
 use self::objects::Objects;
@@ -233,7 +233,7 @@ impl From<Trace> for Traced {
 }
 
 /// What an open question is for.
-enum Asked {
+enum OpenQuestion {
     /// An instance of a block, by its position.
     Object(NodeId, usize),
     Call(Call),
@@ -246,7 +246,7 @@ pub struct Mount {
     modules: Modules,
     objects: Objects,
     reads: KnownReads,
-    calls: Calls,
+    calls: FunctionCalls,
     imports: Imports,
     moves: Moves,
     /// Found out when it is first needed.
@@ -255,14 +255,14 @@ pub struct Mount {
     /// The values of the top module's variables, and where they are written.
     inputs: HashMap<Name, (Traced, Option<Span>)>,
     /// The instances of each block for which they are known.
-    expansions: HashMap<NodeId, Repeats>,
+    expansions: HashMap<NodeId, BlockInstances>,
     /// The instance of each provider node that has one.
     instances: HashMap<NodeId, InstanceId>,
     /// The instances that are a test's mocks.
     mocks: HashMap<InstanceId, Slot>,
-    questions: HashMap<QuestionId, Asked>,
+    questions: HashMap<QuestionId, OpenQuestion>,
     /// The block of every body and provider instance that has been emitted.
-    origins: HashMap<Address, Origin>,
+    origins: HashMap<Address, SourceBlock>,
     /// The template files that are in the source map.
     templates: HashMap<String, FileId>,
     patterns: PatternCache,
@@ -289,7 +289,7 @@ impl Mount {
             modules: Modules::new(&setup),
             objects: Objects::default(),
             reads: KnownReads::default(),
-            calls: Calls::default(),
+            calls: FunctionCalls::default(),
             imports: Imports::new(&setup.tree.module),
             moves: setup.tree.moves(),
             dialect: None,
@@ -318,13 +318,13 @@ impl Mount {
         self.arrivals += 1;
         self.inputs.insert(name.into(), (input, span));
         self.graph
-            .supply(ModuleId::TOP, Item::Variable(name.into()));
+            .supply(ModuleId::TOP, NodeItem::Variable(name.into()));
     }
 
     /// Sets a configuration that is among [`Setup::providers`] to an instance that has been
     /// emitted.
     pub fn set_provider(&mut self, slot: Slot, instance: InstanceId) {
-        let item = Item::Provider(slot);
+        let item = NodeItem::Provider(slot);
         self.instances
             .insert(self.graph.want(ModuleId::TOP, item.clone()), instance);
         self.graph.supply(ModuleId::TOP, item);
@@ -333,14 +333,16 @@ impl Mount {
     /// The value of an output, once it is known. The first call has it evaluated. The module must
     /// declare it.
     pub fn output(&mut self, name: &str) -> Option<&Traced> {
-        let id = self.graph.want(ModuleId::TOP, Item::Output(name.into()));
+        let id = self
+            .graph
+            .want(ModuleId::TOP, NodeItem::Output(name.into()));
         self.graph.result(id)
     }
 
     /// All resources in the module and below it, once they have been emitted. The first call has
     /// them collected.
     pub fn resources(&mut self) -> Option<&Trace> {
-        let id = self.graph.want(ModuleId::TOP, Item::Contents);
+        let id = self.graph.want(ModuleId::TOP, NodeItem::Contents);
         self.graph.result(id).map(|contents| &contents.trace)
     }
 
@@ -368,8 +370,8 @@ impl Mount {
             match self.step(id, turn) {
                 _ if self.is_exhausted() => turn.errors.push(self.exhaustion(id)),
                 Ok(result) => self.graph.finish(id, result),
-                Err(Stop::Waiting) => {}
-                Err(Stop::Invalid(error)) => self.report(self.in_context(id, error), turn),
+                Err(NodeStop::Waiting) => {}
+                Err(NodeStop::Invalid(error)) => self.report(self.in_context(id, error), turn),
             }
         }
 
@@ -393,12 +395,12 @@ impl Mount {
         marks: &[Path],
     ) -> Option<Answer> {
         match self.questions.remove(&question) {
-            Some(Asked::Object(id, index)) => {
+            Some(OpenQuestion::Object(id, index)) => {
                 self.arrivals += 1;
                 self.objects.answer(id, index, answer, marks);
                 self.graph.release(id);
             }
-            Some(Asked::Call(call)) => {
+            Some(OpenQuestion::Call(call)) => {
                 for id in self.calls.answer(call, answer) {
                     self.graph.release(id);
                 }
@@ -420,34 +422,34 @@ impl Mount {
 
     /// Evaluates a node, or finds what it has to wait for. In that case it starts over later, so it
     /// emits nothing before it has all it needs.
-    fn step(&mut self, id: NodeId, turn: &mut Turn<'_>) -> Step {
+    fn step(&mut self, id: NodeId, turn: &mut Turn<'_>) -> NodeResult {
         let (module, item) = self.graph.place(id);
         match item {
-            Item::Variable(name) => self.variable(id, module, &name, turn),
-            Item::ValidVariable(name) => self.valid_variable(id, module, &name, turn),
-            Item::Local(name) => self.local(id, module, &name, turn),
-            Item::Output(name) => self.module_output(id, module, &name, turn),
-            Item::Call(name) => self.call(id, module, &name, turn),
-            Item::CallOutputs(name, output) => {
+            NodeItem::Variable(name) => self.variable(id, module, &name, turn),
+            NodeItem::ValidVariable(name) => self.valid_variable(id, module, &name, turn),
+            NodeItem::Local(name) => self.local(id, module, &name, turn),
+            NodeItem::Output(name) => self.module_output(id, module, &name, turn),
+            NodeItem::Call(name) => self.call(id, module, &name, turn),
+            NodeItem::CallOutputs(name, output) => {
                 self.call_outputs(id, module, &name, output.as_ref())
             }
-            Item::CallContents(name) => self.call_contents(id, module, &name),
-            Item::Contents => self.contents(id, module),
-            Item::Provider(slot) => self.provider(id, module, &slot, turn),
-            Item::Resource(_) if self.console.is_some() => Ok(Trace::default().into()),
-            Item::Objects(name) if self.console.is_some() => {
+            NodeItem::CallContents(name) => self.call_contents(id, module, &name),
+            NodeItem::Contents => self.contents(id, module),
+            NodeItem::Provider(slot) => self.provider(id, module, &slot, turn),
+            NodeItem::Resource(_) if self.console.is_some() => Ok(Trace::default().into()),
+            NodeItem::Objects(name) if self.console.is_some() => {
                 self.recorded_objects(id, module, &name, turn)
             }
-            Item::Entry => self.entry(id, turn),
-            Item::Resource(name) => self.resource(id, module, &name, turn),
-            Item::Objects(name) => self.objects(id, module, &name, turn),
-            Item::Import(index) => self.import(id, index, turn),
-            Item::Assertion(index) => self.assertion(id, index, turn),
-            Item::Check(name) => self.check(id, module, &name, turn),
+            NodeItem::Entry => self.entry(id, turn),
+            NodeItem::Resource(name) => self.resource(id, module, &name, turn),
+            NodeItem::Objects(name) => self.objects(id, module, &name, turn),
+            NodeItem::Import(index) => self.import(id, index, turn),
+            NodeItem::Assertion(index) => self.assertion(id, index, turn),
+            NodeItem::Check(name) => self.check(id, module, &name, turn),
         }
     }
 
-    fn ask(&mut self, kind: QuestionKind, asked: Asked, turn: &mut Turn<'_>) {
+    fn ask(&mut self, kind: QuestionKind, asked: OpenQuestion, turn: &mut Turn<'_>) {
         let id = QuestionId(turn.numbers.next());
         self.questions.insert(id, asked);
         turn.events.push(Event::Question(Question { id, kind }));

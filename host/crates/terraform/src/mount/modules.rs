@@ -12,9 +12,9 @@ use pravo_model::{Dependencies, Segment};
 
 use super::compatibility::refused;
 use super::declared_values::typed_instances;
-use super::evaluation::Names;
-use super::expansion::{Repeat, combined};
-use super::graph::{Item, NodeId, Step};
+use super::evaluation::ModuleScope;
+use super::expansion::{BlockInstance, combined};
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::places::Places;
 use super::references::{Edges, completion};
 use super::{Mount, Setup, Slot, Trace, Traced, Turn, declared};
@@ -34,7 +34,7 @@ impl ModuleId {
 pub(super) struct ModuleInstance {
     pub(super) tree: Arc<Tree>,
     pub(super) path: ModulePath,
-    pub(super) caller: Option<Caller>,
+    pub(super) caller: Option<ModuleCaller>,
     /// What everything in it depends on: the `count`, `for_each` and `depends_on` of the calls that
     /// lead to it.
     pub(super) trace: Trace,
@@ -45,10 +45,10 @@ pub(super) struct ModuleInstance {
 }
 
 #[derive(Clone)]
-pub(super) struct Caller {
+pub(super) struct ModuleCaller {
     pub(super) module: ModuleId,
     pub(super) call: Arc<Call>,
-    pub(super) repeat: Repeat,
+    pub(super) repeat: BlockInstance,
 }
 
 pub(super) struct Modules {
@@ -129,26 +129,26 @@ impl Mount {
                 .iter()
                 .flat_map(|caller| caller.call.arguments.keys())
             {
-                self.graph.want(id, Item::ValidVariable(name.clone()));
+                self.graph.want(id, NodeItem::ValidVariable(name.clone()));
             }
             return;
         }
 
         let judged = instance.tree.test.iter().filter(|test| test.is_judged());
         let mut items: Vec<_> = judged
-            .flat_map(|test| (0..test.block.assertions.len()).map(Item::Assertion))
+            .flat_map(|test| (0..test.block.assertions.len()).map(NodeItem::Assertion))
             .collect();
         let checked = module
             .variables
             .values()
             .filter(|variable| is_top || !variable.validations.is_empty());
-        items.extend(checked.map(|variable| Item::ValidVariable(variable.name.clone())));
+        items.extend(checked.map(|variable| NodeItem::ValidVariable(variable.name.clone())));
         items.extend(
             module
                 .providers
                 .keys()
                 .filter_map(|name| Slot::of(&module, name))
-                .map(Item::Provider),
+                .map(NodeItem::Provider),
         );
         items.extend(
             module
@@ -156,7 +156,7 @@ impl Mount {
                 .keys()
                 .map(|name| completion(&module, name)),
         );
-        items.extend(module.calls.keys().cloned().map(Item::Call));
+        items.extend(module.calls.keys().cloned().map(NodeItem::Call));
 
         // A mistake in one of a project's outputs should stop the plan, and not be found after the
         // apply.
@@ -165,16 +165,16 @@ impl Mount {
             .outputs
             .values()
             .filter(|output| is_project || !output.preconditions.is_empty());
-        items.extend(checked.map(|output| Item::Output(output.name.clone())));
+        items.extend(checked.map(|output| NodeItem::Output(output.name.clone())));
 
         if self.provisions() {
             self.setup.memory.note_evaluation();
-            items.extend(module.checks.keys().cloned().map(Item::Check));
+            items.extend(module.checks.keys().cloned().map(NodeItem::Check));
             // The type of an ignored value has to be remembered even while nothing reads it.
             let pinned = module.resources.values().filter(|resource| {
                 *resource.name.type_name == *DATA && resource.lifecycle.ignore_changes.is_some()
             });
-            items.extend(pinned.map(|resource| Item::Objects(resource.name.clone())));
+            items.extend(pinned.map(|resource| NodeItem::Objects(resource.name.clone())));
         }
 
         if self.setup.is_validation {
@@ -182,15 +182,15 @@ impl Mount {
         }
         if self.provisions() || self.setup.is_validation {
             // Older modules check their inputs with a local or an output that fails on purpose.
-            items.extend(module.outputs.keys().cloned().map(Item::Output));
-            items.extend(module.locals.keys().cloned().map(Item::Local));
+            items.extend(module.outputs.keys().cloned().map(NodeItem::Output));
+            items.extend(module.locals.keys().cloned().map(NodeItem::Local));
             items.extend(
                 self.modules
                     .get(id)
                     .caller
                     .iter()
                     .flat_map(|caller| caller.call.arguments.keys().cloned())
-                    .map(Item::Variable),
+                    .map(NodeItem::Variable),
             );
         }
 
@@ -206,7 +206,7 @@ impl Mount {
                 .map(|(_, package)| package)
                 .chain([BUILTIN_PROVIDER.to_owned()]);
             items.extend(packages.map(|package| {
-                Item::Provider(Slot {
+                NodeItem::Provider(Slot {
                     package,
                     alias: None,
                 })
@@ -226,7 +226,7 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let variable = declared(&self.declarations(module).variables, name)?.clone();
         let (given, span) = match self.modules.get(module).caller.clone() {
             Some(caller) => self.argument((id, module), &caller, name, turn)?,
@@ -276,10 +276,10 @@ impl Mount {
     fn argument(
         &mut self,
         (id, module): (NodeId, ModuleId),
-        caller: &Caller,
+        caller: &ModuleCaller,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step<(Option<Traced>, Option<Span>)> {
+    ) -> NodeResult<(Option<Traced>, Option<Span>)> {
         let Some(argument) = caller.call.arguments.get(name) else {
             return Ok((None, None));
         };
@@ -310,7 +310,7 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let variable = declared(&declarations.variables, name)?;
 
@@ -323,20 +323,20 @@ impl Mount {
         let unvalidated = named.map(|(module, item)| {
             (
                 module,
-                if let Item::ValidVariable(name) = item {
-                    Item::Variable(name)
+                if let NodeItem::ValidVariable(name) = item {
+                    NodeItem::Variable(name)
                 } else {
                     item
                 },
             )
         });
         let items: Vec<_> = unvalidated
-            .chain([(module, Item::Variable(name.clone()))])
+            .chain([(module, NodeItem::Variable(name.clone()))])
             .collect();
         let trace = self.graph.need_trace(id, items.clone())?;
         let own = self
             .graph
-            .need_one(id, module, Item::Variable(name.clone()))?;
+            .need_one(id, module, NodeItem::Variable(name.clone()))?;
 
         let given_at = match &self.modules.get(module).caller {
             Some(caller) => caller
@@ -376,7 +376,7 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let expression = &declared(&declarations.locals, name)?.value;
         let trace = self.graph.need_trace(
@@ -398,7 +398,7 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let output = declared(&declarations.outputs, name)?;
         if let Some(outputs) = self.overridden_outputs(module) {
@@ -444,7 +444,9 @@ impl Mount {
         self.trace_output((id, module), output, (&written, &value), turn);
 
         if module == ModuleId::TOP {
-            self.list(|inventory| _ = inventory.outputs.insert(name.clone(), value.clone()));
+            self.update_inventory(|inventory| {
+                _ = inventory.outputs.insert(name.clone(), value.clone())
+            });
         }
         let value = value.marked(Marks {
             sensitive: output.sensitive,
@@ -465,7 +467,7 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let call = declared(&declarations.calls, name)?;
         let read = self.graph.need_trace(
@@ -504,7 +506,7 @@ impl Mount {
                     .chain([(name.clone(), repeat.key.clone())])
                     .collect(),
             );
-            let caller = Some(Caller {
+            let caller = Some(ModuleCaller {
                 module,
                 call: call.clone(),
                 repeat: repeat.clone(),
@@ -533,8 +535,10 @@ impl Mount {
         module: ModuleId,
         name: &Name,
         only: Option<&Name>,
-    ) -> Step {
-        let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
+    ) -> NodeResult {
+        let call = self
+            .graph
+            .need_one(id, module, NodeItem::Call(name.clone()))?;
         if self.setup.is_validation {
             let called = self.modules.called.get(&call).cloned().unwrap_or_default();
             return self.unknown_outputs((id, module), name, &called, only);
@@ -557,25 +561,28 @@ impl Mount {
         let items = called.iter().flat_map(|instance| {
             outputs
                 .iter()
-                .map(|output| (*instance, Item::Output((*output).clone())))
+                .map(|output| (*instance, NodeItem::Output((*output).clone())))
         });
         let around = if only.is_some() {
-            Item::Call(name.clone())
+            NodeItem::Call(name.clone())
         } else {
-            Item::CallContents(name.clone())
+            NodeItem::CallContents(name.clone())
         };
         let mut items: Vec<_> = items.chain([(module, around)]).collect();
         if let Some(output) = only
             && called.is_empty()
         {
-            items.extend(self.read_by_arguments(module, name, Item::Output(output.clone()))?);
+            items.extend(self.read_by_arguments(module, name, NodeItem::Output(output.clone()))?);
         }
         let trace = self.graph.need_trace(id, items)?;
 
         let value = |instance, output: &Name| {
             Some(
                 self.graph
-                    .result(self.graph.find(instance, Item::Output(output.clone()))?)?
+                    .result(
+                        self.graph
+                            .find(instance, NodeItem::Output(output.clone()))?,
+                    )?
                     .value
                     .clone(),
             )
@@ -606,14 +613,14 @@ impl Mount {
         &self,
         module: ModuleId,
         name: &Name,
-        item: Item,
-    ) -> Step<Vec<(ModuleId, Item)>> {
+        item: NodeItem,
+    ) -> NodeResult<Vec<(ModuleId, NodeItem)>> {
         let tree = &self.modules.get(module).tree;
         let arguments = &declared(&tree.module.calls, name)?.arguments;
         let places = Places::new(declared(&tree.children, name)?);
         let mut edges = Edges::new(module, &tree.module);
         for reached in places.reach(vec![(ModuleId::TOP, item)]) {
-            if let (ModuleId::TOP, Item::Variable(variable)) = reached
+            if let (ModuleId::TOP, NodeItem::Variable(variable)) = reached
                 && let Some(argument) = arguments.get(&variable)
             {
                 edges = edges.expression(&argument.value);
@@ -624,32 +631,39 @@ impl Mount {
 
     /// Evaluates the node that stands for everything in a call: the arguments and the contents of
     /// all its instances.
-    pub(super) fn call_contents(&mut self, id: NodeId, module: ModuleId, name: &Name) -> Step {
-        let call = self.graph.need_one(id, module, Item::Call(name.clone()))?;
+    pub(super) fn call_contents(
+        &mut self,
+        id: NodeId,
+        module: ModuleId,
+        name: &Name,
+    ) -> NodeResult {
+        let call = self
+            .graph
+            .need_one(id, module, NodeItem::Call(name.clone()))?;
         let declarations = self.declarations(module);
         let arguments = declared(&declarations.calls, name)?
             .arguments
             .keys()
             .cloned()
-            .map(Item::Variable);
+            .map(NodeItem::Variable);
         let items = |instance: &ModuleId| {
             arguments
                 .clone()
-                .chain([Item::Contents])
+                .chain([NodeItem::Contents])
                 .map(|item| (*instance, item))
                 .collect::<Vec<_>>()
         };
         let mut needed = match self.modules.called.get(&call).map(Vec::as_slice) {
-            Some([]) => self.read_by_arguments(module, name, Item::Contents)?,
+            Some([]) => self.read_by_arguments(module, name, NodeItem::Contents)?,
             called => called.into_iter().flatten().flat_map(items).collect(),
         };
-        needed.push((module, Item::Call(name.clone())));
+        needed.push((module, NodeItem::Call(name.clone())));
         Ok(self.graph.need_trace(id, needed)?.into())
     }
 
     /// Evaluates the node that stands for all resources in a module instance and below it, except
     /// for the data sources of `check` blocks.
-    pub(super) fn contents(&mut self, id: NodeId, module: ModuleId) -> Step {
+    pub(super) fn contents(&mut self, id: NodeId, module: ModuleId) -> NodeResult {
         if self.overridden_outputs(module).is_some() {
             return Ok(self.modules.get(module).trace.clone().into());
         }
@@ -659,7 +673,13 @@ impl Mount {
             .values()
             .filter(|resource| !resource.is_in_check)
             .map(|resource| completion(&declarations, &resource.name));
-        let items = resources.chain(declarations.calls.keys().cloned().map(Item::CallContents));
+        let items = resources.chain(
+            declarations
+                .calls
+                .keys()
+                .cloned()
+                .map(NodeItem::CallContents),
+        );
         let trace = self
             .graph
             .need_trace(id, items.map(|item| (module, item)))?;
@@ -667,7 +687,7 @@ impl Mount {
     }
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// The value of a variable, with its type and its default. `span` is where `given` is written.
     fn variable(
         &self,

@@ -15,11 +15,11 @@ use pravo_model::specification::{Answer, Kind, QuestionKind};
 use pravo_model::{self as model, Address, Path, PathStep};
 
 use super::expansion::combined;
-use super::graph::{Item, NodeId, Step, Stop};
+use super::graph::{NodeId, NodeItem, NodeResult, NodeStop};
 use super::modules::ModuleId;
 use super::references::Edges;
 use super::resources::about;
-use super::{Asked, Mount, Trace, Traced, Turn, declared};
+use super::{Mount, OpenQuestion, Trace, Traced, Turn, declared};
 use crate::address::ResourceName;
 use crate::certificates;
 use crate::config::Resource;
@@ -30,7 +30,7 @@ use crate::remote_state::{self, Secrets};
 use crate::values::{from_model, hcl_type};
 
 /// An instance whose body the engine has.
-pub(super) struct Emitted {
+pub(super) struct EmittedInstance {
     pub(super) address: Address,
     /// The sensitive paths of the body.
     pub(super) sensitive: Vec<Path>,
@@ -42,7 +42,7 @@ pub(super) struct Emitted {
 #[derive(Default)]
 pub(super) struct Objects {
     /// By the node that has emitted them.
-    blocks: HashMap<NodeId, (Arc<ProviderSchema>, Vec<Emitted>)>,
+    blocks: HashMap<NodeId, (Arc<ProviderSchema>, Vec<EmittedInstance>)>,
     /// By the node that has asked, with the answer and its marks for each instance.
     answers: HashMap<NodeId, Vec<(Answer, Vec<Path>)>>,
 }
@@ -52,12 +52,12 @@ impl Objects {
         &mut self,
         block: NodeId,
         schema: Arc<ProviderSchema>,
-        instances: Vec<Emitted>,
+        instances: Vec<EmittedInstance>,
     ) {
         self.blocks.insert(block, (schema, instances));
     }
 
-    pub(super) fn emitted(&self, block: NodeId) -> &[Emitted] {
+    pub(super) fn emitted(&self, block: NodeId) -> &[EmittedInstance] {
         self.blocks
             .get(&block)
             .map_or(&[], |(_, instances)| instances)
@@ -123,7 +123,7 @@ impl Mount {
         module: ModuleId,
         name: &ResourceName,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
         if self.setup.is_validation {
@@ -137,7 +137,7 @@ impl Mount {
         };
         let block = self
             .graph
-            .need_one(id, module, Item::Resource(name.clone()))?;
+            .need_one(id, module, NodeItem::Resource(name.clone()))?;
         let read = self.graph.need_trace(
             id,
             Edges::new(module, &declarations)
@@ -155,7 +155,7 @@ impl Mount {
             .iter()
             .map(|instance| instance.address.clone());
         self.ask_for_objects(id, owners.collect(), turn)?;
-        self.settle(id, block, resource);
+        self.apply_answers(id, block, resource);
 
         let secrets = if self.inventory.is_some() {
             Secrets::Unmarked
@@ -216,7 +216,7 @@ impl Mount {
     }
 
     /// Gives a block's instances the types and the marks of their objects.
-    fn settle(&mut self, asker: NodeId, block: NodeId, resource: &Resource) {
+    fn apply_answers(&mut self, asker: NodeId, block: NodeId, resource: &Resource) {
         let instances = self
             .objects
             .blocks
@@ -231,7 +231,7 @@ impl Mount {
                 instance.types = of_object(resource, value, &instance.types, &self.setup.memory);
             }
         }
-        self.list(|inventory| {
+        self.update_inventory(|inventory| {
             for instance in self.objects.emitted(block) {
                 if let Some(listed) = inventory.resources.get_mut(&instance.address) {
                     listed.types.clone_from(&instance.types);
@@ -249,7 +249,7 @@ impl Mount {
         trace: &Trace,
         may_call: impl FnOnce(&[&str]) -> bool,
         turn: &mut Turn<'_>,
-    ) -> Step<()> {
+    ) -> NodeResult<()> {
         if !self.setup.purpose.is_apply || !may_call(&files::FUNCTIONS) {
             return Ok(());
         }
@@ -274,7 +274,7 @@ impl Mount {
         id: NodeId,
         owners: Vec<Address>,
         turn: &mut Turn<'_>,
-    ) -> Step<()> {
+    ) -> NodeResult<()> {
         if self.objects.answers.contains_key(&id) || owners.is_empty() {
             return Ok(());
         }
@@ -288,11 +288,11 @@ impl Mount {
                     owner,
                     path: Path::root(),
                 },
-                Asked::Object(id, index),
+                OpenQuestion::Object(id, index),
                 turn,
             );
         }
-        Err(Stop::Waiting)
+        Err(NodeStop::Waiting)
     }
 }
 
@@ -306,7 +306,7 @@ pub(super) fn object(
     schema: &ResourceSchema,
     ty: &Type,
     name: &ResourceName,
-    instance: &Emitted,
+    instance: &EmittedInstance,
     value: &model::Value,
     secrets: Secrets,
     memory: &Memory,
@@ -330,7 +330,7 @@ pub(super) fn object(
     fill_blocks(&mut value, &schema.block);
 
     let mut sensitive = [instance.sensitive.clone(), schema.sensitive_by_rule(&value)].concat();
-    in_block(&schema.block, &value, &Path::root(), &mut sensitive);
+    find_sensitive_in_block(&schema.block, &value, &Path::root(), &mut sensitive);
     let mut marked: Vec<_> = sensitive
         .into_iter()
         .map(|path| (path, Marks::SENSITIVE))
@@ -383,16 +383,21 @@ fn data_object(object: Value, is_new: bool, memory: &Memory) -> Value {
 }
 
 /// Collects the paths that the schema declares sensitive.
-fn in_block(block: &Block, value: &model::Value, path: &Path, found: &mut Vec<Path>) {
-    in_attributes(&block.attributes, value, path, found);
+fn find_sensitive_in_block(
+    block: &Block,
+    value: &model::Value,
+    path: &Path,
+    found: &mut Vec<Path>,
+) {
+    find_sensitive_in_attributes(&block.attributes, value, path, found);
     for (name, nested) in &block.blocks {
         for (path, element) in elements(nested.nesting, value.attribute(name), path, name) {
-            in_block(&nested.block, element, &path, found);
+            find_sensitive_in_block(&nested.block, element, &path, found);
         }
     }
 }
 
-fn in_attributes(
+fn find_sensitive_in_attributes(
     attributes: &BTreeMap<model::Name, Attribute>,
     value: &model::Value,
     path: &Path,
@@ -403,7 +408,7 @@ fn in_attributes(
             found.push(path.then(PathStep::Attribute(name.clone())));
         } else if let AttributeKind::Nested(nesting, inner) = &attribute.kind {
             for (path, element) in elements(*nesting, value.attribute(name), path, name) {
-                in_attributes(inner, element, &path, found);
+                find_sensitive_in_attributes(inner, element, &path, found);
             }
         }
     }

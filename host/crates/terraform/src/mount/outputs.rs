@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Path;
 use pravo_model::front_end::{ProjectOutput, ProjectOutputs};
 
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::modules::ModuleId;
 use super::{Mount, Traced};
 use crate::dynamic::model_type;
@@ -16,7 +16,9 @@ impl Mount {
     pub fn evaluated_outputs(&self) -> Result<ProjectOutputs, Diagnostic> {
         let mut outputs = ProjectOutputs::new();
         for (name, declared) in &self.setup.tree.module.outputs {
-            let node = self.graph.find(ModuleId::TOP, Item::Output(name.clone()));
+            let node = self
+                .graph
+                .find(ModuleId::TOP, NodeItem::Output(name.clone()));
             let Some(Traced { value, trace }) = node.and_then(|id| self.graph.result(id)) else {
                 continue;
             };

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, HashSet};
 use pravo_hcl::value::Name;
 
 use super::Slot;
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::modules::ModuleId;
 use super::providers::{block_for, passed_for};
 use super::references::Edges;
@@ -20,7 +20,7 @@ use crate::config::{Call, Module};
 use crate::tree::Tree;
 
 /// All instances of a module that one chain of calls leads to.
-struct Place<'t> {
+struct CalledModule<'t> {
     tree: &'t Tree,
     calls: Vec<Name>,
     caller: Option<(ModuleId, &'t Call)>,
@@ -28,22 +28,22 @@ struct Place<'t> {
 }
 
 /// The modules of a tree, one for each chain of calls, with the top module first.
-pub struct Places<'t>(Vec<Place<'t>>);
+pub struct Places<'t>(Vec<CalledModule<'t>>);
 
 impl<'t> Places<'t> {
     pub fn new(top: &'t Tree) -> Self {
-        let mut places = vec![Place {
+        let mut places = vec![CalledModule {
             tree: top,
             calls: Vec::new(),
             caller: None,
             children: BTreeMap::new(),
         }];
         let mut index = 0;
-        while let Some(&Place { tree, .. }) = places.get(index) {
+        while let Some(&CalledModule { tree, .. }) = places.get(index) {
             for ((name, child), call) in tree.children.iter().zip(tree.module.calls.values()) {
                 let id = ModuleId(places.len());
                 let calls = [&places[index].calls[..], std::slice::from_ref(name)].concat();
-                places.push(Place {
+                places.push(CalledModule {
                     tree: child,
                     calls,
                     caller: Some((ModuleId(index), call)),
@@ -72,9 +72,9 @@ impl<'t> Places<'t> {
         let module = path.module.0.iter().try_fold(ModuleId(0), |id, (call, _)| {
             self.0[id.0].children.get(call).copied()
         });
-        let own = module.map(|id| (id, Item::Resource(path.resource.clone())));
+        let own = module.map(|id| (id, NodeItem::Resource(path.resource.clone())));
         let block = |(id, item)| match item {
-            Item::Resource(resource) => Some(InstancePath {
+            NodeItem::Resource(resource) => Some(InstancePath {
                 module: ModulePath(
                     self.calls(id)
                         .iter()
@@ -94,7 +94,10 @@ impl<'t> Places<'t> {
     }
 
     /// These items and all that they depend on.
-    pub(super) fn reach(&self, mut pending: Vec<(ModuleId, Item)>) -> Vec<(ModuleId, Item)> {
+    pub(super) fn reach(
+        &self,
+        mut pending: Vec<(ModuleId, NodeItem)>,
+    ) -> Vec<(ModuleId, NodeItem)> {
         let mut seen = HashSet::new();
         let mut found = Vec::new();
         while let Some((id, item)) = pending.pop() {
@@ -107,8 +110,8 @@ impl<'t> Places<'t> {
     }
 
     /// What an item directly depends on. `None` if it is not valid, which its evaluation reports.
-    fn dependencies(&self, id: ModuleId, item: &Item) -> Option<Vec<(ModuleId, Item)>> {
-        let Place {
+    fn dependencies(&self, id: ModuleId, item: &NodeItem) -> Option<Vec<(ModuleId, NodeItem)>> {
+        let CalledModule {
             tree,
             caller,
             children,
@@ -119,57 +122,57 @@ impl<'t> Places<'t> {
         let outer = caller.map(|(outer, call)| (outer, &self.0[outer.0].tree.module, call));
 
         let mut items = match item {
-            Item::Variable(name) => {
+            NodeItem::Variable(name) => {
                 let (outer_id, outer_module, call) = outer?;
                 Edges::new(outer_id, outer_module)
                     .expression(&call.arguments.get(name)?.value)
                     .items
             }
-            Item::ValidVariable(name) => [
+            NodeItem::ValidVariable(name) => [
                 edges
                     .conditions(&module.variables.get(name)?.validations)
                     .items,
-                vec![(id, Item::Variable(name.clone()))],
+                vec![(id, NodeItem::Variable(name.clone()))],
             ]
             .concat(),
-            Item::Local(name) => edges.expression(&module.locals.get(name)?.value).items,
-            Item::Output(name) => edges.output(module.outputs.get(name)?).items,
-            Item::Call(name) => module.calls.get(name).map(|call| {
+            NodeItem::Local(name) => edges.expression(&module.locals.get(name)?.value).items,
+            NodeItem::Output(name) => edges.output(module.outputs.get(name)?).items,
+            NodeItem::Call(name) => module.calls.get(name).map(|call| {
                 edges
                     .repetition(&call.repetition)
                     .order(call.depends_on.as_ref())
                     .items
             })?,
-            Item::CallOutputs(name, Some(output)) => {
-                vec![(*children.get(name)?, Item::Output(output.clone()))]
+            NodeItem::CallOutputs(name, Some(output)) => {
+                vec![(*children.get(name)?, NodeItem::Output(output.clone()))]
             }
-            Item::CallOutputs(name, None) | Item::CallContents(name) => {
-                vec![(*children.get(name)?, Item::Contents)]
+            NodeItem::CallOutputs(name, None) | NodeItem::CallContents(name) => {
+                vec![(*children.get(name)?, NodeItem::Contents)]
             }
-            Item::Contents => {
-                let resources = module.resources.keys().cloned().map(Item::Resource);
+            NodeItem::Contents => {
+                let resources = module.resources.keys().cloned().map(NodeItem::Resource);
                 let others = module
                     .variables
                     .keys()
                     .cloned()
-                    .map(Item::Variable)
-                    .chain(module.calls.keys().cloned().map(Item::CallContents));
+                    .map(NodeItem::Variable)
+                    .chain(module.calls.keys().cloned().map(NodeItem::CallContents));
                 resources.chain(others).map(|item| (id, item)).collect()
             }
-            Item::Provider(slot) => {
+            NodeItem::Provider(slot) => {
                 let passed = outer.and_then(|(id, outer, call)| {
                     Some((id, passed_for(slot, module, call, outer)?))
                 });
                 match (passed, block_for(slot, module)) {
                     (Some((outer, passed)), _) => {
-                        return Some(vec![(outer, Item::Provider(passed))]);
+                        return Some(vec![(outer, NodeItem::Provider(passed))]);
                     }
                     (None, Some(block)) => edges.arguments(&block.arguments).ok()?.items,
                     (None, None) => return Some(vec![(outer?.0, item.clone())]),
                 }
             }
-            Item::Objects(name) => vec![(id, Item::Resource(name.clone()))],
-            Item::Resource(name) => {
+            NodeItem::Objects(name) => vec![(id, NodeItem::Resource(name.clone()))],
+            NodeItem::Resource(name) => {
                 let resource = module.resources.get(name)?;
                 let lifecycle = &resource.lifecycle;
                 let edges = edges
@@ -185,15 +188,20 @@ impl<'t> Places<'t> {
                     .order(lifecycle.replace_triggered_by.as_ref());
                 [
                     edges.items,
-                    vec![(id, Item::Provider(Slot::of(module, &resource.provider)?))],
+                    vec![(
+                        id,
+                        NodeItem::Provider(Slot::of(module, &resource.provider)?),
+                    )],
                 ]
                 .concat()
             }
-            Item::Import(_) | Item::Check(_) | Item::Assertion(_) | Item::Entry => Vec::new(),
+            NodeItem::Import(_) | NodeItem::Check(_) | NodeItem::Assertion(_) | NodeItem::Entry => {
+                Vec::new()
+            }
         };
 
         // Everything in a called module also depends on its call.
-        items.extend(caller.map(|(outer, call)| (outer, Item::Call(call.name.clone()))));
+        items.extend(caller.map(|(outer, call)| (outer, NodeItem::Call(call.name.clone()))));
         Some(items)
     }
 }

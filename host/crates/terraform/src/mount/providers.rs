@@ -12,9 +12,9 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Instance, InstanceId};
 use pravo_model::{Address, Segment};
 
-use super::arguments::Configured;
-use super::explain::Origin;
-use super::graph::{Item, NodeId, Step};
+use super::arguments::EvaluatedArguments;
+use super::explain::SourceBlock;
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::modules::ModuleId;
 use super::references::Edges;
 use super::{Mount, Trace, Turn};
@@ -122,8 +122,10 @@ impl Mount {
         waiter: NodeId,
         module: ModuleId,
         slot: Slot,
-    ) -> Step<(InstanceId, Trace)> {
-        let id = self.graph.need_one(waiter, module, Item::Provider(slot))?;
+    ) -> NodeResult<(InstanceId, Trace)> {
+        let id = self
+            .graph
+            .need_one(waiter, module, NodeItem::Provider(slot))?;
         let instance = self.instances.get(&id).ok_or_else(|| {
             Diagnostic::error("terraform.provider", "the provider has no instance")
         })?;
@@ -138,7 +140,7 @@ impl Mount {
         module: ModuleId,
         slot: &Slot,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let caller = self.modules.get(module).caller.clone();
         let passed = caller.as_ref().and_then(|caller| {
@@ -238,7 +240,7 @@ impl Mount {
         slot: &Slot,
         block: Option<&Arc<Provider>>,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let required = declarations
             .required_providers
@@ -265,7 +267,7 @@ impl Mount {
                     trace,
                 )
             }
-            None => (Configured::empty(), Trace::default()),
+            None => (EvaluatedArguments::empty(), Trace::default()),
         };
 
         let local = self.modules.get(module).tree.provider_label(&slot.package);
@@ -278,8 +280,8 @@ impl Mount {
         })?;
         self.claim(
             &address,
-            block.map_or(Origin::Implied(span), |block| {
-                Origin::Provider(block.clone())
+            block.map_or(SourceBlock::Implied(span), |block| {
+                SourceBlock::Provider(block.clone())
             }),
         )?;
 

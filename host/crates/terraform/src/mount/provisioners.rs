@@ -14,16 +14,16 @@ use pravo_model::front_end::provisioner::{Pin, Provisioner};
 use pravo_model::front_end::{BlockRule, Effect, Event};
 use pravo_model::pattern::{AddressPattern, PatternStep};
 
-use super::command::{CommandTemplate, Instance};
-use super::expansion::Repeat;
-use super::graph::{NodeId, Step};
+use super::command::{CommandTemplate, ProvisionedObject};
+use super::expansion::BlockInstance;
+use super::graph::{NodeId, NodeResult};
 use super::modules::ModuleId;
-use super::references::item;
+use super::references::referenced_item;
 use super::{Mount, Turn};
 use crate::address::ResourceName;
-use crate::config::{self, Part, Resource};
+use crate::config::{self, AddressPart, Resource};
 use crate::dynamic::{DynamicTypes, with_copies};
-use crate::moves::{Instances, Selection, select_all};
+use crate::moves::{InstanceSelection, Instances, select_all};
 use crate::pins::{Code, blocks};
 use crate::rules::{mounts, pattern};
 use crate::tree::Tree;
@@ -56,13 +56,18 @@ impl Mount {
 
     /// The rules that give destroy-time provisioners to the objects in `selection`, one for each
     /// address that the mount has or had.
-    fn rules_at(&self, selection: &Selection, tree: &Tree, pinned: &Pinned<'_>) -> Vec<BlockRule> {
-        let Some((Part::Resource(name), instances)) = selection.last() else {
+    fn rules_at(
+        &self,
+        selection: &InstanceSelection,
+        tree: &Tree,
+        pinned: &Pinned<'_>,
+    ) -> Vec<BlockRule> {
+        let Some((AddressPart::Resource(name), instances)) = selection.last() else {
             return Vec::new();
         };
         let (instance, key) = match instances {
-            Instances::All => (Instance::Recorded, Some(PatternStep::OptionalKey)),
-            Instances::One(_) => (Instance::Moving, None),
+            Instances::All => (ProvisionedObject::Recorded, Some(PatternStep::OptionalKey)),
+            Instances::One(_) => (ProvisionedObject::Moving, None),
         };
         let effect = Effect::BeforeDestroy(self.provisioners(tree, name, pinned, instance));
         let rule = |mount| {
@@ -81,9 +86,9 @@ impl Mount {
         &mut self,
         (id, module): (NodeId, ModuleId),
         resource: &Resource,
-        instances: impl Iterator<Item = (&'a Address, &'a Repeat, &'a DynamicTypes)>,
+        instances: impl Iterator<Item = (&'a Address, &'a BlockInstance, &'a DynamicTypes)>,
         turn: &mut Turn<'_>,
-    ) -> Step<()> {
+    ) -> NodeResult<()> {
         let name = &resource.name;
         let around = self.modules.get(module);
         let calls: Vec<_> = around.path.0.iter().map(|(call, _)| call.clone()).collect();
@@ -93,7 +98,7 @@ impl Mount {
             .filter(|one| !one.is_for_destroy);
         let pinned = self.pinned(
             &calls,
-            &[Part::Resource(name.clone())],
+            &[AddressPart::Resource(name.clone())],
             written,
             turn.sources,
         )?;
@@ -108,7 +113,7 @@ impl Mount {
             let references = pinned.iter().flat_map(|(written, _)| written.references());
             let value = |reference| {
                 Some((
-                    item(&module_code, &reference).ok()?.0,
+                    referenced_item(&module_code, &reference).ok()?.0,
                     names.resolve(&reference).ok()?.0,
                 ))
             };
@@ -116,7 +121,7 @@ impl Mount {
         })?);
 
         for (address, repeat, types) in instances {
-            let instance = Instance::Declared {
+            let instance = ProvisionedObject::Declared {
                 binding: repeat.binding.clone(),
                 values: Arc::clone(&values),
                 types: with_copies(types.clone(), &name.type_name),
@@ -140,7 +145,7 @@ impl Mount {
     fn pinned<'a>(
         &self,
         calls: &[Name],
-        path: &[Part],
+        path: &[AddressPart],
         written: impl Iterator<Item = &'a config::Provisioner>,
         sources: &SourceMap,
     ) -> Result<Pinned<'a>, Diagnostic> {
@@ -160,7 +165,7 @@ impl Mount {
         tree: &Tree,
         resource: &ResourceName,
         pinned: &Pinned<'_>,
-        instance: Instance,
+        instance: ProvisionedObject,
     ) -> Vec<Provisioner> {
         let instance = Arc::new(instance);
         let provisioner = |(written, pin): &(&config::Provisioner, Pin)| Provisioner {

@@ -5,16 +5,16 @@ use pravo_hcl::syntax::{Content, Expression, Reference, Step, StepKind};
 use pravo_hcl::value::Name;
 use pravo_model::specification::Kind;
 
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::modules::ModuleId;
 use crate::address::ResourceName;
 use crate::config::{Arguments, Condition, Expr, Module, Output, Repetition, Resource, suggestion};
 
 /// The node whose value a reference starts with, and how many of its steps that takes.
-pub(super) fn item(
+pub(super) fn referenced_item(
     module: &Module,
     reference: &Reference<'_>,
-) -> Result<(Item, usize), Diagnostic> {
+) -> Result<(NodeItem, usize), Diagnostic> {
     let undeclared = |what: &str, name: &str, declared: &mut dyn Iterator<Item = &Name>| {
         let help = suggestion(name, declared.map(|name| &**name));
         error(
@@ -37,7 +37,7 @@ pub(super) fn item(
             name: name(steps - 1)?.into(),
         };
         if module.resources.contains_key(&name) {
-            return Ok((Item::Objects(name), steps));
+            return Ok((NodeItem::Objects(name), steps));
         }
         let declared: Vec<Name> = module
             .resources
@@ -54,9 +54,9 @@ pub(super) fn item(
     match reference.root {
         "var" => match module.variables.get(name(0)?) {
             Some(variable) if variable.validations.is_empty() => {
-                Ok((Item::Variable(variable.name.clone()), 1))
+                Ok((NodeItem::Variable(variable.name.clone()), 1))
             }
-            Some(variable) => Ok((Item::ValidVariable(variable.name.clone()), 1)),
+            Some(variable) => Ok((NodeItem::ValidVariable(variable.name.clone()), 1)),
             None => Err(undeclared(
                 "variable",
                 name(0)?,
@@ -64,7 +64,7 @@ pub(super) fn item(
             )),
         },
         "local" => match module.locals.get_key_value(name(0)?) {
-            Some((name, _)) => Ok((Item::Local(name.clone()), 1)),
+            Some((name, _)) => Ok((NodeItem::Local(name.clone()), 1)),
             None => Err(undeclared(
                 "local value",
                 name(0)?,
@@ -77,7 +77,10 @@ pub(super) fn item(
                     .steps
                     .get(if call.repetition.has_keys() { 2 } else { 1 });
                 Ok((
-                    Item::CallOutputs(call.name.clone(), output.and_then(label).map(Name::from)),
+                    NodeItem::CallOutputs(
+                        call.name.clone(),
+                        output.and_then(label).map(Name::from),
+                    ),
                     1,
                 ))
             }
@@ -88,7 +91,7 @@ pub(super) fn item(
             )),
         },
         "output" if module.is_tested => match module.outputs.get(name(0)?) {
-            Some(output) => Ok((Item::Output(output.name.clone()), 1)),
+            Some(output) => Ok((NodeItem::Output(output.name.clone()), 1)),
             None => Err(undeclared("output", name(0)?, &mut module.outputs.keys())),
         },
         "data" => resource(Kind::Data, name(0)?, 2),
@@ -115,7 +118,7 @@ pub(crate) fn check_reference(
     module: &Module,
     reference: &Reference<'_>,
 ) -> Result<(), Diagnostic> {
-    item(module, reference).map(drop)
+    referenced_item(module, reference).map(drop)
 }
 
 /// The name in `.name` or `["name"]`.
@@ -139,24 +142,24 @@ fn incomplete(reference: &Reference<'_>) -> Diagnostic {
 }
 
 /// The node that is finished when the objects of a block may be relied on.
-pub(super) fn completion(module: &Module, name: &ResourceName) -> Item {
+pub(super) fn completion(module: &Module, name: &ResourceName) -> NodeItem {
     let is_checked = module
         .resources
         .get(name)
         .is_some_and(|resource| !resource.lifecycle.postconditions.is_empty());
     if is_checked {
-        Item::Objects(name.clone())
+        NodeItem::Objects(name.clone())
     } else {
-        Item::Resource(name.clone())
+        NodeItem::Resource(name.clone())
     }
 }
 
 /// The node that an entry of a list such as `depends_on` waits for.
-pub(super) fn ordered_item(module: &Module, entry: &Expression) -> Option<Item> {
-    let (item, _) = item(module, &entry.as_traversal()?.0).ok()?;
+pub(super) fn ordered_item(module: &Module, entry: &Expression) -> Option<NodeItem> {
+    let (item, _) = referenced_item(module, &entry.as_traversal()?.0).ok()?;
     Some(match item {
-        Item::Objects(name) => completion(module, &name),
-        Item::CallOutputs(name, None) => Item::CallContents(name),
+        NodeItem::Objects(name) => completion(module, &name),
+        NodeItem::CallOutputs(name, None) => NodeItem::CallContents(name),
         other => other,
     })
 }
@@ -166,7 +169,7 @@ pub(super) fn ordered_item(module: &Module, entry: &Expression) -> Option<Item> 
 pub(super) struct Edges<'m> {
     id: ModuleId,
     module: &'m Module,
-    pub(super) items: Vec<(ModuleId, Item)>,
+    pub(super) items: Vec<(ModuleId, NodeItem)>,
 }
 
 impl<'m> Edges<'m> {
@@ -182,7 +185,7 @@ impl<'m> Edges<'m> {
         let named = expression
             .references()
             .into_iter()
-            .filter_map(|reference| item(self.module, &reference).ok());
+            .filter_map(|reference| referenced_item(self.module, &reference).ok());
         self.items.extend(named.map(|(item, _)| (self.id, item)));
         self
     }
@@ -207,12 +210,13 @@ impl<'m> Edges<'m> {
     /// Adds the references of a resource's provisioners. A provisioner runs after its own object
     /// exists, so naming that object is no cycle and is left out.
     pub(super) fn provisioners(mut self, resource: &Resource) -> Self {
-        let own = Item::Objects(resource.name.clone());
+        let own = NodeItem::Objects(resource.name.clone());
         let references = resource
             .provisioners
             .iter()
             .flat_map(|one| one.references());
-        let named = references.filter_map(|reference| item(self.module, &reference).ok());
+        let named =
+            references.filter_map(|reference| referenced_item(self.module, &reference).ok());
         self.items.extend(
             named
                 .filter(|(item, _)| *item != own)

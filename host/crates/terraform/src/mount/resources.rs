@@ -10,13 +10,13 @@ use pravo_model::schema::{AttributeKind, Block, ProviderSchema, ResourceSchema};
 use pravo_model::specification::{Body, IgnoreChanges, InstanceId, Kind, Meta, Move};
 use pravo_model::{Address, Dependencies, Path, PathStep, Segment};
 
-use super::arguments::Configured;
-use super::evaluation::Names;
-use super::expansion::Repeat;
-use super::explain::Origin;
-use super::graph::{Item, NodeId, Step};
+use super::arguments::EvaluatedArguments;
+use super::evaluation::ModuleScope;
+use super::expansion::BlockInstance;
+use super::explain::SourceBlock;
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::modules::ModuleId;
-use super::objects::Emitted;
+use super::objects::EmittedInstance;
 use super::references::{self, Edges};
 use super::{Mount, Slot, Trace, Turn, declared};
 use crate::address::{InstancePath, Key, ResourceName};
@@ -27,7 +27,7 @@ use crate::inventory::Listed;
 use crate::remote_state;
 
 /// What all instances of a block have in common.
-struct Shared {
+struct SharedByInstances {
     resource: Arc<Resource>,
     provider: InstanceId,
     /// The provider of the instances that a test overrides.
@@ -48,10 +48,10 @@ struct BodyDependencies {
 }
 
 /// An instance whose expressions are evaluated.
-struct Evaluated {
+struct EvaluatedInstance {
     path: InstancePath,
     address: Address,
-    configured: Configured,
+    configured: EvaluatedArguments,
     triggers: Vec<ReplaceTrigger>,
 }
 
@@ -65,7 +65,7 @@ impl Mount {
         module: ModuleId,
         name: &ResourceName,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let resource = declared(&declarations.resources, name)?;
 
@@ -88,7 +88,7 @@ impl Mount {
             Trace::union([&read_trace, &ordered_trace, &self.modules.get(module).trace]);
 
         if name.kind == Kind::Resource {
-            trace.blocks = trace.blocks.union(&self.block(module, name));
+            trace.blocks = trace.blocks.union(&self.block_address(module, name));
         }
 
         // A block without instances passes on what it depends on.
@@ -140,7 +140,7 @@ impl Mount {
         )?;
 
         let mut warnings = Vec::new();
-        let evaluated: Vec<Evaluated> = self.evaluate(id, module, turn, |names| {
+        let evaluated: Vec<EvaluatedInstance> = self.evaluate(id, module, turn, |names| {
             repeats
                 .iter()
                 .map(|repeat| {
@@ -176,7 +176,7 @@ impl Mount {
             .trace_resource((id, module), resource, &repeats, &whole, turn)
             .into_iter()
             .flatten();
-        let listed = self.listed(module, resource);
+        let listed = self.depends_on_instances(module, resource);
 
         let around = self.modules.get(module);
         let dependencies = if name.kind == Kind::Resource {
@@ -187,7 +187,7 @@ impl Mount {
                 deferring_blocks: trace.blocks.clone(),
             }
         } else if lifecycle.preconditions.is_empty() && lifecycle.postconditions.is_empty() {
-            let deferring = self.deferring(module, &read, &ordered);
+            let deferring = self.deferring_ancestors(module, &read, &ordered);
             BodyDependencies {
                 references: deferring.ancestors,
                 depends_on: Dependencies::default(),
@@ -205,7 +205,7 @@ impl Mount {
         };
         trace.has_failed |= self.graph.has_failed(id);
         trace.undecided = trace.undecided.or(configuration.undecided);
-        let shared = Shared {
+        let shared = SharedByInstances {
             resource: resource.clone(),
             provider,
             mock,
@@ -257,25 +257,26 @@ impl Mount {
     }
 
     /// The address of a block, as a set.
-    fn block(&self, module: ModuleId, name: &ResourceName) -> Dependencies {
+    fn block_address(&self, module: ModuleId, name: &ResourceName) -> Dependencies {
         Address::from_segments(&self.prefix(module, name.segments()))
             .into_iter()
             .collect()
     }
 
     /// The instances in the `depends_on` of a block, and of the modules around it.
-    fn listed(&self, module: ModuleId, resource: &Resource) -> Dependencies {
+    fn depends_on_instances(&self, module: ModuleId, resource: &Resource) -> Dependencies {
         let declarations = self.declarations(module);
 
         // An entry with a constant key names one instance. Any other entry stands for all that is
         // behind it.
         let instance = |entry: &Expression| {
             let reference = entry.as_reference()?;
-            let (Item::Objects(name), taken) = references::item(&declarations, &reference).ok()?
+            let (NodeItem::Objects(name), taken) =
+                references::referenced_item(&declarations, &reference).ok()?
             else {
                 return None;
             };
-            let block = self.graph.find(module, Item::Resource(name))?;
+            let block = self.graph.find(module, NodeItem::Resource(name))?;
             let key = Key::of(reference.steps.get(taken)?.key()?)?;
             let index = self
                 .known_repeats(block)?
@@ -299,14 +300,14 @@ impl Mount {
     /// the managed resources that the block names, and all that are behind the other entries of its
     /// `depends_on` and behind the `depends_on` of its module. `read` are the items that the block
     /// refers to, and `ordered` those in its `depends_on`.
-    fn deferring(
+    fn deferring_ancestors(
         &self,
         module: ModuleId,
-        read: &[(ModuleId, Item)],
-        ordered: &[(ModuleId, Item)],
+        read: &[(ModuleId, NodeItem)],
+        ordered: &[(ModuleId, NodeItem)],
     ) -> Trace {
-        let block = |(_, item): &(ModuleId, Item)| {
-            if let Item::Objects(name) | Item::Resource(name) = item {
+        let block = |(_, item): &(ModuleId, NodeItem)| {
+            if let NodeItem::Objects(name) | NodeItem::Resource(name) = item {
                 Some(name.clone())
             } else {
                 None
@@ -319,8 +320,8 @@ impl Mount {
             .filter_map(block)
             .filter(|name| name.kind == Kind::Resource);
         let named = named.filter_map(|name| {
-            let blocks = self.block(module, &name);
-            let id = self.graph.find(module, Item::Resource(name))?;
+            let blocks = self.block_address(module, &name);
+            let id = self.graph.find(module, NodeItem::Resource(name))?;
             let ancestors = match self.objects.emitted(id) {
                 [] => Dependencies::default(),
                 _ => self.graph.trace(id).resources,
@@ -357,20 +358,20 @@ impl Mount {
     /// the instance really reads, if that has been traced.
     fn emit(
         &mut self,
-        shared: &Shared,
-        instance: Evaluated,
+        shared: &SharedByInstances,
+        instance: EvaluatedInstance,
         uses: Option<Uses>,
         turn: &mut Turn<'_>,
-    ) -> Result<Emitted, Diagnostic> {
+    ) -> Result<EmittedInstance, Diagnostic> {
         let resource = &shared.resource;
-        let Evaluated {
+        let EvaluatedInstance {
             path,
             address,
             mut configured,
             triggers,
         } = instance;
         self.check_target(&address, &shared.trace)?;
-        self.claim(&address, Origin::Resource(resource.clone()))?;
+        self.claim(&address, SourceBlock::Resource(resource.clone()))?;
 
         // Collect the earlier addresses of the object: from `moved` blocks and changes of `count`,
         // and from moves of the whole mount.
@@ -422,7 +423,7 @@ impl Mount {
         self.imports.apply_to(&path, &mut meta);
 
         let types = with_copies(configured.types, &resource.name.type_name);
-        self.list(|inventory| {
+        self.update_inventory(|inventory| {
             _ = inventory.resources.insert(
                 address.clone(),
                 Listed {
@@ -459,7 +460,7 @@ impl Mount {
             reads_failed: shared.trace.has_failed,
             span: resource.span,
         })));
-        Ok(Emitted {
+        Ok(EmittedInstance {
             address,
             sensitive: configured.marked.sensitive,
             concealed: Vec::new(),
@@ -468,7 +469,7 @@ impl Mount {
     }
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Evaluates the preconditions, arguments and triggers of one instance. `prefix` is the address
     /// of its block.
     fn instance(
@@ -476,9 +477,9 @@ impl Names<'_> {
         resource: &Resource,
         schema: &ResourceSchema,
         prefix: &[Segment],
-        repeat: &Repeat,
+        repeat: &BlockInstance,
         warnings: &mut Vec<Diagnostic>,
-    ) -> Result<Evaluated, Diagnostic> {
+    ) -> Result<EvaluatedInstance, Diagnostic> {
         let path = InstancePath {
             module: self.module().path.clone(),
             resource: resource.name.clone(),
@@ -495,7 +496,7 @@ impl Names<'_> {
         let (configured, triggers) = self
             .instance_body(resource, schema, &address, warnings)
             .map_err(|error| about(&address, error))?;
-        Ok(Evaluated {
+        Ok(EvaluatedInstance {
             path,
             address,
             configured,
@@ -511,7 +512,7 @@ impl Names<'_> {
         schema: &ResourceSchema,
         address: &Address,
         warnings: &mut Vec<Diagnostic>,
-    ) -> Result<(Configured, Vec<ReplaceTrigger>), Diagnostic> {
+    ) -> Result<(EvaluatedArguments, Vec<ReplaceTrigger>), Diagnostic> {
         let lifecycle = &resource.lifecycle;
         let is_validation = self.mount.setup.is_validation;
         if self.mount.checks([address]) {
@@ -522,7 +523,7 @@ impl Names<'_> {
 
         let undeclared = &self.module().tree.module.undeclared_imports;
         let configured = if undeclared.contains_key(&resource.name) {
-            Configured::empty()
+            EvaluatedArguments::empty()
         } else {
             self.configuration(&schema.block, &resource.arguments, resource.span)?
         };

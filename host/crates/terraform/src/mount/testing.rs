@@ -14,9 +14,9 @@ use pravo_model::specification::{Demand, InstanceId};
 use pravo_model::text::one_line;
 use pravo_model::{Path, json};
 
-use super::evaluation::Names;
-use super::expansion::Repeat;
-use super::graph::{NodeId, Step};
+use super::evaluation::ModuleScope;
+use super::expansion::BlockInstance;
+use super::graph::{NodeId, NodeResult};
 use super::host::ModuleHost;
 use super::modules::ModuleId;
 use super::references::Edges;
@@ -78,9 +78,9 @@ impl Mount {
         &mut self,
         (id, module): (NodeId, ModuleId),
         name: &ResourceName,
-        repeats: &[Repeat],
+        repeats: &[BlockInstance],
         (provider, package): (InstanceId, &str),
-    ) -> Step<Option<InstanceId>> {
+    ) -> NodeResult<Option<InstanceId>> {
         let Some(test) = self.test() else {
             return Ok(None);
         };
@@ -88,7 +88,7 @@ impl Mount {
             return Ok(None);
         }
 
-        let is_overridden = |repeat: &Repeat| {
+        let is_overridden = |repeat: &BlockInstance| {
             test.overrides(InstancePath {
                 module: self.modules.get(module).path.clone(),
                 resource: name.clone(),
@@ -124,7 +124,12 @@ impl Mount {
 
     /// Evaluates the test's `assert` block at `index`. Whatever goes wrong goes into the verdict,
     /// so that all assertions are judged.
-    pub(super) fn assertion(&mut self, id: NodeId, index: usize, turn: &mut Turn<'_>) -> Step {
+    pub(super) fn assertion(
+        &mut self,
+        id: NodeId,
+        index: usize,
+        turn: &mut Turn<'_>,
+    ) -> NodeResult {
         let test = self.test().cloned();
         let declarations = self.declarations(ModuleId::TOP);
         let Some((test, assertion)) = test
@@ -144,7 +149,7 @@ impl Mount {
     }
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     fn assert(&self, assertion: &Condition, test: &TestRun) -> Result<(), Diagnostic> {
         let condition = &assertion.condition;
         let holds = self

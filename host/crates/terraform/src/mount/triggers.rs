@@ -6,8 +6,8 @@ use pravo_hcl::types::Type;
 use pravo_model::front_end::ReplaceTrigger;
 use pravo_model::{self as model, Address, Path, PathStep};
 
-use super::evaluation::Names;
-use super::graph::Item;
+use super::evaluation::ModuleScope;
+use super::graph::NodeItem;
 use super::references;
 use crate::address::Key;
 use crate::values::hcl_type;
@@ -49,7 +49,7 @@ fn ineffective<'a>(
     None
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Evaluates the `replace_triggered_by` of the instance at `resource` to one trigger for each
     /// source.
     pub(super) fn triggers(
@@ -87,7 +87,8 @@ impl Names<'_> {
         };
         let (reference, rest) = entry.as_traversal().ok_or_else(not_a_resource)?;
         let module = &self.module().tree.module;
-        let (Item::Objects(name), taken) = references::item(module, &reference)? else {
+        let (NodeItem::Objects(name), taken) = references::referenced_item(module, &reference)?
+        else {
             return Err(not_a_resource());
         };
         let is_single = module
@@ -96,7 +97,7 @@ impl Names<'_> {
             .is_some_and(|source| !source.repetition.has_keys());
         let mut steps = reference.steps.iter().skip(taken).chain(rest);
 
-        let Some(block) = self.find(Item::Resource(name.clone())) else {
+        let Some(block) = self.find(NodeItem::Resource(name.clone())) else {
             return Err(not_a_resource());
         };
         // A plan reports a block whose instances are unknown.

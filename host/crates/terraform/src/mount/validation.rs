@@ -24,9 +24,9 @@ use pravo_model::schema::ProviderSchema;
 use pravo_model::specification::{Answer, Demand, Kind};
 
 use super::compatibility::{INCOMPATIBLE, constant_conditions, unknown_backend};
-use super::evaluation::Names;
-use super::expansion::Repeat;
-use super::graph::{Item, NodeId, Step};
+use super::evaluation::ModuleScope;
+use super::expansion::BlockInstance;
+use super::graph::{NodeId, NodeItem, NodeResult};
 use super::modules::ModuleId;
 use super::references::Edges;
 use super::{Mount, Numbers, Setup, Trace, Traced, Turn, declared};
@@ -164,13 +164,13 @@ impl Mount {
         (id, module): (NodeId, ModuleId),
         resource: &Resource,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         let declarations = self.declarations(module);
         let postconditions = &resource.lifecycle.postconditions;
         let mut items = Edges::new(module, &declarations)
             .conditions(postconditions)
             .items;
-        items.push((module, Item::Resource(resource.name.clone())));
+        items.push((module, NodeItem::Resource(resource.name.clone())));
         let trace = self.graph.need_trace(id, items)?;
 
         let is_single = matches!(resource.repetition, Repetition::Single);
@@ -202,9 +202,9 @@ impl Mount {
             }
         }
 
-        let own = (module, Item::Objects(resource.name.clone()));
+        let own = (module, NodeItem::Objects(resource.name.clone()));
         self.evaluate(id, module, turn, |names| {
-            let binding = Repeat::placeholder(&resource.repetition).binding;
+            let binding = BlockInstance::placeholder(&resource.repetition).binding;
             let names = names.with(binding.into_iter().chain([("self".into(), value.clone())]));
             names.check_conditions(postconditions)?;
             for (name, argument) in arguments() {
@@ -230,7 +230,7 @@ impl Mount {
         name: &Name,
         called: &[ModuleId],
         only: Option<&Name>,
-    ) -> Step {
+    ) -> NodeResult {
         let tree = Arc::clone(&self.modules.get(module).tree);
         let outputs = &declared(&tree.children, name)?.module.outputs;
         // Waiting for the outputs reveals the cycles that pass through the module.
@@ -240,7 +240,7 @@ impl Mount {
         let items = awaited.flat_map(|output| {
             called
                 .iter()
-                .map(|instance| (*instance, Item::Output(output.clone())))
+                .map(|instance| (*instance, NodeItem::Output(output.clone())))
         });
         let trace = self.graph.need_trace(id, items)?;
 
@@ -272,7 +272,7 @@ impl Mount {
         id: NodeId,
         import: &Import,
         turn: &mut Turn<'_>,
-    ) -> Step {
+    ) -> NodeResult {
         self.evaluate(id, ModuleId::TOP, turn, |names| {
             let mut names = names.clone();
             if let Some(each) = &import.for_each {
@@ -297,14 +297,14 @@ pub(super) fn tolerated(mistake: Diagnostic) -> Diagnostic {
 }
 
 /// The nodes that a validation needs in addition to those of an evaluation.
-pub(super) fn further_items(module: &Module) -> impl Iterator<Item = Item> {
+pub(super) fn further_items(module: &Module) -> impl Iterator<Item = NodeItem> {
     let has_self = |one: &&Arc<Resource>| !one.provisioners.is_empty();
     let objects = module
         .resources
         .values()
         .filter(has_self)
-        .map(|one| Item::Objects(one.name.clone()));
-    objects.chain(module.checks.keys().cloned().map(Item::Check))
+        .map(|one| NodeItem::Objects(one.name.clone()));
+    objects.chain(module.checks.keys().cloned().map(NodeItem::Check))
 }
 
 /// What the code of its module sees of a variable.
@@ -328,7 +328,7 @@ fn with_unknown<'a>(attributes: impl Iterator<Item = (&'a Name, Type)>) -> Value
     )
 }
 
-impl Names<'_> {
+impl ModuleScope<'_> {
     /// Evaluates conditions and their messages, but does not judge them.
     pub(super) fn check_conditions(&self, conditions: &[Condition]) -> Result<(), Diagnostic> {
         conditions.iter().try_for_each(|one| {

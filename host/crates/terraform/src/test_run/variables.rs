@@ -108,19 +108,19 @@ fn add_names(content: &Content, names: &mut BTreeMap<Name, Span>) -> Result<(), 
 
 /// Where a variable is set, from the lowest precedence to the highest.
 #[derive(Clone, Copy, PartialEq, Eq, Hash)]
-enum Level {
+enum VariableLevel {
     Operator,
     File,
     Run,
 }
 
-struct Resolver<'a> {
+struct VariableResolver<'a> {
     test: &'a TestRun,
     given: &'a Settings,
     evaluator: &'a Evaluator<'a>,
-    known: HashMap<(Level, Name), Value>,
+    known: HashMap<(VariableLevel, Name), Value>,
     /// The variables that are being evaluated.
-    open: Vec<(Level, Name)>,
+    open: Vec<(VariableLevel, Name)>,
 }
 
 impl TestRun {
@@ -136,7 +136,7 @@ impl TestRun {
         given: &Settings,
         evaluator: &Evaluator<'_>,
     ) -> Result<Settings, Diagnostic> {
-        let mut resolver = Resolver {
+        let mut resolver = VariableResolver {
             test: self,
             given,
             evaluator,
@@ -145,13 +145,27 @@ impl TestRun {
         };
         let mut settings = Settings::new();
         for name in &self.needed {
-            let found = resolver.first_of([Level::Run, Level::File, Level::Operator], name)?;
+            let found = resolver.first_of(
+                [
+                    VariableLevel::Run,
+                    VariableLevel::File,
+                    VariableLevel::Operator,
+                ],
+                name,
+            )?;
             settings.extend(found.map(|setting| (name.clone(), setting)));
         }
         let values = mock_values(&self.file, &self.block).map(|one| {
             (
                 one.site(),
-                resolver.value(one, [Level::Run, Level::File, Level::Operator]),
+                resolver.value(
+                    one,
+                    [
+                        VariableLevel::Run,
+                        VariableLevel::File,
+                        VariableLevel::Operator,
+                    ],
+                ),
             )
         });
         let values = values.collect();
@@ -160,12 +174,12 @@ impl TestRun {
     }
 }
 
-impl Resolver<'_> {
+impl VariableResolver<'_> {
     /// The value at the first of these levels that sets a variable. A definition that is being
     /// evaluated is passed over, so no variable is defined by itself.
     fn first_of(
         &mut self,
-        levels: [Level; 3],
+        levels: [VariableLevel; 3],
         name: &Name,
     ) -> Result<Option<(Value, Option<Span>)>, Diagnostic> {
         for level in levels {
@@ -174,15 +188,23 @@ impl Resolver<'_> {
 
             // `visible` are the levels that the definition's own references see, in order.
             let (written, visible) = match level {
-                Level::Run => (
+                VariableLevel::Run => (
                     &test.block.variables,
-                    [Level::File, Level::Operator, Level::Run],
+                    [
+                        VariableLevel::File,
+                        VariableLevel::Operator,
+                        VariableLevel::Run,
+                    ],
                 ),
-                Level::File => (
+                VariableLevel::File => (
                     &test.file.variables,
-                    [Level::File, Level::Operator, Level::Operator],
+                    [
+                        VariableLevel::File,
+                        VariableLevel::Operator,
+                        VariableLevel::Operator,
+                    ],
                 ),
-                Level::Operator => {
+                VariableLevel::Operator => {
                     let declared = test.file.declared.get(name);
                     let default =
                         declared.and_then(|one| Some((one.default.clone()?, Some(one.span))));
@@ -219,7 +241,11 @@ impl Resolver<'_> {
         Ok(None)
     }
 
-    fn value(&mut self, expression: &Expression, visible: [Level; 3]) -> Result<Value, Diagnostic> {
+    fn value(
+        &mut self,
+        expression: &Expression,
+        visible: [VariableLevel; 3],
+    ) -> Result<Value, Diagnostic> {
         let mut variables = Entries::new();
         for (name, span) in names_in(expression) {
             let (value, _) = self.first_of(visible, &name)?.ok_or_else(|| {

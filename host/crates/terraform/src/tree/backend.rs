@@ -4,8 +4,8 @@ use pravo_diag::Diagnostic;
 use pravo_hcl::syntax::{Block, Body};
 
 use super::TreeReader;
-use super::directory::{self, Place};
-use super::walk::{MAXIMUM_BYTES, Walk};
+use super::directory::{self, ModuleLocation};
+use super::walk::{MAXIMUM_BYTES, TreeWalk};
 use crate::config::Backend;
 
 impl TreeReader<'_> {
@@ -17,13 +17,13 @@ impl TreeReader<'_> {
 
     /// The `backend` or `cloud` block. The modules that the project calls need not be installed.
     pub fn backend(&mut self) -> Result<Option<Backend>, Vec<Diagnostic>> {
-        Ok(Walk::read_top(self)?.backend)
+        Ok(TreeWalk::read_top(self)?.backend)
     }
 
     /// Whether the project has a `cloud` block or a `remote` backend. Returns `None` if its files
     /// cannot be read.
     fn has_hosted_backend(&mut self) -> Option<bool> {
-        let place = Place {
+        let place = ModuleLocation {
             directory: self.root.to_owned(),
             path: ".".into(),
             download: None,

@@ -8,7 +8,8 @@ use pravo_hcl::value::Name;
 
 use super::Tree;
 use crate::config::{
-    BUILTIN_PROVIDER, Call, Module, Part, Provider, ProviderName, Repetition, newer, suggestion,
+    AddressPart, BUILTIN_PROVIDER, Call, Module, Provider, ProviderName, Repetition, newer,
+    suggestion,
 };
 
 /// A provider configuration, whatever a module calls it: its package and its alias.
@@ -178,8 +179,8 @@ pub(super) fn check_top(tree: &Tree) -> Vec<Diagnostic> {
         let path: Vec<_> = calls
             .iter()
             .cloned()
-            .map(Part::Call)
-            .chain([Part::Resource(resource.clone())])
+            .map(AddressPart::Call)
+            .chain([AddressPart::Resource(resource.clone())])
             .collect();
         let error = Diagnostic::error(
             "terraform.import",

@@ -7,7 +7,7 @@ use std::path::Path;
 use pravo_files::Scope;
 
 use super::backend::blocks;
-use super::directory::{self, Place};
+use super::directory::{self, ModuleLocation};
 use super::walk::MAXIMUM_BYTES;
 use super::{Options, TreeReader};
 use crate::config::{Constants, requirement};
@@ -27,7 +27,7 @@ pub fn version_constraints(directory: &Path, scope: &Scope, package: &str) -> Ve
         inputs: &mut Vec::new(),
         warnings: &mut Vec::new(),
     };
-    let place = Place {
+    let place = ModuleLocation {
         directory: directory.to_owned(),
         path: ".".into(),
         download: None,

@@ -10,12 +10,12 @@ use pravo_hcl::syntax::{parse, parse_json};
 use pravo_model::specification::Input;
 
 use super::TreeReader;
-use crate::config::File;
+use crate::config::ParsedFile;
 use crate::paths::clean;
 
 /// Where a module is.
 #[derive(Clone)]
-pub(super) struct Place {
+pub(super) struct ModuleLocation {
     /// Absolute, and without links.
     pub(super) directory: PathBuf,
     /// `path.module`.
@@ -88,10 +88,10 @@ impl TreeReader<'_> {
     /// downloaded. `bytes_left` is how much more source code the tree may have.
     pub(super) fn file(
         &mut self,
-        place: &Place,
+        place: &ModuleLocation,
         name: &str,
         bytes_left: &mut usize,
-    ) -> Result<File, Diagnostic> {
+    ) -> Result<ParsedFile, Diagnostic> {
         let shown = clean(&place.path.join(name));
         if is_tofu_name(name) && !self.options.reads_tofu_files {
             let error = Diagnostic::error(
@@ -126,13 +126,13 @@ impl TreeReader<'_> {
         } else {
             parse(id, &text)
         }?;
-        Ok(File {
+        Ok(ParsedFile {
             body,
             is_override: stem == "override" || stem.ends_with("_override"),
         })
     }
 
-    fn bytes(&self, place: &Place, name: &str) -> io::Result<Vec<u8>> {
+    fn bytes(&self, place: &ModuleLocation, name: &str) -> io::Result<Vec<u8>> {
         let path = place.directory.join(name);
         // A download may be in a cache outside the scope. The lock file admits it, but nothing that
         // its links lead to.

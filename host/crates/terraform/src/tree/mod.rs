@@ -40,9 +40,9 @@ pub use self::constraints::version_constraints;
 pub use self::directory::is_source_name;
 pub use self::options::{Options, VariableSources};
 pub(crate) use self::references::check_all as check_all_references;
-use self::walk::Walk;
+use self::walk::TreeWalk;
 use crate::address::InstancePath;
-use crate::config::{Module, Part, ProviderName, Repetition, RequiredProvider};
+use crate::config::{AddressPart, Module, ProviderName, Repetition, RequiredProvider};
 use crate::moves::Moves;
 use crate::test_run::TestRun;
 
@@ -123,12 +123,12 @@ pub fn is_project(directory: &Path) -> bool {
 impl TreeReader<'_> {
     /// Reads the root's own files.
     pub fn project(&mut self) -> Result<Arc<Tree>, Vec<Diagnostic>> {
-        Walk::read(self, None)
+        TreeWalk::read(self, None)
     }
 
     /// Reads a module that CUE calls. A local path is relative to the root.
     pub fn module(&mut self, request: &Request<'_>) -> Result<Arc<Tree>, Vec<Diagnostic>> {
-        Walk::read(self, Some(request))
+        TreeWalk::read(self, Some(request))
     }
 }
 
@@ -269,10 +269,10 @@ impl Tree {
     }
 
     /// Whether the module call or the resource at the end of a path is in the configuration.
-    pub(crate) fn declares<'a>(&'a self, path: impl IntoIterator<Item = &'a Part>) -> bool {
-        let step = |tree: &'a Self, part: &Part| match part {
-            Part::Call(name) => tree.children.get(name).map(|child| &**child),
-            Part::Resource(name) => tree.module.resources.contains_key(name).then_some(tree),
+    pub(crate) fn declares<'a>(&'a self, path: impl IntoIterator<Item = &'a AddressPart>) -> bool {
+        let step = |tree: &'a Self, part: &AddressPart| match part {
+            AddressPart::Call(name) => tree.children.get(name).map(|child| &**child),
+            AddressPart::Resource(name) => tree.module.resources.contains_key(name).then_some(tree),
         };
         path.into_iter().try_fold(self, step).is_some()
     }

@@ -5,7 +5,7 @@ use std::collections::HashMap;
 use pravo_diag::{Diagnostic, Span};
 
 use super::Tree;
-use crate::config::{Endpoint, Moved, Part, Repetition};
+use crate::config::{AddressPart, MoveEndpoint, Moved, Repetition};
 
 pub(super) fn check(tree: &Tree) -> impl Iterator<Item = Diagnostic> {
     let moves = &tree.module.moves;
@@ -52,7 +52,7 @@ fn invalid(span: Span, summary: &str) -> Diagnostic {
 fn is_still_declared(mut tree: &Tree, moved: &Moved) -> bool {
     for (position, (part, key)) in (1..).zip(&moved.from) {
         let repetition = match part {
-            Part::Call(name) => tree
+            AddressPart::Call(name) => tree
                 .module
                 .calls
                 .get(name)
@@ -61,7 +61,7 @@ fn is_still_declared(mut tree: &Tree, moved: &Moved) -> bool {
                     tree = child;
                     &call.repetition
                 }),
-            Part::Resource(name) => tree
+            AddressPart::Resource(name) => tree
                 .module
                 .resources
                 .get(name)
@@ -81,7 +81,7 @@ fn is_still_declared(mut tree: &Tree, moved: &Moved) -> bool {
 /// The errors for blocks that agree in the first of their addresses, but not in the second.
 fn conflicts(
     moves: &[Moved],
-    addresses: fn(&Moved) -> (&Endpoint, &Endpoint),
+    addresses: fn(&Moved) -> (&MoveEndpoint, &MoveEndpoint),
     summary: &'static str,
 ) -> impl Iterator<Item = Diagnostic> {
     let mut seen = HashMap::new();

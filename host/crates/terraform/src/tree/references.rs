@@ -19,7 +19,7 @@ pub(crate) fn check_all(
     module: &Module,
     check: &dyn Fn(&Reference<'_>) -> Checked,
 ) -> Vec<Diagnostic> {
-    let names = &Names {
+    let names = &ReferenceChecker {
         check,
         bound: vec!["path", "terraform", "tofu"],
     };
@@ -88,18 +88,18 @@ pub(crate) fn check_all(
     all.filter_map(Result::err).take(MAXIMUM_ERRORS).collect()
 }
 
-struct Names<'a> {
+struct ReferenceChecker<'a> {
     check: &'a dyn Fn(&Reference<'_>) -> Checked,
     /// The names that no block declares.
     bound: Vec<&'a str>,
 }
 
-impl<'a> Names<'a> {
-    fn with<'b>(&self, name: Option<&'b str>) -> Names<'b>
+impl<'a> ReferenceChecker<'a> {
+    fn with<'b>(&self, name: Option<&'b str>) -> ReferenceChecker<'b>
     where
         'a: 'b,
     {
-        Names {
+        ReferenceChecker {
             check: self.check,
             bound: self.bound.iter().copied().chain(name).collect(),
         }

@@ -19,11 +19,11 @@ use crate::mount::label;
 
 /// The values that a module's constant variables are given, each with the place where it is
 /// written.
-pub(super) type Given = BTreeMap<Name, (Value, Span)>;
+pub(super) type ConstantArguments = BTreeMap<Name, (Value, Span)>;
 
 /// What is known in one call of a module while the tree is read.
 #[derive(Clone)]
-pub(super) struct Known {
+pub(super) struct ConstantScope {
     module: Arc<Module>,
     /// `path.module`.
     path: Value,
@@ -50,11 +50,11 @@ pub(super) fn constant_variables(module: &Module) -> impl Iterator<Item = &Arc<V
         .filter(|variable| variable.is_constant)
 }
 
-impl Known {
+impl ConstantScope {
     pub(super) fn new(
         module: Arc<Module>,
         path: &str,
-        mut given: Given,
+        mut given: ConstantArguments,
         evaluator: &Evaluator<'_>,
     ) -> Result<Self, Diagnostic> {
         let mut variables = BTreeMap::new();
@@ -136,8 +136,8 @@ impl Known {
         call: &Call,
         called: &Module,
         evaluator: &Evaluator<'_>,
-    ) -> Result<Given, Diagnostic> {
-        let mut given = Given::new();
+    ) -> Result<ConstantArguments, Diagnostic> {
+        let mut given = ConstantArguments::new();
         for Variable { name, .. } in constant_variables(called).map(|variable| &**variable) {
             if let Some(argument) = call.arguments.get(name) {
                 let what = format!("the value of the constant variable `{name}`");
@@ -242,7 +242,7 @@ impl Known {
     }
 }
 
-impl Scope for Known {
+impl Scope for ConstantScope {
     fn resolve(&self, reference: &Reference<'_>) -> Result<(Value, usize), Diagnostic> {
         let value = match (reference.root, name_in(reference)) {
             ("var", Some(name)) => self.variable(name, reference.span)?,

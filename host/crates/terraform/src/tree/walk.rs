@@ -7,8 +7,8 @@ use std::sync::Arc;
 use pravo_diag::{Diagnostic, Span, reason};
 use pravo_model::specification::Input;
 
-use super::directory::{self, Place, unreadable};
-use super::sources::{Given, Known, constant_variables};
+use super::directory::{self, ModuleLocation, unreadable};
+use super::sources::{ConstantArguments, ConstantScope, constant_variables};
 use super::{Request, Tree, TreeReader, calls, deprecations, refactoring, references};
 use crate::config::newer::{LATER, unsupported};
 use crate::config::{self, Call, Constants, Module};
@@ -28,7 +28,7 @@ pub(super) const MAXIMUM_ERRORS: usize = 50;
 
 const VERSION: &str = "terraform.version";
 
-pub(super) struct Walk<'r, 'a> {
+pub(super) struct TreeWalk<'r, 'a> {
     reader: &'r mut TreeReader<'a>,
     /// Without links.
     root: PathBuf,
@@ -50,21 +50,21 @@ enum Caller<'c> {
     Operator,
     /// CUE, whose inputs are not known yet.
     Specification,
-    Module(&'c mut Known, &'c Call),
+    Module(&'c mut ConstantScope, &'c Call),
 }
 
 fn invalid_source(request: &Request<'_>, summary: String) -> Diagnostic {
     Diagnostic::error("terraform.source", summary).at(request.span, "")
 }
 
-impl<'r, 'a> Walk<'r, 'a> {
+impl<'r, 'a> TreeWalk<'r, 'a> {
     /// Returns a walk, and the place of the root.
-    fn start(reader: &'r mut TreeReader<'a>) -> Result<(Self, Place), Vec<Diagnostic>> {
+    fn start(reader: &'r mut TreeReader<'a>) -> Result<(Self, ModuleLocation), Vec<Diagnostic>> {
         let root = reader
             .root
             .canonicalize()
             .map_err(|error| vec![unreadable(reader.root, &error)])?;
-        let top = Place {
+        let top = ModuleLocation {
             directory: root.clone(),
             path: PathBuf::from("."),
             download: None,
@@ -141,7 +141,7 @@ impl<'r, 'a> Walk<'r, 'a> {
     /// error, which has been reported.
     fn follow(
         &mut self,
-        from: &Place,
+        from: &ModuleLocation,
         request: &Request<'_>,
         caller: Caller<'_>,
     ) -> Option<Arc<Tree>> {
@@ -178,7 +178,11 @@ impl<'r, 'a> Walk<'r, 'a> {
 
     /// Finds the directory that a call leads to. Refuses a source that leaves its download, and a
     /// module that calls itself.
-    fn locate(&self, caller: &Place, request: &Request<'_>) -> Result<Place, Diagnostic> {
+    fn locate(
+        &self,
+        caller: &ModuleLocation,
+        request: &Request<'_>,
+    ) -> Result<ModuleLocation, Diagnostic> {
         let source = request.source.replace('\\', "/");
         let is_local = matches!(source.split('/').next(), Some("." | ".."));
         let place = if is_local {
@@ -213,10 +217,10 @@ impl<'r, 'a> Walk<'r, 'a> {
 
     fn local(
         &self,
-        caller: &Place,
+        caller: &ModuleLocation,
         source: &str,
         request: &Request<'_>,
-    ) -> Result<Place, Diagnostic> {
+    ) -> Result<ModuleLocation, Diagnostic> {
         if request.version.is_some() {
             return Err(invalid_source(
                 request,
@@ -246,14 +250,14 @@ impl<'r, 'a> Walk<'r, 'a> {
         } else {
             relative(&self.root, &directory)
         };
-        Ok(Place {
+        Ok(ModuleLocation {
             directory,
             path,
             download: caller.download.clone(),
         })
     }
 
-    fn downloaded(&self, request: &Request<'_>) -> Result<Place, Diagnostic> {
+    fn downloaded(&self, request: &Request<'_>) -> Result<ModuleLocation, Diagnostic> {
         let Some(downloads) = self.reader.downloads else {
             let error = invalid_source(
                 request,
@@ -266,7 +270,7 @@ impl<'r, 'a> Walk<'r, 'a> {
             path.canonicalize()
                 .map_err(|error| unreadable(path, &error).at(request.span, ""))
         };
-        Ok(Place {
+        Ok(ModuleLocation {
             path: clean(&download.path),
             directory: real(&download.directory)?,
             download: Some(real(&download.top)?),
@@ -274,11 +278,15 @@ impl<'r, 'a> Walk<'r, 'a> {
     }
 
     /// The values that `caller` gives to the constant variables of `module`.
-    fn given(&mut self, module: &Module, caller: Caller<'_>) -> Result<Given, Vec<Diagnostic>> {
+    fn given(
+        &mut self,
+        module: &Module,
+        caller: Caller<'_>,
+    ) -> Result<ConstantArguments, Vec<Diagnostic>> {
         let reader = &mut *self.reader;
         let evaluator = &self.constants.evaluator;
         if reader.options.skips_variable_calls || constant_variables(module).next().is_none() {
-            return Ok(Given::new());
+            return Ok(ConstantArguments::new());
         }
         match (caller, &reader.options.variables) {
             (Caller::Module(known, call), _) => known
@@ -292,20 +300,20 @@ impl<'r, 'a> Walk<'r, 'a> {
                     .map(|(name, setting)| (name, (setting.value, setting.span)))
                     .collect())
             }
-            (Caller::Operator | Caller::Specification, _) => Ok(Given::new()),
+            (Caller::Operator | Caller::Specification, _) => Ok(ConstantArguments::new()),
         }
     }
 
     /// Reads the module at `place`, and follows its calls. `key` holds the names of the calls that
     /// lead to it. Returns `None` after an error, which has been reported.
-    fn tree(&mut self, place: &Place, key: &str, caller: Caller<'_>) -> Option<Arc<Tree>> {
+    fn tree(&mut self, place: &ModuleLocation, key: &str, caller: Caller<'_>) -> Option<Arc<Tree>> {
         let module = self.module(place)?;
         let path = place.path.to_string_lossy().into_owned();
         let given = self
             .given(&module, caller)
             .map_err(|errors| self.report(errors))
             .ok()?;
-        let mut known = Known::new(module.clone(), &path, given, &self.constants.evaluator)
+        let mut known = ConstantScope::new(module.clone(), &path, given, &self.constants.evaluator)
             .map_err(|error| self.report([error]))
             .ok()?;
 
@@ -375,7 +383,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         Some(tree.into())
     }
 
-    fn module(&mut self, place: &Place) -> Option<Arc<Module>> {
+    fn module(&mut self, place: &ModuleLocation) -> Option<Arc<Module>> {
         let key = (place.directory.clone(), place.download.clone());
         if let Some(known) = self.modules.get(&key) {
             return known.clone();
@@ -387,7 +395,7 @@ impl<'r, 'a> Walk<'r, 'a> {
 
     /// Reads, decodes and checks the files of the module at `place`. Returns `None` if they cannot
     /// be read or decoded, which has been reported.
-    fn decode(&mut self, place: &Place) -> Option<Module> {
+    fn decode(&mut self, place: &ModuleLocation) -> Option<Module> {
         let all = directory::names(&place.directory)
             .map_err(|error| self.report([unreadable(&place.path, &error)]))
             .ok()?;
@@ -437,7 +445,7 @@ impl<'r, 'a> Walk<'r, 'a> {
         Some(module)
     }
 
-    fn warn(&mut self, module: &Module, place: &Place, is_empty: bool) {
+    fn warn(&mut self, module: &Module, place: &ModuleLocation, is_empty: bool) {
         let warnings = &mut *self.reader.warnings;
         if is_empty {
             warnings.push(Diagnostic::warning(

@@ -14,7 +14,7 @@ use super::invalid;
 use crate::config::suggestion;
 
 #[derive(Clone, Copy)]
-pub(super) enum Members<'s> {
+pub(super) enum SchemaMembers<'s> {
     Block(&'s Block),
     Attributes(&'s BTreeMap<Name, Attribute>),
     /// The fields of an object type, which are all optional in a block.
@@ -22,21 +22,21 @@ pub(super) enum Members<'s> {
 }
 
 #[derive(Clone, Copy)]
-pub(super) enum Member<'s> {
+pub(super) enum SchemaMember<'s> {
     Attribute(&'s Attribute),
     Field(&'s Type),
 }
 
 /// The schema of the nested blocks of one name.
-pub(super) struct Blocks<'s> {
+pub(super) struct NestedBlockSchema<'s> {
     pub(super) nesting: Nesting,
-    pub(super) members: Members<'s>,
+    pub(super) members: SchemaMembers<'s>,
     pub(super) minimum: usize,
     pub(super) maximum: Option<usize>,
 }
 
-impl<'s> Blocks<'s> {
-    fn new(nesting: Nesting, members: Members<'s>) -> Self {
+impl<'s> NestedBlockSchema<'s> {
+    fn new(nesting: Nesting, members: SchemaMembers<'s>) -> Self {
         Self {
             nesting,
             members,
@@ -46,18 +46,21 @@ impl<'s> Blocks<'s> {
     }
 }
 
-impl<'s> Member<'s> {
+impl<'s> SchemaMember<'s> {
     pub(super) fn is_read_only(self) -> bool {
         matches!(self, Self::Attribute(attribute) if !attribute.required && !attribute.optional)
     }
 
-    fn as_blocks(self) -> Option<Blocks<'s>> {
+    fn as_blocks(self) -> Option<NestedBlockSchema<'s>> {
         let ty = match self {
             Self::Attribute(Attribute {
                 kind: AttributeKind::Nested(nesting, inner),
                 ..
             }) => {
-                return Some(Blocks::new(*nesting, Members::Attributes(inner)));
+                return Some(NestedBlockSchema::new(
+                    *nesting,
+                    SchemaMembers::Attributes(inner),
+                ));
             }
             Self::Attribute(Attribute {
                 kind: AttributeKind::Type(ty),
@@ -71,14 +74,17 @@ impl<'s> Member<'s> {
             single => (Nesting::Single, single),
         };
         if let Type::Object(fields) = element {
-            Some(Blocks::new(nesting, Members::Fields(fields)))
+            Some(NestedBlockSchema::new(
+                nesting,
+                SchemaMembers::Fields(fields),
+            ))
         } else {
             None
         }
     }
 }
 
-impl<'s> Members<'s> {
+impl<'s> SchemaMembers<'s> {
     pub(super) fn names(self) -> Box<dyn Iterator<Item = &'s Name> + 's> {
         match self {
             Self::Block(block) => Box::new(block.attributes.keys().chain(block.blocks.keys())),
@@ -123,8 +129,8 @@ impl<'s> Members<'s> {
     pub(super) fn needs_equals_sign(self, name: &str) -> bool {
         let ty = match self.member(name) {
             None => return false,
-            Some(Member::Field(ty)) => ty,
-            Some(Member::Attribute(attribute)) => match &attribute.kind {
+            Some(SchemaMember::Field(ty)) => ty,
+            Some(SchemaMember::Attribute(attribute)) => match &attribute.kind {
                 AttributeKind::Nested(..) => return true,
                 AttributeKind::Type(ty) => ty,
             },
@@ -132,19 +138,19 @@ impl<'s> Members<'s> {
         !matches!(ty, Type::List(_) | Type::Set(_))
     }
 
-    fn member(self, name: &str) -> Option<Member<'s>> {
+    fn member(self, name: &str) -> Option<SchemaMember<'s>> {
         match self {
             Self::Block(Block { attributes, .. }) | Self::Attributes(attributes) => {
-                attributes.get(name).map(Member::Attribute)
+                attributes.get(name).map(SchemaMember::Attribute)
             }
-            Self::Fields(fields) => fields.get(name).map(Member::Field),
+            Self::Fields(fields) => fields.get(name).map(SchemaMember::Field),
         }
     }
 
     pub(super) fn attribute(
         self,
         Label { text: name, span }: &Label,
-    ) -> Result<Member<'s>, Diagnostic> {
+    ) -> Result<SchemaMember<'s>, Diagnostic> {
         self.member(name).ok_or_else(|| match self.labels(name) {
             Some(_) => invalid(*span, format!("`{name}` is a block, not an attribute"))
                 .with_help(format!("write `{name} {{ … }}`, without `=`")),
@@ -154,15 +160,20 @@ impl<'s> Members<'s> {
 
     /// The schema of the nested blocks called `name`. Fails if that name cannot be written as a
     /// block.
-    pub(super) fn blocks(self, name: &str, span: Span) -> Result<Blocks<'s>, Diagnostic> {
+    pub(super) fn blocks(
+        self,
+        name: &str,
+        span: Span,
+    ) -> Result<NestedBlockSchema<'s>, Diagnostic> {
         if let Self::Block(block) = self
             && let Some(nested) = block.blocks.get(name)
         {
-            let blocks = Blocks::new(nested.nesting, Members::Block(&nested.block));
+            let blocks =
+                NestedBlockSchema::new(nested.nesting, SchemaMembers::Block(&nested.block));
             let maximum = blocks.maximum.or(usize::try_from(nested.max_items)
                 .ok()
                 .filter(|maximum| *maximum > 0));
-            return Ok(Blocks {
+            return Ok(NestedBlockSchema {
                 minimum: usize::try_from(nested.min_items).unwrap_or(usize::MAX),
                 maximum,
                 ..blocks

@@ -12,9 +12,9 @@ use pravo_model::Segment;
 use pravo_model::deletion_reasons::{DeletedResource, ReasonChain, StepKind, TerraformReason};
 use pravo_model::specification::Kind;
 
-use self::values::{ChainWriter, Scope};
+use self::values::{ChainWriter, ExpressionContext};
 use super::Mount;
-use super::graph::Item;
+use super::graph::NodeItem;
 use super::modules::ModuleId;
 use crate::address::{InstancePath, Key, ModulePath, Quoted, ResourceName};
 use crate::config::Repetition;
@@ -28,9 +28,9 @@ pub struct Removal {
 }
 
 /// A block with `count`, `for_each`, `enabled` or none of them, in one module instance.
-struct Block<'b> {
+struct RepeatedBlock<'b> {
     module: ModuleId,
-    item: Item,
+    item: NodeItem,
     span: Span,
     repetition: &'b Repetition,
 }
@@ -129,9 +129,9 @@ impl Mount {
                 continue;
             }
             let call = self.modules.get(module).tree.module.calls.get(name)?;
-            let block = Block {
+            let block = RepeatedBlock {
                 module,
-                item: Item::Call(name.clone()),
+                item: NodeItem::Call(name.clone()),
                 span: call.span,
                 repetition: &call.repetition,
             };
@@ -142,9 +142,9 @@ impl Mount {
 
         let declarations = &self.modules.get(module).tree.module;
         let resource = declarations.resources.get(&path.resource)?;
-        let block = Block {
+        let block = RepeatedBlock {
             module,
-            item: Item::Resource(path.resource.clone()),
+            item: NodeItem::Resource(path.resource.clone()),
             span: resource.span,
             repetition: &resource.repetition,
         };
@@ -157,7 +157,7 @@ impl Mount {
         call: &Name,
         key: Option<&Key>,
     ) -> Option<ModuleId> {
-        let call = self.graph.find(module, Item::Call(call.clone()))?;
+        let call = self.graph.find(module, NodeItem::Call(call.clone()))?;
         let has_key = |instance: &&ModuleId| {
             let last = self.modules.get(**instance).path.0.last();
             last.is_some_and(|(_, own)| own.as_ref() == key)
@@ -172,7 +172,7 @@ impl Mount {
     /// Says why a block has no instance with a key. The reason is worded for a resource.
     fn explain_repetition(
         &self,
-        block: &Block<'_>,
+        block: &RepeatedBlock<'_>,
         key: Option<&Key>,
         writer: &mut ChainWriter<'_>,
     ) -> Option<TerraformReason> {
@@ -203,7 +203,7 @@ impl Mount {
             (Repetition::Single, None) => return None,
             _ => return Some(wrong_repetition(block, key, writer)),
         };
-        writer.explain_expression(Scope::of(block.module), expression);
+        writer.explain_expression(ExpressionContext::of(block.module), expression);
         Some(reason)
     }
 
@@ -279,7 +279,7 @@ impl Mount {
 }
 
 fn wrong_repetition(
-    block: &Block<'_>,
+    block: &RepeatedBlock<'_>,
     key: Option<&Key>,
     writer: &mut ChainWriter<'_>,
 ) -> TerraformReason {

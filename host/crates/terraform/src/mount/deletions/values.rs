@@ -12,9 +12,9 @@ use super::operands::{deciding_references, loop_of};
 use crate::address::Quoted;
 use crate::config::Repetition;
 use crate::mount::Mount;
-use crate::mount::graph::Item;
+use crate::mount::graph::NodeItem;
 use crate::mount::modules::ModuleId;
-use crate::mount::references::item;
+use crate::mount::references::referenced_item;
 
 const MOST_STEPS: usize = 24;
 const MAXIMUM_DEPTH: u8 = 12;
@@ -35,14 +35,14 @@ pub(super) struct ChainWriter<'a> {
 
 /// Where an expression is evaluated.
 #[derive(Clone, Copy)]
-pub(super) struct Scope {
+pub(super) struct ExpressionContext {
     module: ModuleId,
     /// For an argument of a call, the instance that it is passed to, which decides `each` and
     /// `count`.
     called: Option<ModuleId>,
 }
 
-impl Scope {
+impl ExpressionContext {
     pub(super) fn of(module: ModuleId) -> Self {
         Self {
             module,
@@ -52,11 +52,11 @@ impl Scope {
 }
 
 /// What a reference has read.
-struct Read<'a> {
+struct ReadValue<'a> {
     /// The reference as far as it consists of names: `var.config.backups`.
     name: String,
     /// `None` for `each` and `count`.
-    item: Option<Item>,
+    item: Option<NodeItem>,
     value: Option<&'a Value>,
     is_secret: bool,
     /// A provider does not mark every secret that it reads.
@@ -68,7 +68,7 @@ struct Read<'a> {
 struct Definition<'a> {
     spans: Vec<Span>,
     is_default: bool,
-    expression: Option<(Scope, &'a Expression)>,
+    expression: Option<(ExpressionContext, &'a Expression)>,
 }
 
 impl<'a> ChainWriter<'a> {
@@ -119,7 +119,7 @@ impl<'a> ChainWriter<'a> {
     }
 
     /// Adds steps for the references that decide an expression, below the last step.
-    pub(super) fn explain_expression(&mut self, scope: Scope, expression: &Expression) {
+    pub(super) fn explain_expression(&mut self, scope: ExpressionContext, expression: &Expression) {
         if self.depth >= MAXIMUM_DEPTH {
             return;
         }
@@ -132,7 +132,7 @@ impl<'a> ChainWriter<'a> {
         self.hides_values |= reads_secret;
 
         let lookup = |reference: &Reference<'_>| self.public_value(scope, reference);
-        let reads: Vec<Read<'a>> = deciding_references(expression, &lookup, 0)
+        let reads: Vec<ReadValue<'a>> = deciding_references(expression, &lookup, 0)
             .iter()
             .filter_map(|reference| self.read(scope, reference))
             .collect();
@@ -151,7 +151,7 @@ impl<'a> ChainWriter<'a> {
     }
 
     /// Names the `if` of a `for`. Its outcome for each element is no longer known.
-    fn describe_filter(&mut self, scope: Scope, expression: &Expression) {
+    fn describe_filter(&mut self, scope: ExpressionContext, expression: &Expression) {
         let Some(condition) = loop_of(expression).and_then(|found| found.condition.as_ref()) else {
             return;
         };
@@ -191,7 +191,7 @@ impl<'a> ChainWriter<'a> {
 
     /// The value of a reference that consists of names. There is none near a secret, since the
     /// choice of the operands that are shown would give that away.
-    fn public_value(&self, scope: Scope, reference: &Reference<'_>) -> Option<Value> {
+    fn public_value(&self, scope: ExpressionContext, reference: &Reference<'_>) -> Option<Value> {
         if self.hides_values || reference.steps.iter().any(|step| step.name().is_none()) {
             return None;
         }
@@ -199,7 +199,7 @@ impl<'a> ChainWriter<'a> {
     }
 
     /// Looks up what `reference` has evaluated to, as far as its steps are names.
-    fn read(&self, scope: Scope, reference: &Reference<'_>) -> Option<Read<'a>> {
+    fn read(&self, scope: ExpressionContext, reference: &Reference<'_>) -> Option<ReadValue<'a>> {
         let mount = self.mount;
         let (item, own_steps, whole, trace) = if matches!(reference.root, "each" | "count") {
             let instance = mount.modules.get(scope.called?);
@@ -207,7 +207,7 @@ impl<'a> ChainWriter<'a> {
             (None, 0, bound, &instance.trace)
         } else {
             let declarations = &mount.modules.get(scope.module).tree.module;
-            let (item, own_steps) = item(declarations, reference).ok()?;
+            let (item, own_steps) = referenced_item(declarations, reference).ok()?;
             let node = mount.graph.find(scope.module, item.clone())?;
             let result = mount.graph.result(node)?;
             (Some(item), own_steps, &result.value, &result.trace)
@@ -226,7 +226,7 @@ impl<'a> ChainWriter<'a> {
         }
         is_secret |= value.is_some_and(|part| part.marks().any());
 
-        Some(Read {
+        Some(ReadValue {
             name: [&[reference.root], names.as_slice()].concat().join("."),
             item,
             value,
@@ -237,7 +237,7 @@ impl<'a> ChainWriter<'a> {
 
     /// Adds a step with the value that a reference has read, followed by steps for the expression
     /// that defines it.
-    fn describe(&mut self, scope: Scope, read: &Read<'_>) {
+    fn describe(&mut self, scope: ExpressionContext, read: &ReadValue<'_>) {
         let definition = match &read.item {
             Some(item) => self.definition_of(scope.module, item),
             None => self.repetition_of_call(scope),
@@ -275,7 +275,7 @@ impl<'a> ChainWriter<'a> {
     }
 
     /// The `for_each` or the `count` that gives an argument of a call its `each` or its `count`.
-    fn repetition_of_call(&self, scope: Scope) -> Option<Definition<'a>> {
+    fn repetition_of_call(&self, scope: ExpressionContext) -> Option<Definition<'a>> {
         let mount = self.mount;
         let caller = mount.modules.get(scope.called?).caller.as_ref()?;
         let (Repetition::ForEach(source) | Repetition::Count(source)) = &caller.call.repetition
@@ -285,11 +285,11 @@ impl<'a> ChainWriter<'a> {
         Some(Definition {
             spans: vec![source.span],
             is_default: false,
-            expression: Some((Scope::of(caller.module), &**source)),
+            expression: Some((ExpressionContext::of(caller.module), &**source)),
         })
     }
 
-    fn definition_of(&self, module: ModuleId, item: &Item) -> Option<Definition<'a>> {
+    fn definition_of(&self, module: ModuleId, item: &NodeItem) -> Option<Definition<'a>> {
         let mount = self.mount;
         let declarations = &mount.modules.get(module).tree.module;
         let at = |span: Span| Definition {
@@ -297,14 +297,16 @@ impl<'a> ChainWriter<'a> {
             ..Definition::default()
         };
         let computed = |module, expression: &'a Expression| Definition {
-            expression: Some((Scope::of(module), expression)),
+            expression: Some((ExpressionContext::of(module), expression)),
             ..at(expression.span)
         };
 
         Some(match item {
-            Item::Variable(name) | Item::ValidVariable(name) => self.variable(module, name)?,
-            Item::Local(name) => computed(module, &declarations.locals.get(name)?.value),
-            Item::CallOutputs(call, output) => {
+            NodeItem::Variable(name) | NodeItem::ValidVariable(name) => {
+                self.variable(module, name)?
+            }
+            NodeItem::Local(name) => computed(module, &declarations.locals.get(name)?.value),
+            NodeItem::CallOutputs(call, output) => {
                 let called = mount.called_instance(module, call, None);
                 match called.zip(output.as_ref()) {
                     Some((called, output)) => {
@@ -314,7 +316,7 @@ impl<'a> ChainWriter<'a> {
                     None => at(declarations.calls.get(call)?.span),
                 }
             }
-            Item::Objects(name) => at(declarations.resources.get(name)?.span),
+            NodeItem::Objects(name) => at(declarations.resources.get(name)?.span),
             _ => return None,
         })
     }
@@ -337,7 +339,7 @@ impl<'a> ChainWriter<'a> {
                 expression: None,
             });
         };
-        let scope = Scope {
+        let scope = ExpressionContext {
             module: caller.module,
             called: Some(module),
         };
@@ -363,7 +365,7 @@ impl<'a> ChainWriter<'a> {
     }
 
     /// Describes a value for a reason chain, without revealing a secret.
-    fn shown(&self, read: &Read<'_>) -> String {
+    fn shown(&self, read: &ReadValue<'_>) -> String {
         let value = match read.value {
             _ if read.is_secret || self.hides_values => return "hidden".to_owned(),
             Some(value) if value.is_known() => value,

@@ -6,15 +6,15 @@ use pravo_hcl::value::{Name, Value};
 use pravo_model::Dependencies;
 
 use super::tracer::Tracer;
-use super::tree::{Member, Reads};
+use super::tree::{MemberReads, Reads};
 use crate::config::{Condition, Resource};
-use crate::mount::expansion::{Repeat, object};
+use crate::mount::expansion::{BlockInstance, object};
 
 const DYNAMIC: &str = "dynamic";
 
 impl Tracer<'_> {
     /// Binds `count` or `each`.
-    pub(super) fn in_instance(&self, repeat: &Repeat) -> Self {
+    pub(super) fn in_instance(&self, repeat: &BlockInstance) -> Self {
         match &repeat.binding {
             Some((name, value)) => self.with(name, value.clone(), iterator(&repeat.reads)),
             None => self.clone(),
@@ -101,6 +101,6 @@ impl Tracer<'_> {
 }
 
 /// What `count`, `each` or the iterator of a dynamic block has read.
-fn iterator(member: &Member) -> Reads {
+fn iterator(member: &MemberReads) -> Reads {
     Reads::object([("value".into(), member.value.clone())]).with(&member.presence)
 }

@@ -9,14 +9,14 @@ use pravo_hcl::value::Value;
 use pravo_model::Dependencies;
 
 use super::tracer::Tracer;
-use super::tree::{Member, Members, Reads};
+use super::tree::{MemberReads, Members, Reads};
 
 /// The members of several collections.
 #[derive(Default)]
 struct Joined {
     /// What has decided the keys of each collection.
     keys: Vec<Dependencies>,
-    members: Vec<(Value, Member)>,
+    members: Vec<(Value, MemberReads)>,
 }
 
 impl Joined {
@@ -154,9 +154,9 @@ impl Tracer<'_> {
         reads.length()?;
         let mut entries = BTreeMap::new();
         for entry in self.entries(&self.value(list)?, &reads)? {
-            let Member { presence, value } = entry.member;
-            let member: &mut Member = entries.entry(entry.value.as_str()?.into()).or_default();
-            *member = Member::whole(member.presence.union(&presence).union(value.all()));
+            let MemberReads { presence, value } = entry.member;
+            let member: &mut MemberReads = entries.entry(entry.value.as_str()?.into()).or_default();
+            *member = MemberReads::whole(member.presence.union(&presence).union(value.all()));
         }
         Some(Reads::of_members(
             reads.all().clone(),

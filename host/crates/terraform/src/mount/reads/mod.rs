@@ -21,14 +21,14 @@ use pravo_model::{Address, Dependencies, Segment};
 
 use self::tracer::{Allowance, Tracer};
 use self::tree::Members;
-pub(super) use self::tree::{Member, Reads};
-use super::evaluation::{CallLog, Names};
-use super::expansion::Repeat;
-use super::graph::{Item, NodeId};
+pub(super) use self::tree::{MemberReads, Reads};
+use super::evaluation::{CallLog, ModuleScope};
+use super::expansion::BlockInstance;
+use super::graph::{NodeId, NodeItem};
 use super::modules::ModuleId;
 use super::{Mount, Turn};
 use crate::address::Key;
-use crate::config::{Condition, Output, Part, Repetition, Resource};
+use crate::config::{AddressPart, Condition, Output, Repetition, Resource};
 
 /// Tracing a node may take this much work, and a multiple of what its evaluation took.
 const BASE_WORK: usize = 2_000;
@@ -82,7 +82,7 @@ impl Mount {
             .with_memo(&self.memo)
             .with_patterns(self.patterns.clone());
         let calls = CallLog::default();
-        let names = Names::new(self, &evaluator, &calls, module);
+        let names = ModuleScope::new(self, &evaluator, &calls, module);
         Some(work(&Tracer::new(names, &allowance)))
     }
 
@@ -165,7 +165,7 @@ impl Mount {
         (id, module): (NodeId, ModuleId),
         repetition: &Repetition,
         prefix: &[Segment],
-        repeats: &mut [Repeat],
+        repeats: &mut [BlockInstance],
         turn: &mut Turn<'_>,
     ) {
         let reads = self.trace((id, module), turn, |tracer| match repetition {
@@ -180,7 +180,7 @@ impl Mount {
         for repeat in repeats {
             repeat.reads = match &repeat.key {
                 Some(Key::Name(name)) => reads.entry(name),
-                _ => Member::whole(reads.all().clone()),
+                _ => MemberReads::whole(reads.all().clone()),
             };
         }
 
@@ -199,8 +199,8 @@ impl Mount {
 
     fn may_have_moved(&self, id: NodeId) -> bool {
         let (module, part) = match self.graph.place(id) {
-            (module, Item::Resource(name)) => (module, Part::Resource(name)),
-            (module, Item::Call(name)) => (module, Part::Call(name)),
+            (module, NodeItem::Resource(name)) => (module, AddressPart::Resource(name)),
+            (module, NodeItem::Call(name)) => (module, AddressPart::Call(name)),
             _ => return false,
         };
         !self.setup.from.is_empty() || self.moves.lead_to(&self.modules.get(module).path, part)
@@ -211,14 +211,14 @@ impl Mount {
         &self,
         (id, module): (NodeId, ModuleId),
         resource: &Resource,
-        repeats: &[Repeat],
+        repeats: &[BlockInstance],
         whole: &Dependencies,
         turn: &mut Turn<'_>,
     ) -> Option<Vec<Dependencies>> {
         let around = &self.modules.get(module).presence;
         self.trace((id, module), turn, |tracer| {
             let content = resource.arguments.content(&|_| None).ok();
-            let instance = |repeat: &Repeat| {
+            let instance = |repeat: &BlockInstance| {
                 let traced = content
                     .as_ref()
                     .and_then(|content| tracer.in_instance(repeat).resource(resource, content));
@@ -275,7 +275,9 @@ impl Mount {
         let repeats = self.known_repeats(call)?;
         let instances = repeats.iter().zip(called).map(|(repeat, instance)| {
             let attributes = outputs.iter().copied().filter_map(|output| {
-                let id = self.graph.find(*instance, Item::Output(output.clone()))?;
+                let id = self
+                    .graph
+                    .find(*instance, NodeItem::Output(output.clone()))?;
                 Some((output.clone(), self.reads_of(id)))
             });
             (
@@ -291,9 +293,9 @@ impl Mount {
         &self,
         block: NodeId,
         repetition: &Repetition,
-        mut instances: impl Iterator<Item = (&'r Repeat, Reads)>,
+        mut instances: impl Iterator<Item = (&'r BlockInstance, Reads)>,
     ) -> Reads {
-        let member = |repeat: &Repeat, value| Member {
+        let member = |repeat: &BlockInstance, value| MemberReads {
             presence: repeat.reads.presence.clone(),
             value,
         };

@@ -15,9 +15,9 @@ use pravo_hcl::types::Type;
 use pravo_hcl::value::{Name, Value};
 use pravo_model::Dependencies;
 
-use super::tree::{Member, Members, Reads};
+use super::tree::{MemberReads, Members, Reads};
 use crate::files;
-use crate::mount::evaluation::Names;
+use crate::mount::evaluation::ModuleScope;
 use crate::mount::references;
 
 /// Fewer steps than this are cheaper to repeat than to remember.
@@ -33,21 +33,21 @@ pub(super) struct Allowance {
 /// The names that an expression can use, with what each has read.
 #[derive(Clone)]
 pub(super) struct Tracer<'a> {
-    names: Names<'a>,
+    names: ModuleScope<'a>,
     /// The counterpart of the bindings in `names`.
     bindings: Vec<(Name, Reads)>,
     allowance: &'a Allowance,
 }
 
 /// One turn of an iteration.
-pub(super) struct Entry {
+pub(super) struct TracedEntry {
     pub(super) key: Value,
     pub(super) value: Value,
-    pub(super) member: Member,
+    pub(super) member: MemberReads,
 }
 
 impl<'a> Tracer<'a> {
-    pub(super) fn new(names: Names<'a>, allowance: &'a Allowance) -> Self {
+    pub(super) fn new(names: ModuleScope<'a>, allowance: &'a Allowance) -> Self {
         Self {
             names,
             bindings: Vec::new(),
@@ -129,10 +129,10 @@ impl<'a> Tracer<'a> {
     }
 
     /// The parts of a collection, each with what it has read.
-    pub(super) fn entries(&self, collection: &Value, reads: &Reads) -> Option<Vec<Entry>> {
+    pub(super) fn entries(&self, collection: &Value, reads: &Reads) -> Option<Vec<TracedEntry>> {
         let entry = |(key, value): (Value, &Value)| {
             self.spend(1)?;
-            Some(Entry {
+            Some(TracedEntry {
                 member: reads.member(&key),
                 value: value.clone(),
                 key,
@@ -185,7 +185,8 @@ impl<'a> Tracer<'a> {
         if matches!(reference.root, "path" | "terraform" | "tofu") {
             return None;
         }
-        let (item, steps) = references::item(&self.names.module().tree.module, reference).ok()?;
+        let (item, steps) =
+            references::referenced_item(&self.names.module().tree.module, reference).ok()?;
         Some((self.names.mount.reads_of(self.names.find(item)?), steps))
     }
 
@@ -261,9 +262,9 @@ impl<'a> Tracer<'a> {
         };
         self.spend(length)?;
         let element = |index| {
-            let Member { presence, value } = reads.element(index);
+            let MemberReads { presence, value } = reads.element(index);
             let value = self.follow(value, steps)?;
-            Some(Member { presence, value })
+            Some(MemberReads { presence, value })
         };
         let elements = (0..length).map(element).collect::<Option<_>>()?;
         Some(Reads::of_members(reads.keys(), Members::Elements(elements)))
@@ -316,10 +317,10 @@ impl<'a> Tracer<'a> {
         let collection = self.reads(&each.collection);
         let mut keys = vec![collection.keys()];
         let mut elements = Vec::new();
-        let mut entries = BTreeMap::<Name, Member>::new();
+        let mut entries = BTreeMap::<Name, MemberReads>::new();
 
         for entry in self.entries(&self.value(&each.collection)?, &collection)? {
-            let Member { presence, value } = entry.member;
+            let MemberReads { presence, value } = entry.member;
             let inside = match &each.key_name {
                 Some(name) => self.with(name, entry.key, presence.clone().into()),
                 None => self.clone(),
@@ -335,15 +336,15 @@ impl<'a> Tracer<'a> {
             let presence = presence.union(&deciding);
             keys.push(deciding);
             let value = inside.reads(&each.value).with(&presence);
-            let member = Member { presence, value };
+            let member = MemberReads { presence, value };
             let Some(key) = &each.key else {
                 elements.push(member);
                 continue;
             };
             let name: Name = inside.value_as(key, &Type::String)?.as_str()?.into();
             let member = match entries.remove(&name) {
-                Some(group) => Member::whole(group.value.all().union(member.value.all())),
-                None if each.groups => Member::whole(member.value.all().clone()),
+                Some(group) => MemberReads::whole(group.value.all().union(member.value.all())),
+                None if each.groups => MemberReads::whole(member.value.all().clone()),
                 None => member,
             };
             entries.insert(name, member);

@@ -25,14 +25,14 @@ struct Parts {
 
 pub(super) enum Members {
     /// Of a list or a tuple.
-    Elements(Vec<Member>),
+    Elements(Vec<MemberReads>),
     /// Of a map, an object or a set of strings.
-    Entries(BTreeMap<Name, Member>),
+    Entries(BTreeMap<Name, MemberReads>),
 }
 
 /// An element or an entry.
 #[derive(Clone, Default)]
-pub(in crate::mount) struct Member {
+pub(in crate::mount) struct MemberReads {
     /// What has decided that it exists under its key.
     pub(in crate::mount) presence: Dependencies,
     pub(super) value: Reads,
@@ -49,7 +49,7 @@ impl From<Dependencies> for Reads {
 }
 
 /// A member that is always there.
-impl From<Reads> for Member {
+impl From<Reads> for MemberReads {
     fn from(value: Reads) -> Self {
         Self {
             presence: Dependencies::default(),
@@ -58,7 +58,7 @@ impl From<Reads> for Member {
     }
 }
 
-impl Member {
+impl MemberReads {
     /// A member whose presence and whose whole value have read `all`.
     pub(super) fn whole(all: Dependencies) -> Self {
         Self {
@@ -77,7 +77,7 @@ impl Member {
 
 impl Reads {
     pub(super) fn of_members(keys: Dependencies, members: Members) -> Self {
-        let listed: Vec<&Member> = match &members {
+        let listed: Vec<&MemberReads> = match &members {
             Members::Elements(elements) => elements.iter().collect(),
             Members::Entries(entries) => entries.values().collect(),
         };
@@ -152,36 +152,36 @@ impl Reads {
     }
 
     /// The member at a key. One that is unknown or of another type may be any.
-    pub(super) fn member(&self, key: &Value) -> Member {
+    pub(super) fn member(&self, key: &Value) -> MemberReads {
         let index = || usize::try_from(key.as_number()?.to_i64()?).ok();
         match (key.as_str(), index()) {
             (Some(name), _) => self.entry(name),
             (_, Some(index)) => self.element(index),
-            _ => Member::whole(self.all.clone()),
+            _ => MemberReads::whole(self.all.clone()),
         }
     }
 
-    pub(super) fn entry(&self, name: &str) -> Member {
+    pub(super) fn entry(&self, name: &str) -> MemberReads {
         match self.parts.as_ref().map(|parts| &parts.members) {
             Some(Members::Entries(entries)) => self.found(entries.get(name)),
-            _ => Member::whole(self.all.clone()),
+            _ => MemberReads::whole(self.all.clone()),
         }
     }
 
-    pub(super) fn element(&self, index: usize) -> Member {
+    pub(super) fn element(&self, index: usize) -> MemberReads {
         match self.parts.as_ref().map(|parts| &parts.members) {
             Some(Members::Elements(elements)) => self.found(elements.get(index)),
-            _ => Member::whole(self.all.clone()),
+            _ => MemberReads::whole(self.all.clone()),
         }
     }
 
-    fn found(&self, member: Option<&Member>) -> Member {
+    fn found(&self, member: Option<&MemberReads>) -> MemberReads {
         match member {
-            Some(member) => Member {
+            Some(member) => MemberReads {
                 presence: member.presence.union(&self.common),
                 value: member.value.clone().with(&self.common),
             },
-            None => Member::whole(self.keys()),
+            None => MemberReads::whole(self.keys()),
         }
     }
 
