@@ -37,9 +37,11 @@ pub(crate) struct Behaviour {
 impl Behaviour {
     /// `None` if the provider does not have the type.
     pub(crate) fn of(provider: &ProviderSchema, kind: Kind, type_name: &str) -> Option<Self> {
-        let features = provider
-            .features(type_name)
-            .filter(|_| kind == Kind::Resource);
+        let features = if kind == Kind::Resource {
+            provider.features(type_name)
+        } else {
+            None
+        };
         Some(Self::new(
             provider,
             provider.get(kind, type_name)?,

@@ -81,7 +81,12 @@ pub(crate) fn locate(diagnostics: &mut [Diagnostic], locator: &dyn Locator) {
 /// `a, b and 3 more`.
 pub(crate) fn some_of(addresses: &[Address]) -> String {
     const MOST_NAMED: usize = 5;
-    let named = Vec::from_iter(addresses.iter().take(MOST_NAMED).map(Address::as_str)).join(", ");
+    let named: Vec<&str> = addresses
+        .iter()
+        .take(MOST_NAMED)
+        .map(Address::as_str)
+        .collect();
+    let named = named.join(", ");
     if addresses.len() > MOST_NAMED {
         format!("{named} and {} more", addresses.len() - MOST_NAMED)
     } else {
@@ -100,10 +105,9 @@ impl Reporter {
 
     /// Keeps parts of a value out of all messages.
     pub(crate) fn hide(&mut self, value: &Value, sensitive: &[Path]) {
-        sensitive
-            .iter()
-            .filter_map(|path| value.get(path))
-            .for_each(|secret| self.secrets.add(secret));
+        for secret in sensitive.iter().filter_map(|path| value.get(path)) {
+            self.secrets.add(secret);
+        }
         self.sensitive.extend_from_slice(sensitive);
     }
 
@@ -285,7 +289,7 @@ impl Reporter {
 
 /// Turns the errors of a read that may fail into warnings.
 pub(crate) fn tolerate(diagnostics: &mut [Diagnostic]) {
-    diagnostics
-        .iter_mut()
-        .for_each(|diagnostic| diagnostic.severity = Severity::Warning);
+    for diagnostic in diagnostics {
+        diagnostic.severity = Severity::Warning;
+    }
 }

@@ -29,7 +29,7 @@ use std::sync::Arc;
 use pravo_diag::Diagnostic;
 use pravo_model::front_end::{Conversation, Purpose};
 use pravo_model::plan::ResourceChange;
-use pravo_model::specification::{Body, IgnoreChanges, Kind};
+use pravo_model::specification::{Body, IgnoreChanges, Instance, Kind};
 use pravo_model::state::{StateView, TransactionId};
 use pravo_model::{Address, Prefixes, Value};
 
@@ -134,55 +134,64 @@ impl Engine<'_> {
             refused: Vec::new(),
             services: Arc::clone(&services),
         };
-        let read = undo
-            .survey(configuring, &mut specification)
-            .await
-            .and_then(|()| {
-                undo.read_history(state, TransactionId(first.0.saturating_sub(1)), excludes)
-            });
-        if read.is_err() {
+        let then = TransactionId(first.0.saturating_sub(1));
+        let surveyed = undo.survey(configuring, &mut specification).await;
+        if let Err(failure) = surveyed.and_then(|()| undo.read_history(state, then, excludes)) {
             undo.close().await;
-        } else {
-            unset::leave_out_rejected(&services.pool, &mut undo.replay, &undo.wanted).await;
+            return Err(failure);
         }
-        read.map(|()| undo)
+        unset::leave_out_rejected(&services.pool, &mut undo.replay, &undo.wanted).await;
+        Ok(undo)
     }
 }
 
+/// What an undo takes from the current specification.
+#[derive(Default)]
+struct CurrentSpecification {
+    /// The provider instances whose configurations are known.
+    instances: Vec<Instance>,
+    protection: Protection,
+    /// See [`Undo::written`].
+    written: HashMap<Address, (Value, IgnoreChanges)>,
+    /// See [`Undo::declared`].
+    declared: HashMap<Address, Arc<str>>,
+}
+
 impl Undo {
+    /// Evaluates the current specification for its provider instances, its rules, and what it
+    /// configures and protects.
     async fn survey(
         &mut self,
         configuring: Configuring<'_>,
         specification: &mut Box<dyn Conversation>,
     ) -> Result<(), Failure> {
         let providers = self.services.pool.providers();
-        let collect = |(instances, protection, written, declared): &mut (
-            Vec<_>,
-            Protection,
-            HashMap<_, _>,
-            HashMap<_, _>,
-        ),
-                       found| {
-            protection.add(providers, &found);
+        let collect = |current: &mut CurrentSpecification, found| {
+            current.protection.add(providers, &found);
             match found {
                 Found::Instance(instance) => {
-                    instances.extend(instance.config.is_wholly_known().then_some(instance))
+                    if instance.config.is_wholly_known() {
+                        current.instances.push(instance);
+                    }
                 }
                 Found::Body(body) => {
                     if body.kind == Kind::Resource {
-                        declared.insert(body.address.clone(), body.type_name.clone());
+                        current
+                            .declared
+                            .insert(body.address.clone(), body.type_name.clone());
                     }
-                    written.insert(body.address, (body.config, body.meta.ignore_changes));
+                    current
+                        .written
+                        .insert(body.address, (body.config, body.meta.ignore_changes));
                 }
             }
         };
         let configured = configuring.run(specification, collect).await?;
-        (
-            self.replay.instances,
-            self.protection,
-            self.written,
-            self.declared,
-        ) = configured.found;
+
+        self.replay.instances = configured.found.instances;
+        self.protection = configured.found.protection;
+        self.written = configured.found.written;
+        self.declared = configured.found.declared;
         self.replay.follow(configured.rules);
         self.protection.passed.clone_from(&configured.passed);
         self.replay.passed = configured.passed;

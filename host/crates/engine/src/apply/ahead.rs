@@ -28,9 +28,11 @@ impl EvaluatedAhead {
     /// Evaluates the first batch on a thread with `stack` bytes of stack. If that thread cannot
     /// run, the apply starts as usual.
     pub fn new(front_end: impl FrontEnd + 'static, plan: &Plan, stack: usize) -> Self {
-        let (front_end, purpose) = (Arc::new(front_end), plan.apply_purpose());
+        let front_end = Arc::new(front_end);
+        let purpose = plan.apply_purpose();
         let evaluate = {
-            let (front_end, purpose) = (Arc::clone(&front_end), purpose.clone());
+            let front_end = Arc::clone(&front_end);
+            let purpose = purpose.clone();
             move || -> Started {
                 let mut conversation = FrontEnd::start(&*front_end, &purpose)?;
                 Ok(Box::new(Prefetched {

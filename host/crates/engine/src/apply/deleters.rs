@@ -58,13 +58,11 @@ impl<'a> Deleters<'a> {
             None if deletes() => content.ephemerals.iter().cloned().collect(),
             None => return Ok(()),
         };
-        let (view, mut specification) = (
-            request.store.view()?,
-            request
-                .engine
-                .front_end
-                .start(&request.plan.survey_purpose())?,
-        );
+        let view = request.store.view()?;
+        let mut specification = request
+            .engine
+            .front_end
+            .start(&request.plan.survey_purpose())?;
         let survey = Survey::new(&*view, &services.pool, Known::Records).fetching(
             services,
             &inputs,

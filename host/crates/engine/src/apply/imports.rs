@@ -47,27 +47,32 @@ pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<
     )
 }
 
-/// The records among `puts` whose objects have to be kept: first those that are complete, and then
-/// those whose secrets a saved plan has left out.
-pub(crate) fn to_keep<'r>(
-    content: &Content,
-    puts: &'r [Record],
-    pool: &Pool,
-) -> (Vec<&'r Record>, Vec<&'r Record>) {
-    let imported: HashSet<_> = content
-        .imports
+/// The imported records whose objects an undo may have to restore.
+pub(crate) struct ImportsToKeep<'r> {
+    pub(crate) complete: Vec<&'r Record>,
+    /// A saved plan has left out the secrets of these records.
+    pub(crate) without_secrets: Vec<&'r Record>,
+}
+
+/// Selects the records among `puts` that the plan imports and that an undo can restore.
+pub(crate) fn to_keep<'r>(content: &Content, puts: &'r [Record], pool: &Pool) -> ImportsToKeep<'r> {
+    let mut imported = HashSet::new();
+    if !content.adopts_only {
+        imported.extend(content.imports.iter().map(|(address, _)| address));
+    }
+
+    let (complete, without_secrets) = puts
         .iter()
-        .map(|(address, _)| address)
-        .filter(|_| !content.adopts_only)
-        .collect();
-    let records = puts
-        .iter()
-        .filter(|record| imported.contains(&record.address) && is_restorable(pool, record));
-    records.partition(|record| {
-        content.saved().is_none()
-            || record
-                .object
-                .as_ref()
-                .is_some_and(|object| object.sensitive.is_empty())
-    })
+        .filter(|record| imported.contains(&record.address) && is_restorable(pool, record))
+        .partition(|record| {
+            content.saved().is_none()
+                || record
+                    .object
+                    .as_ref()
+                    .is_some_and(|object| object.sensitive.is_empty())
+        });
+    ImportsToKeep {
+        complete,
+        without_secrets,
+    }
 }

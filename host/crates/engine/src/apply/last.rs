@@ -18,14 +18,14 @@ pub(super) async fn write(request: &ApplyRun<'_>, applied: &mut Applied) -> Resu
         return Ok(());
     }
     let view = request.store.view()?;
-    let forgotten = Vec::from_iter(last.forgets.iter().filter(|_| is_complete));
+    let forgotten: &[_] = if is_complete { &last.forgets } else { &[] };
     let mut recorded: HashSet<_> = view
         .heads()?
         .into_iter()
         .map(|(address, _)| address)
         .collect();
-    for address in &forgotten {
-        recorded.remove(*address);
+    for address in forgotten {
+        recorded.remove(address);
     }
     let mut in_doubt: HashSet<_> = view
         .intents()?
@@ -34,7 +34,7 @@ pub(super) async fn write(request: &ApplyRun<'_>, applied: &mut Applied) -> Resu
         .collect();
     drop(view);
 
-    let mut changes = Vec::from_iter(forgotten.into_iter().cloned().map(Change::Remove));
+    let mut changes: Vec<_> = forgotten.iter().cloned().map(Change::Remove).collect();
     let mut counts = applied.transaction.clone();
     for (record, action) in &last.restores {
         let is_free = recorded.insert(record.address.clone());

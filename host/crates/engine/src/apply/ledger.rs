@@ -54,8 +54,12 @@ pub(super) fn annotations(
         .iter()
         .map(|record| (&record.address, record))
         .collect();
-    let (changed, mut annotations) = (ledger.changed.get_or_insert_default(), Vec::new());
-    let is_forced = (content.remaining.as_ref()).is_some_and(|one| one.consent.force_conflicts);
+    let changed = ledger.changed.get_or_insert_default();
+    let mut annotations = Vec::new();
+    let is_forced = content
+        .remaining
+        .as_ref()
+        .is_some_and(|remaining| remaining.consent.force_conflicts);
     for change in &plan.document.changes {
         let address = &change.address;
         match change.action {
@@ -71,24 +75,28 @@ pub(super) fn annotations(
                 Entry::Occupied(mut earlier) => earlier.get_mut().add(extent(change, None)),
                 Entry::Vacant(first) => {
                     let stored = state.load(change.previous.as_ref().unwrap_or(address))?;
-                    let subject = (stored.as_ref())
-                        .filter(|_| !is_forced)
-                        .and_then(|stored| Subject::of_record(pool, stored).ok());
-                    first.insert(extent(change, subject.as_ref()));
-                    let stored = stored.filter(|_| {
-                        !ledger.created.contains(address) && !ledger.imported.contains(address)
-                    });
-                    let object = stored.and_then(|stored| {
-                        prior(pool, &stored, refreshed.get(address).copied(), transaction)
-                    });
-                    annotations.extend(object.map(|object| {
+                    let unforced_subject = match &stored {
+                        Some(stored) if !is_forced => Subject::of_record(pool, stored).ok(),
+                        _ => None,
+                    };
+                    first.insert(extent(change, unforced_subject.as_ref()));
+
+                    // An object that this transaction has added has no earlier version to keep.
+                    let is_new =
+                        ledger.created.contains(address) || ledger.imported.contains(address);
+                    if !is_new
+                        && let Some(stored) = stored
+                        && let Some(object) =
+                            prior(pool, &stored, refreshed.get(address).copied(), transaction)
+                    {
                         let kept = ImportedObject {
                             address: address.clone(),
                             transaction,
                             object: object.into(),
                         };
-                        AnnotationKey::PriorObject(address.clone(), transaction).set_json(&kept)
-                    }));
+                        let key = AnnotationKey::PriorObject(address.clone(), transaction);
+                        annotations.push(key.set_json(&kept));
+                    }
                 }
             },
         }
@@ -130,16 +138,19 @@ fn add_code(
     Ok(())
 }
 
-/// `unforced` is the subject of a change without `--force-conflicts`. If its plan could not look for
-/// conflicts, it takes nothing over.
+/// Returns how much of its object a change touches: the whole object or some attributes.
+///
+/// `unforced` is the subject of the change, unless `--force-conflicts` is set. If the plan could
+/// not look for conflicts, an unforced change takes nothing over, so the attribute that lists the
+/// conflicts does not count as changed.
 fn extent(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
-    let Some(before) = change
-        .before
-        .as_map()
-        .filter(|_| change.action != Action::Delete)
-    else {
+    if change.action == Action::Delete {
+        return Extent::Whole;
+    }
+    let Some(before) = change.before.as_map() else {
         return Extent::Whole;
     };
+
     let unchecked = unforced
         .filter(|subject| has_unknown_conflicts(subject, &change.after))
         .and_then(|subject| subject.features().conflicts.as_ref());
@@ -156,22 +167,24 @@ fn prior(
     refreshed: Option<&Record>,
     transaction: TransactionId,
 ) -> Option<Object> {
-    let record =
-        Some(refreshed.unwrap_or(stored)).filter(|record| record.type_name == stored.type_name)?;
-    let (subject, object) = (
-        Subject::of_record(pool, record).ok()?,
-        record.object.as_ref()?,
-    );
+    let record = refreshed.unwrap_or(stored);
+    if record.type_name != stored.type_name {
+        return None;
+    }
+    let subject = Subject::of_record(pool, record).ok()?;
+    let object = record.object.as_ref()?;
+
     let differs = |old: &Object| {
         old != object
             && (old.schema_version != object.schema_version
                 || subject.has_drifted(&subject.restore(old), &subject.restore(object)))
     };
-    (stored.transaction == transaction || stored.object.as_ref().is_none_or(differs)).then(|| {
-        Object {
-            handle: Handle::default(),
-            ..object.clone()
-        }
+    if stored.transaction != transaction && !stored.object.as_ref().is_none_or(differs) {
+        return None;
+    }
+    Some(Object {
+        handle: Handle::default(),
+        ..object.clone()
     })
 }
 
@@ -188,7 +201,8 @@ pub(super) async fn commit_instances(
             _ => None,
         })
         .collect();
-    let (providers, mut annotations) = (&*request.engine.providers, Vec::new());
+    let providers = &*request.engine.providers;
+    let mut annotations = Vec::new();
     if !removed.is_empty() {
         let state = request.store.view()?;
         let kept = state.instances()?.into_iter().filter(|(address, record)| {

@@ -25,20 +25,17 @@ pub(super) async fn check_constant(
     if planned.is_empty() {
         return Ok(());
     }
-    let (view, mut specification, mut instances) = (
-        request.store.view()?,
-        request
-            .engine
-            .front_end
-            .start(&request.plan.survey_purpose())?,
-        Vec::new(),
-    );
+
+    let view = request.store.view()?;
+    let mut specification = request
+        .engine
+        .front_end
+        .start(&request.plan.survey_purpose())?;
+    let mut instances = Vec::new();
     let keep = |found| {
-        instances.extend(if let Found::Instance(instance) = found {
-            Some(instance)
-        } else {
-            None
-        })
+        if let Found::Instance(instance) = found {
+            instances.push(instance);
+        }
     };
     // The apply's own evaluation reports what is wrong with the specification.
     drop(
@@ -51,19 +48,20 @@ pub(super) async fn check_constant(
         .iter()
         .filter(|instance| instance.dependencies.is_empty() && instance.config.is_wholly_known())
     {
-        let (Some(location), mut diagnostics) = (planned.get(&instance.address), Vec::new()) else {
+        let Some(location) = planned.get(&instance.address) else {
             continue;
         };
-        if check(
+        let mut diagnostics = Vec::new();
+        let slot = slot_of(&services.pool, instance);
+        let checked = check(
             &services.pool,
-            &slot_of(&services.pool, instance),
+            &slot,
             &instance.address,
             location,
             &mut diagnostics,
         )
-        .await
-        .is_err()
-        {
+        .await;
+        if checked.is_err() {
             return Err(Failure::new(diagnostics, specification.sources().clone()));
         }
     }

@@ -98,12 +98,13 @@ impl ApplyRun<'_> {
         conclude(&self, only).await
     }
 
+    /// Reports warnings to the observer.
     fn warn<'w>(&self, warnings: impl IntoIterator<Item = &'w Diagnostic>) {
-        warnings.into_iter().for_each(|warning| {
+        for warning in warnings {
             self.engine.observer.event(RunEvent::Warning {
                 diagnostic: Box::new(warning.clone()),
-            })
-        });
+            });
+        }
     }
 }
 
@@ -131,7 +132,9 @@ async fn conclude(
     {
         applied.errors.push(state_diagnostic(&error));
     }
-    if let (Err(_), 0) = (&applied, request.writer.commits()) {
+
+    // An apply that has failed before writing anything leaves no transaction.
+    if applied.is_err() && request.writer.commits() == 0 {
         return applied;
     }
     let counts = applied
@@ -205,13 +208,12 @@ async fn steps(
     let addresses = ConfirmedAddresses::read(&*view)?.with_changes(&content.addresses);
     let new_addresses = addresses.update(&*view)?;
     services.pool.set_addresses(addresses);
-    let (key, instances, mut deleters) = (
-        view.key(),
-        Instances::new(&*view)?,
-        Deleters::new(content, Instances::new(&*view)?),
-    );
+    let key = view.key();
+    let instances = Instances::new(&*view)?;
+    let mut deleters = Deleters::new(content, Instances::new(&*view)?);
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
-    let (mut annotations, is_encrypted) = (annotations(request, &*view)?, view.is_encrypted());
+    let mut annotations = annotations(request, &*view)?;
+    let is_encrypted = view.is_encrypted();
     annotations.extend(new_addresses);
     annotations.extend(ledger::annotations(
         request.plan,
@@ -220,14 +222,13 @@ async fn steps(
         &services.pool,
         request.writer.transaction(),
     )?);
-    let (imported, incomplete) = imports::to_keep(content, &puts, &services.pool);
-    annotations.extend(
-        imported
-            .into_iter()
-            .filter_map(|record| imports::annotation(record, request.writer.transaction())),
-    );
+    let kept_imports = imports::to_keep(content, &puts, &services.pool);
+    for record in kept_imports.complete {
+        annotations.extend(imports::annotation(record, request.writer.transaction()));
+    }
     let incomplete_imports = Mutex::new(
-        incomplete
+        kept_imports
+            .without_secrets
             .into_iter()
             .map(|record| record.address.clone())
             .collect(),
@@ -324,7 +325,7 @@ async fn steps(
     applier.verified = verified;
     applier.listed_files = listed_files;
     applier.applied.transaction.imported = content.imports.len() as u64;
-    if applier.needs_conversation() || outputs.is_some() && !content.destroy {
+    if applier.needs_conversation() || (outputs.is_some() && !content.destroy) {
         applier.run(specification).await;
     }
     if let Some(outputs) = outputs {
@@ -359,10 +360,8 @@ async fn steps(
 /// The new facts about the state as a whole that later runs need to know.
 fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
     let mut annotations = Vec::new();
-    let (exposed, seen) = (
-        stored::exposed(&*request.engine.providers, state)?,
-        &request.plan.content.renewing,
-    );
+
+    let exposed = stored::exposed(&*request.engine.providers, state)?;
     let listed = serde_json::to_vec(&exposed).ok();
     if !exposed.is_empty() {
         annotations.extend(AnnotationKey::ExposedSecrets.update(state, listed)?);
@@ -404,6 +403,8 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
             state,
         )?);
     }
+
+    let seen = &request.plan.content.renewing;
     let known = renewal::observed(state)?;
     if !seen.is_subset(&known) {
         annotations.push(AnnotationKey::RenewingTypes.set_json(&(&known | seen)));

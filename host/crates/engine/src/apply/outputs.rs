@@ -36,17 +36,19 @@ impl PendingOutputs {
     ) -> Result<Option<Self>, StateError> {
         let assumed = || PlannedOutputs::assumed(content, specification);
         let planned = content.outputs.clone().or_else(assumed);
-        planned
-            .filter(|planned| planned.is_due || !content.steps.is_empty())
-            .map(|planned| {
-                Ok(Self {
-                    merge_key: (content.is_rebased && planned.can_merge()).then(|| state.key()),
-                    before: baseline(state)?,
-                    is_synced: is_synced(state)?,
-                    planned,
-                })
-            })
-            .transpose()
+        let Some(planned) = planned else {
+            return Ok(None);
+        };
+        if !planned.is_due && content.steps.is_empty() {
+            return Ok(None);
+        }
+
+        Ok(Some(Self {
+            merge_key: (content.is_rebased && planned.can_merge()).then(|| state.key()),
+            before: baseline(state)?,
+            is_synced: is_synced(state)?,
+            planned,
+        }))
     }
 
     /// Stores what the conversation has evaluated, as far as the round was `applied`.

@@ -33,10 +33,8 @@ struct Progress {
 impl DeferredRules {
     /// Fails if the plan has passed only because of a policy that the apply does not have.
     pub(super) fn new(plan: &Plan, policies: &[Arc<dyn Policy>]) -> Result<Self, Diagnostic> {
-        let (needed, given) = (
-            &plan.content.deferring_policies,
-            plan.deferring_policies(policies.len()),
-        );
+        let needed = &plan.content.deferring_policies;
+        let given = plan.deferring_policies(policies.len());
         if let Some((address, _)) = needed
             .iter()
             .find(|(address, count)| given.get(*address) < Some(*count))
@@ -98,7 +96,11 @@ impl DeferredRules {
         };
         document.changes.splice(index..=index, [known]);
         let mut violations = Vec::new();
-        for (policy, awaited) in self.policies.iter().filter(|one| one.1.contains(address)) {
+        for (policy, awaited) in &self.policies {
+            if !awaited.contains(address) {
+                continue;
+            }
+            // A rule may keep waiting only for a change that has not been checked yet.
             let can_defer = |other: &Address| {
                 if other != address && awaited.contains(other) && !passed.contains(other) {
                     Ok(())
@@ -109,20 +111,19 @@ impl DeferredRules {
                     ))
                 }
             };
-            let verdict = policy.check(
-                if policy.relates_changes() {
-                    document
-                } else {
-                    &alone
-                },
-                &Circumstances {
-                    published: None,
-                    exists: &|_| true,
-                    can_defer: &can_defer,
-                },
-            );
-            let found = verdict.violations.into_iter();
-            violations.extend(found.map(|one| with_place_in_text(one, address, policy.sources())));
+            let checked: &PlanDocument = if policy.relates_changes() {
+                document
+            } else {
+                &alone
+            };
+            let circumstances = Circumstances {
+                published: None,
+                exists: &|_| true,
+                can_defer: &can_defer,
+            };
+            for violation in policy.check(checked, &circumstances).violations {
+                violations.push(with_place_in_text(violation, address, policy.sources()));
+            }
         }
         if violations.is_empty() {
             passed.insert(address.clone());

@@ -108,7 +108,8 @@ impl Rounds<'_> {
             .await?;
             self.add(done.applied);
             self.warnings = done.warnings.or(self.warnings.take());
-            (verified, latest) = (done.verified, Some(plan));
+            verified = done.verified;
+            latest = Some(plan);
         }
         Ok(())
     }
@@ -116,16 +117,19 @@ impl Rounds<'_> {
     /// Whether another round can achieve anything. Warns about unverified records that it cannot
     /// read.
     fn has_work(&self, previous: &Plan, verified: Option<&Verified>) -> Result<bool, Failure> {
-        let (content, has_ended) = (
-            &previous.content,
-            !self.total.errors.is_empty() || self.total.interrupted,
-        );
-        let heads = match verified.map(|_| self.request.store.view()?.load_heads()) {
+        let content = &previous.content;
+        let has_ended = !self.total.errors.is_empty() || self.total.interrupted;
+
+        let mut heads = Vec::new();
+        if verified.is_some() {
+            let loaded = self.request.store.view().and_then(|view| view.load_heads());
             // The next destroy continues with what is left, and a failure of the state has already
             // been reported.
-            Some(heads) if has_ended && (content.destroy || heads.is_err()) => return Ok(false),
-            heads => heads.transpose()?.unwrap_or_default(),
-        };
+            if has_ended && (content.destroy || loaded.is_err()) {
+                return Ok(false);
+            }
+            heads = loaded?;
+        }
         let unverified = heads
             .into_iter()
             .filter(|(_, head)| head.is_unverified())
@@ -136,25 +140,24 @@ impl Rounds<'_> {
                 })
             });
         // A plan file from a version without rounds does not record what it was limited to.
-        let remaining = content
-            .remaining
-            .as_ref()
-            .filter(|_| !content.destroy && !has_ended);
+        let remaining = if content.destroy || has_ended {
+            None
+        } else {
+            content.remaining.as_ref()
+        };
         let (covered, others): (Vec<_>, Vec<Address>) = unverified.partition(|address| {
             remaining.is_some_and(|remaining| remaining.covers(address))
                 && verified.is_none_or(|verified| !verified.attempted.contains(address))
         });
         self.request.warn(&unread_warning(&others));
-        Ok(!covered.is_empty()
-            || !content.steps.is_empty()
-                && remaining.is_some_and(|remaining| !remaining.waiting.is_empty()))
+
+        let has_waiting = remaining.is_some_and(|remaining| !remaining.waiting.is_empty());
+        Ok(!covered.is_empty() || (has_waiting && !content.steps.is_empty()))
     }
 
     async fn plan(&self, previous: &Plan, verified: Option<&Verified>) -> Result<Plan, Failure> {
-        let (request, mut remaining) = (
-            self.request,
-            previous.content.remaining.clone().unwrap_or_default(),
-        );
+        let request = self.request;
+        let mut remaining = previous.content.remaining.clone().unwrap_or_default();
         let view = request.store.view()?;
         if self.is_rebased {
             let heads = view.load_heads()?.into_iter();
@@ -208,7 +211,8 @@ impl Rounds<'_> {
     /// Adds the result of a round. Its skipped addresses include any that earlier rounds held back
     /// and that it could not plan either.
     fn add(&mut self, round: Applied) {
-        let (total, counts) = (&self.total.transaction, &round.transaction);
+        let total = &self.total.transaction;
+        let counts = &round.transaction;
         let transaction = pravo_model::state::TransactionRecord {
             added: total.added + counts.added,
             changed: total.changed + counts.changed,
@@ -224,7 +228,10 @@ impl Rounds<'_> {
 }
 
 fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
-    let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
+    if addresses.is_empty() {
+        return None;
+    }
+    let names = some_of(addresses);
     let warning = Diagnostic::warning(
         "apply.unverified",
         format!("a change may have affected {names}, which this apply did not refresh"),

@@ -329,7 +329,9 @@ impl<'a> Applier<'a> {
 
     /// The provider that manages a record, and its subject with all secrets hidden.
     fn provider_of(&self, record: &Record) -> Option<(Arc<Slot>, Subject)> {
-        let (pool, instance, binding) = (&self.context.pool, &record.instance, &record.binding);
+        let pool = &self.context.pool;
+        let instance = &record.instance;
+        let binding = &record.binding;
         let slot = self
             .instances
             .current_slot(pool, instance, binding)
@@ -402,7 +404,8 @@ impl<'a> Applier<'a> {
         if self.input_files.is_empty() {
             return Ok(());
         }
-        let (writer, files) = (&self.context.writer, std::mem::take(&mut self.input_files));
+        let writer = &self.context.writer;
+        let files = std::mem::take(&mut self.input_files);
         let ledger = Ledger::amend(
             &*self.request.store.view()?,
             writer.transaction(),
@@ -419,17 +422,22 @@ impl<'a> Applier<'a> {
         let lists = self
             .file_lists
             .annotation(&*self.request.store.view()?, &[], &[])?;
-        super::ledger::commit(&*self.context.writer, Vec::new(), Vec::from_iter(lists)).await
+        super::ledger::commit(
+            &*self.context.writer,
+            Vec::new(),
+            lists.into_iter().collect(),
+        )
+        .await
     }
 
     /// Lets the previous objects be deleted, now that no result can be rejected before that.
     /// Returns whether there are any.
     fn release_retirements(&mut self) -> bool {
-        let addresses = Vec::from_iter(
-            self.retirements
-                .drain(..)
-                .filter_map(|step| self.schedule.address(step)),
-        );
+        let addresses: Vec<_> = self
+            .retirements
+            .drain(..)
+            .filter_map(|step| self.schedule.address(step))
+            .collect();
         for address in &addresses {
             self.checked.remove(*address);
             self.schedule.wake(address);
@@ -473,14 +481,14 @@ impl<'a> Applier<'a> {
         )
     }
 
+    /// Queues an ephemeral to be opened after the steps that it depends on. If the plan does not
+    /// need it, or its inputs are unknown, its questions are answered from a placeholder instead.
     fn add_ephemeral(&mut self, body: Box<Body>) {
-        let Some(provider) = self
-            .instances
-            .get(body.instance)
-            .filter(|_| !body.reads_failed)
-        else {
-            return self.results.resolve(&body.address, None);
+        let provider = match self.instances.get(body.instance) {
+            Some(provider) if !body.reads_failed => provider,
+            _ => return self.results.resolve(&body.address, None),
         };
+
         if self.request.plan.content.ephemerals.contains(&body.address)
             && body.config.is_wholly_known()
             && provider.instance.config.is_wholly_known()

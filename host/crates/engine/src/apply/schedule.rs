@@ -199,7 +199,9 @@ impl<'a> Schedule<'a> {
     /// Sets a step aside until [`Self::wake`] is called for an address.
     pub(super) fn park(&mut self, id: StepId, awaited: Address, was_postponed: bool) {
         self.parked.entry(awaited).or_default().push(id);
-        self.overdue.extend((!was_postponed).then_some(id));
+        if !was_postponed {
+            self.overdue.insert(id);
+        }
     }
 
     /// Returns the steps that wait for an address to the queue.
@@ -219,7 +221,10 @@ impl<'a> Schedule<'a> {
     /// Marks a step as done, and queues the steps that only it blocked.
     pub(super) fn finish(&mut self, id: StepId) {
         self.open = self.open_besides(id);
-        self.tasks_done += usize::from(self.task(id).is_some());
+        if self.task(id).is_some() {
+            self.tasks_done += 1;
+        }
+
         let mut done = vec![id];
         while let Some(id) = done.pop() {
             self.set(id, StepState::Done);
@@ -229,7 +234,11 @@ impl<'a> Schedule<'a> {
                         self.set(dependent, StepState::Blocked { by: by - 1 })
                     }
                     StepState::Blocked { .. } => {
-                        done.extend((!self.enqueue(dependent)).then_some(dependent))
+                        // A barrier is done as soon as nothing blocks it.
+                        let is_barrier = !self.enqueue(dependent);
+                        if is_barrier {
+                            done.push(dependent);
+                        }
                     }
                     _ => {}
                 }
@@ -244,7 +253,8 @@ impl<'a> Schedule<'a> {
     /// Ends a step as failed or skipped. Returns the steps that are skipped because of it.
     pub(super) fn abort(&mut self, id: StepId, state: StepState) -> Vec<StepId> {
         self.set(id, state);
-        let (mut skipped, mut open) = (Vec::new(), self.take_dependents(id));
+        let mut skipped = Vec::new();
+        let mut open = self.take_dependents(id);
         while let Some(id) = open.pop() {
             if self.state(id).is_pending() {
                 self.set(id, StepState::Skipped);

@@ -78,7 +78,10 @@ pub(super) async fn check<'p>(
                 ));
                 match Box::pin(values::evaluate(&request.engine, &plan, &*state, pool)).await {
                     Ok(bodies) => facts.bodies = bodies,
-                    Err(invalid) => (facts.bodies, failure) = (Bodies::Invalid, invalid),
+                    Err(invalid) => {
+                        facts.bodies = Bodies::Invalid;
+                        failure = invalid;
+                    }
                 }
             }
             Verdict::Stale(reason) => {
@@ -167,7 +170,8 @@ fn rebase(
     let content = &mut plan.content;
     content.is_rebased = true;
     puts.retain(|record| !superseded.contains(&record.address));
-    (content.puts, content.sealed) = (puts, Vec::new());
+    content.puts = puts;
+    content.sealed = Vec::new();
     content
         .heads
         .retain(|(address, _)| !superseded.contains(address));

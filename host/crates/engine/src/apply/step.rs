@@ -265,25 +265,22 @@ impl<'a> RunningStep<'a> {
     /// Checks the location for a saved plan. Updates and deletions are checked against the location
     /// of their object instead.
     async fn check_location(&mut self) -> Result<(), Failed> {
-        let (job, instance) = (self.job, &self.job.target.instance);
-        match self
-            .context
-            .locations
-            .get(instance)
-            .filter(|_| matches!(job.work, Work::Create | Work::Read | Work::Invoke))
-        {
-            Some(planned) => {
-                locations::check(
-                    &self.context.pool,
-                    &job.slot,
-                    instance,
-                    planned,
-                    &mut self.done.diagnostics,
-                )
-                .await
-            }
-            None => Ok(()),
+        let job = self.job;
+        if !matches!(job.work, Work::Create | Work::Read | Work::Invoke) {
+            return Ok(());
         }
+        let instance = &job.target.instance;
+        let Some(planned) = self.context.locations.get(instance) else {
+            return Ok(());
+        };
+        locations::check(
+            &self.context.pool,
+            &job.slot,
+            instance,
+            planned,
+            &mut self.done.diagnostics,
+        )
+        .await
     }
 
     fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
@@ -304,7 +301,9 @@ impl<'a> RunningStep<'a> {
     ) -> Result<bool, Failed> {
         self.permit = None;
         // A step that is only queued has no intent, so a kill leaves no doubt about it.
-        if let Some(serial) = provider.serial.as_ref().filter(|_| self.serial.is_none()) {
+        if self.serial.is_none()
+            && let Some(serial) = &provider.serial
+        {
             self.serial = Arc::clone(serial).acquire_owned().await.ok();
         }
         self.turn = self

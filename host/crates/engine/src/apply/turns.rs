@@ -291,7 +291,7 @@ impl Turns {
                 (|batch| &mut batch.gather, GATHER)
             };
         let delay = timer(&mut inner.batch);
-        if inner.calling == 0 && !is_held || *delay == Delay::Elapsed {
+        if (inner.calling == 0 && !is_held) || *delay == Delay::Elapsed {
             let next = Batch {
                 number: inner.batch.number + 1,
                 ..Batch::default()
@@ -303,7 +303,8 @@ impl Turns {
         } else if *delay == Delay::NotStarted {
             *delay = Delay::Running;
             // The timer must not keep the writer, and with it the lock, after the apply.
-            let (turns, number) = (Arc::downgrade(self), inner.batch.number);
+            let turns = Arc::downgrade(self);
+            let number = inner.batch.number;
             self.runtime.spawn(async move {
                 tokio::time::sleep(duration).await;
                 let Some(turns) = turns.upgrade() else { return };
@@ -317,7 +318,8 @@ impl Turns {
     }
 
     async fn commit_or_stall(&self, changes: Vec<Change>) -> Result<(), StateError> {
-        let (mut commit, mut offered) = (self.writer.commit(changes), 0);
+        let mut commit = self.writer.commit(changes);
+        let mut offered = 0;
         loop {
             if let Ok(written) = tokio::time::timeout(STALL, &mut commit).await {
                 return written;
@@ -326,8 +328,10 @@ impl Turns {
                 let mut inner = self.lock();
                 inner.is_stalled = true;
                 let all = &inner.batch.results;
-                let new = all.iter().skip(std::mem::replace(&mut offered, all.len()));
-                Vec::from_iter(new.flat_map(|result| result.changes.iter().cloned()))
+                let new = all.iter().skip(offered);
+                offered = all.len();
+                new.flat_map(|result| result.changes.iter().cloned())
+                    .collect::<Vec<_>>()
             };
             if !results.is_empty() {
                 self.writer.keep(results);
@@ -347,17 +351,17 @@ impl Turns {
         );
         let written = self.commit_or_stall(changes).await;
         if written.is_ok() {
-            batch
-                .announcements
-                .into_iter()
-                .for_each(|announce| announce());
+            for announce in batch.announcements {
+                announce();
+            }
         }
         for result in batch.results {
             result.answer(written.clone().map(|()| None));
         }
         self.commits.send_replace(batch.number + 1);
         self.change(|inner| {
-            (inner.writing, inner.is_stalled) = (false, false);
+            inner.writing = false;
+            inner.is_stalled = false;
             match written {
                 Ok(()) => inner.written.extend(batch.intents),
                 Err(error) => inner.fail(batch.intents, &error, &*self.writer),

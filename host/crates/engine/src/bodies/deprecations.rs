@@ -14,17 +14,19 @@ use crate::shape::Shape;
 
 /// Whether a block or something in it is deprecated.
 pub(crate) fn deprecates(block: &Block) -> bool {
-    block.deprecated.is_some() || holds(block.into())
+    block.deprecated.is_some() || has_deprecated_member(block.into())
 }
 
-fn holds(shape: Shape<'_>) -> bool {
-    let attribute = shape.attributes().any(|(_, attribute)| {
-        attribute.deprecated.is_some() || matches!(&attribute.kind, AttributeKind::Nested(_, attributes) if holds(attributes.into()))
+/// Whether a shape has a deprecated attribute or block, at any depth.
+fn has_deprecated_member(shape: Shape<'_>) -> bool {
+    let in_attribute = shape.attributes().any(|(_, attribute)| {
+        attribute.deprecated.is_some()
+            || match &attribute.kind {
+                AttributeKind::Nested(_, attributes) => has_deprecated_member(attributes.into()),
+                AttributeKind::Type(_) => false,
+            }
     });
-    attribute
-        || shape
-            .blocks()
-            .any(|(_, nested)| nested.block.deprecated.is_some() || holds((&nested.block).into()))
+    in_attribute || shape.blocks().any(|(_, nested)| deprecates(&nested.block))
 }
 
 /// The warnings for the configuration of a block. `name` describes the block.
@@ -71,10 +73,8 @@ fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecat
         }
     }
     for (name, nested) in shape.blocks() {
-        let (value, path) = (
-            value.attribute(name),
-            path.then(PathStep::Attribute(name.clone())),
-        );
+        let value = value.attribute(name);
+        let path = path.then(PathStep::Attribute(name.clone()));
         if !is_set(value) || matches!(value, Value::List(elements) if elements.is_empty()) {
             continue;
         }

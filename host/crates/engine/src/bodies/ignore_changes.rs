@@ -24,18 +24,12 @@ pub(crate) fn ignore_changes<'c>(
         (IgnoreChanges::Names(names), Value::Map(attributes), Value::Map(_)) => {
             let mut config = config.clone();
             for name in names {
-                let path = name
-                    .parse::<Address>()
-                    .ok()
-                    .filter(|_| !attributes.contains_key(name.as_str()));
-                restore(
-                    prior,
-                    &mut config,
-                    &path.map_or_else(
-                        || vec![Segment::Field(name.clone())],
-                        |path| path.segments(),
-                    ),
-                );
+                // A name is a path, unless an attribute is called exactly that.
+                let path = match name.parse::<Address>() {
+                    Ok(path) if !attributes.contains_key(name.as_str()) => path.segments(),
+                    _ => vec![Segment::Field(name.clone())],
+                };
+                restore(prior, &mut config, &path);
             }
             Cow::Owned(shape.complete(&config))
         }
@@ -52,10 +46,11 @@ pub(crate) fn ignored_differences(
     current: &Value,
 ) -> Vec<Path> {
     let accepted = ignore_changes(shape, ignore, current, recorded);
-    let (mut found, mut open) = (Vec::new(), vec![(Path::root(), recorded, &*accepted)]);
+    let mut found = Vec::new();
+    let mut open = vec![(Path::root(), recorded, &*accepted)];
     while let Some((path, old, new)) = open.pop() {
         match old.as_map().zip(new.as_map()) {
-            _ if old == new || old.is_zero() && new.is_zero() => {}
+            _ if old == new || (old.is_zero() && new.is_zero()) => {}
             Some((before, after)) => {
                 let names: BTreeSet<_> = before.keys().chain(after.keys()).collect();
                 open.extend(names.into_iter().map(|name| {

@@ -223,10 +223,8 @@ pub(crate) fn expected_object(
     record: Option<&Record>,
 ) -> MarkedAnswer {
     let object = record.and_then(|record| record.object.as_ref());
-    let (recorded, shape) = (
-        object.map_or(Value::Unknown, |object| subject.restore(object)),
-        subject.shape(),
-    );
+    let recorded = object.map_or(Value::Unknown, |object| subject.restore(object));
+    let shape = subject.shape();
     let is_plain = |name: &str| {
         shape
             .attribute(name)

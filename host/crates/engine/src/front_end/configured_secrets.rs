@@ -97,12 +97,11 @@ impl ConfiguredSecrets {
                 self.unstored.add(body.config.attribute(name));
             }
         }
-        at([
-            sensitive_paths((&schema.block).into(), &body.config),
-            body.sensitive.clone(),
-        ]
-        .concat())
-        .for_each(|value| self.all.add(value));
+
+        let declared = sensitive_paths((&schema.block).into(), &body.config);
+        for value in at([declared, body.sensitive.clone()].concat()) {
+            self.all.add(value);
+        }
     }
 
     /// Marks the parts of an output that a sensitive rule marks in some body.
@@ -157,17 +156,21 @@ fn texts(value: &Value) -> impl Iterator<Item = String> {
 fn find(value: &Value, path: Path, is_secret: &dyn Fn(&Value) -> bool, marks: &mut Vec<Path>) {
     match value {
         _ if is_secret(value) => marks.push(path),
-        Value::Map(entries) => entries.iter().for_each(|(name, inner)| {
-            find(
-                inner,
-                path.then(PathStep::Attribute(name.clone())),
-                is_secret,
-                marks,
-            )
-        }),
-        Value::List(elements) => (0..).zip(elements).for_each(|(index, inner)| {
-            find(inner, path.then(PathStep::Index(index)), is_secret, marks)
-        }),
+        Value::Map(entries) => {
+            for (name, inner) in entries {
+                find(
+                    inner,
+                    path.then(PathStep::Attribute(name.clone())),
+                    is_secret,
+                    marks,
+                );
+            }
+        }
+        Value::List(elements) => {
+            for (index, inner) in (0..).zip(elements) {
+                find(inner, path.then(PathStep::Index(index)), is_secret, marks);
+            }
+        }
         _ => {}
     }
 }

@@ -97,7 +97,8 @@ pub(crate) async fn converse<P: Participant>(
 ) -> Result<Ending, P::Error> {
     // Whether the batch in `ahead` was evaluated before the latest answers were given.
     let mut outdated = false;
-    let (mut relations, mut copies) = (None, Copies::default());
+    let mut relations = None;
+    let mut copies = Copies::default();
     loop {
         let Batch {
             events, more, done, ..
@@ -124,7 +125,7 @@ pub(crate) async fn converse<P: Participant>(
         outdated = answered && ahead.is_some();
         if has_news
             || participant.wait(done).await?
-            || !done && conversation.resolve_false_cycles(Needs::Dependencies)
+            || (!done && conversation.resolve_false_cycles(Needs::Dependencies))
             || participant.give_up()
         {
             continue;

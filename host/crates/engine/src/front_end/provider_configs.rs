@@ -73,7 +73,8 @@ impl<'a> Configuring<'a> {
         collect: impl Fn(&mut T, Found) + Sync,
     ) -> Result<Configured<T>, Failure> {
         let survey = || Survey::new(self.state, &self.services.pool, Known::Records);
-        let (mut found, mut needs) = (T::default(), Needs::default());
+        let mut found = T::default();
+        let mut needs = Needs::default();
         let note = |item| {
             needs.note(&item, self.reads_data);
             if let Found::Body(body) = &item
@@ -96,7 +97,8 @@ impl<'a> Configuring<'a> {
             });
         }
 
-        let (mut found, mut errors) = (T::default(), Vec::new());
+        let mut found = T::default();
+        let mut errors = Vec::new();
         *specification = self.start()?;
         let Findings { passed, .. } = survey()
             .fetching(self.services, &inputs, &mut errors)
@@ -144,7 +146,7 @@ impl Needs {
                     .insert(instance.id, instance.dependencies.clone());
             }
             Found::Body(body)
-                if body.kind == Kind::Ephemeral || reads_data && body.kind == Kind::Data =>
+                if body.kind == Kind::Ephemeral || (reads_data && body.kind == Kind::Data) =>
             {
                 let fetchable = Fetchable {
                     kind: body.kind,
@@ -198,7 +200,8 @@ impl Needs {
     }
 
     fn with_inputs<'n>(&'n self, mut open: Vec<&'n Address>) -> HashSet<Address> {
-        let (mut inputs, mut junctions) = (HashSet::new(), HashSet::new());
+        let mut inputs = HashSet::new();
+        let mut junctions = HashSet::new();
         while let Some(address) = open.pop() {
             if let Some(one) = self.fetchable.get(address)
                 && inputs.insert(address.clone())

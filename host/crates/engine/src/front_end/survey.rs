@@ -187,9 +187,12 @@ impl<'a> Survey<'a> {
         self.refreshed.is_some_and(|all| all.contains(address))
     }
 
-    /// The recorded answer for something that is refreshed.
+    /// The recorded answer about `owner`, if `owner` is one of the addresses that are refreshed.
     fn previous(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
-        self.refreshes(owner).then(|| self.recorded(owner, path))?
+        if !self.refreshes(owner) {
+            return None;
+        }
+        self.recorded(owner, path)
     }
 
     /// Runs a conversation to its end. The conversation must have been started for inspection.
@@ -259,13 +262,7 @@ impl<'a> Survey<'a> {
         if upgraded::is_needed(self.pool, current.unwrap_or(&record), path) {
             // The upgrade has failed. A plan tries again with a configured provider, and reports errors.
             if current.is_some() {
-                return Some(
-                    Answer::Unknown {
-                        sensitive: false,
-                        ephemeral: false,
-                    }
-                    .into(),
-                );
+                return Some(answers::UNKNOWN.into());
             }
             self.to_upgrade.insert(owner.clone(), record);
             return None;
@@ -312,7 +309,8 @@ impl<'a> Survey<'a> {
 
     /// Upgrades, opens or reads whatever questions are waiting for, if its inputs are known.
     async fn fetch_waiting(&mut self) {
-        let (mut left, mut errors) = (Vec::new(), Vec::new());
+        let mut left = Vec::new();
+        let mut errors = Vec::new();
         for (question, owner, path) in std::mem::take(&mut self.waiting) {
             if let Some(mut record) = self.to_upgrade.remove(&owner) {
                 let object = upgraded::object(self.pool, &record).await;
@@ -529,8 +527,12 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         let Some((question, owner, path)) = survey.answers.route(question) else {
             return;
         };
-        let recorded = (!survey.refreshes(&owner)).then(|| survey.recorded(&owner, &path));
-        match recorded.flatten() {
+        let recorded = if survey.refreshes(&owner) {
+            None
+        } else {
+            survey.recorded(&owner, &path)
+        };
+        match recorded {
             Some(answer) => survey.answers.push(question, answer),
             None => survey.waiting.push((question, owner, path)),
         }

@@ -11,11 +11,10 @@ use crate::records::{CurrentObject, Object, Record, marks_after_read};
 
 /// Whether a record has an older schema version, and no value at a path.
 pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
-    let object = record
-        .object
-        .as_ref()
-        .filter(|_| record.head.kind == Kind::Resource);
-    object.is_some_and(|object| {
+    if record.head.kind != Kind::Resource {
+        return false;
+    }
+    record.object.as_ref().is_some_and(|object| {
         Subject::of_record(pool, record).is_ok_and(|subject| {
             object.schema_version < subject.schema().version
                 && subject.restore_attribute(object, path).is_null()
@@ -25,7 +24,8 @@ pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
 
 /// The object in today's schema. `None` if its provider cannot upgrade it without a configuration.
 pub(super) async fn object(pool: &Pool, record: &Record) -> Option<Object> {
-    let (old, diagnostics) = (record.object.as_ref()?, &mut Vec::new());
+    let old = record.object.as_ref()?;
+    let diagnostics = &mut Vec::new();
     let subject = Subject::of_record(pool, record)
         .ok()?
         .hiding_record(Some(record));
@@ -39,9 +39,7 @@ pub(super) async fn object(pool: &Pool, record: &Record) -> Option<Object> {
         diagnostics,
     };
     let value = calls.upgrade(old).await.ok()?;
-    let (marks, handle) = (
-        marks_after_read(Some(record), &value, &value),
-        old.handle.clone(),
-    );
+    let marks = marks_after_read(Some(record), &value, &value);
+    let handle = old.handle.clone();
     subject.store(&CurrentObject { value, handle }, &marks).ok()
 }

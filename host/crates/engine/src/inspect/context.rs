@@ -49,7 +49,9 @@ impl Engine<'_> {
         }
 
         let mut outputs = StoredOutputs::default();
-        if let Some(planned) = content.outputs.as_ref().filter(|_| !content.destroy) {
+        if !content.destroy
+            && let Some(planned) = &content.outputs
+        {
             let mut objects = self.objects(state, Some(plan))?;
             // Sensitive values are evaluated again, and must not come from outdated results.
             if plan
@@ -113,7 +115,8 @@ impl Plan {
 
     /// An inspection with the time and the targets of the plan.
     fn context_purpose(&self) -> Purpose {
-        let (mut purpose, of_apply) = (Purpose::inspect(Demand::Nothing), self.apply_purpose());
+        let mut purpose = Purpose::inspect(Demand::Nothing);
+        let of_apply = self.apply_purpose();
         purpose.planned_at = of_apply.planned_at;
         purpose.selected = of_apply.selected;
         purpose

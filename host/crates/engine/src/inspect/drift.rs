@@ -45,12 +45,13 @@ struct ReadJob {
     declared: Option<Body>,
 }
 
-/// The result of a read: the recorded object and the current one.
-type Compared = (
-    ReadJob,
-    Result<(Value, CurrentObject), Failed>,
-    Vec<Diagnostic>,
-);
+/// A read that has ended.
+struct FinishedRead {
+    job: ReadJob,
+    /// The recorded object and the current one.
+    objects: Result<(Value, CurrentObject), Failed>,
+    diagnostics: Vec<Diagnostic>,
+}
 
 /// The result of a drift check.
 #[derive(Clone, Debug, Default)]
@@ -172,23 +173,30 @@ async fn compare_all(
     logins::check(pool.providers(), request.state, &current, &[])
         .map_err(|failure| Failure::new(failure.diagnostics, specification.sources().clone()))?;
     let mut instances = Instances::new(request.state)?;
-    current
-        .into_iter()
-        .for_each(|instance| instances.add(instance, None));
+    for instance in current {
+        instances.add(instance, None);
+    }
+
     let parallelism = specification.settings().parallelism.max(1);
     let mut report = DriftReport {
         sources: specification.sources().clone(),
         warnings,
         ..DriftReport::default()
     };
-    let (mut changes, mut doubtful, mut confirmed) = (Vec::new(), Vec::new(), HashSet::new());
+    let mut changes = Vec::new();
+    let mut doubtful = Vec::new();
+    let mut confirmed = HashSet::new();
     let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?
         .into_iter()
         .peekable();
     let imported = ImportedLocations::read(request.state)?;
     let is_synced = is_synced(request.state)?;
-    let (mut unlocated, mut displaced) = (Vec::new(), HashMap::new());
-    let mut reads: JoinSet<Compared> = JoinSet::new();
+
+    // A record without a location can only be judged once the other records of its provider
+    // instance have shown whether that points to the right place.
+    let mut unlocated = Vec::new();
+    let mut displaced = HashMap::new();
+    let mut reads: JoinSet<FinishedRead> = JoinSet::new();
     loop {
         while let Some(read) =
             waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism))
@@ -214,54 +222,51 @@ async fn compare_all(
                 "engine.job",
                 format!("a read failed with an internal error: {error}"),
             )),
-            Some(Ok(compared)) if !is_synced && is_doubtful(pool, &imported, &compared) => {
-                doubtful.push(compared)
+            Some(Ok(read)) if !is_synced && is_doubtful(pool, &imported, &read) => {
+                doubtful.push(read)
             }
-            Some(Ok(compared)) if is_synced && compared.0.record.lacks_location() => {
-                unlocated.push(compared)
-            }
-            Some(Ok(compared)) => {
-                if let Some(mismatch) = compared.2.iter().find_map(Mismatch::of_error) {
-                    displaced.insert(compared.0.record.instance.clone(), mismatch);
+            Some(Ok(read)) if is_synced && read.job.record.lacks_location() => unlocated.push(read),
+            Some(Ok(read)) => {
+                let instance = &read.job.record.instance;
+                if let Some(mismatch) = read.diagnostics.iter().find_map(Mismatch::of_error) {
+                    displaced.insert(instance.clone(), mismatch);
                 }
-                confirmed.extend(
-                    (compared.1.is_ok() && compared.0.config.is_none())
-                        .then(|| compared.0.record.instance.clone()),
-                );
-                note(pool, compared, &mut report, &mut changes);
+                if read.objects.is_ok() && read.job.config.is_none() {
+                    confirmed.insert(instance.clone());
+                }
+                note(pool, read, &mut report, &mut changes);
             }
         }
     }
+
     // A record of Terraform's belongs where the others of its instance are.
-    for compared in unlocated {
-        let record = &compared.0.record;
+    for read in unlocated {
+        let record = &read.job.record;
         match displaced.get(&record.instance) {
             Some(mismatch) => report.errors.push(mismatch.clone().about(&record.address)),
-            None => note(pool, compared, &mut report, &mut changes),
+            None => note(pool, read, &mut report, &mut changes),
         }
     }
-    for compared in doubtful {
-        let exists = compared
-            .1
+
+    // Without a confirmed instance, a difference is only shown: it is never accepted, and a missing
+    // object is not reported as deleted.
+    for read in doubtful {
+        let exists = read
+            .objects
             .as_ref()
             .is_ok_and(|(_, current)| !current.value.is_null());
-        match &compared.0.record {
-            record
-                if confirmed.contains(&record.instance) || request.accept.is_none() && exists =>
-            {
-                note(pool, compared, &mut report, &mut changes)
-            }
-            record => report
+        let record = &read.job.record;
+        if confirmed.contains(&record.instance) || (request.accept.is_none() && exists) {
+            note(pool, read, &mut report, &mut changes);
+        } else {
+            report
                 .errors
-                .push(Mismatch::not_found().about(&record.address)),
+                .push(Mismatch::not_found().about(&record.address));
         }
     }
-    report
-        .warnings
-        .extend(stored::exposure_warning(&stored::exposed(
-            pool.providers(),
-            request.state,
-        )?));
+
+    let exposed = stored::exposed(pool.providers(), request.state)?;
+    report.warnings.extend(stored::exposure_warning(&exposed));
     // An instance that cannot be configured fails all of its reads with the same error.
     drop_repetitions(&mut report.errors);
     report
@@ -283,13 +288,15 @@ fn may_set_location(pool: &Pool, instances: &[Instance], body: &Body) -> bool {
 
 /// Whether an object is missing or different, and its record has no location to confirm that this
 /// is the right place to look.
-fn is_doubtful(pool: &Pool, imported: &ImportedLocations, (read, compared, _): &Compared) -> bool {
+fn is_doubtful(pool: &Pool, imported: &ImportedLocations, finished: &FinishedRead) -> bool {
+    let read = &finished.job;
     let is_as_imported = || {
         read.slot
             .running()
             .is_some_and(|provider| imported.is_unchanged(&read.record.instance, &provider.site))
     };
-    let differs = compared
+    let differs = finished
+        .objects
         .as_ref()
         .is_ok_and(|(recorded, current)| read.subject.has_drifted(recorded, &current.value));
     differs
@@ -372,10 +379,15 @@ fn reads(
     Ok(reads)
 }
 
-async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, read: ReadJob) -> Compared {
+/// Runs one read as a task of its own.
+async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) -> FinishedRead {
     let mut diagnostics = Vec::new();
-    let compared = current(&pool, &*observer, &read, &mut diagnostics).await;
-    (read, compared, diagnostics)
+    let objects = current(&pool, &*observer, &job, &mut diagnostics).await;
+    FinishedRead {
+        job,
+        objects,
+        diagnostics,
+    }
 }
 
 async fn current(
@@ -421,22 +433,19 @@ async fn current(
     Ok((recorded, current))
 }
 
-fn note(pool: &Pool, compared: Compared, report: &mut DriftReport, changes: &mut Vec<Change>) {
-    let (
-        ReadJob {
-            subject,
-            record,
-            declared,
-            ..
-        },
-        compared,
-        diagnostics,
-    ) = compared;
+/// Adds the result of a read to the `report`, and the change that would accept it to `changes`.
+fn note(pool: &Pool, read: FinishedRead, report: &mut DriftReport, changes: &mut Vec<Change>) {
+    let ReadJob {
+        subject,
+        record,
+        declared,
+        ..
+    } = read.job;
     let (errors, warnings): (Vec<_>, Vec<_>) =
-        diagnostics.into_iter().partition(Diagnostic::is_error);
+        read.diagnostics.into_iter().partition(Diagnostic::is_error);
     report.errors.extend(errors);
     report.warnings.extend(warnings);
-    let Ok((recorded, current)) = compared else {
+    let Ok((recorded, current)) = read.objects else {
         return;
     };
     report.read += 1;
@@ -450,7 +459,7 @@ fn note(pool: &Pool, compared: Compared, report: &mut DriftReport, changes: &mut
             .location()
             .is_some_and(|now| record.locations().next() != Some(now));
         let is_news =
-            is_located || !subject.schema().volatile.is_empty() && recorded != current.value;
+            is_located || (!subject.schema().volatile.is_empty() && recorded != current.value);
         match is_news.then(|| subject.store(&current, recorded_marks(Some(&record)))) {
             Some(Ok(object)) => changes.push(Change::Put(
                 Record {

@@ -32,13 +32,14 @@ impl Plan {
         else {
             return Ok(None);
         };
-        let (planned, last) = (TransactionId(planned), TransactionId(last));
+        let planned = TransactionId(planned);
+        let last = TransactionId(last);
         // The history of a record that has moved is under its new address.
-        let mut changed = BTreeMap::from_iter(
-            now.history(planned, last)?
-                .into_iter()
-                .map(|entry| (entry.address.clone(), entry.address)),
-        );
+        let mut changed: BTreeMap<_, _> = now
+            .history(planned, last)?
+            .into_iter()
+            .map(|entry| (entry.address.clone(), entry.address))
+            .collect();
         changed.extend(
             now.moves(planned, last)?
                 .into_iter()
@@ -71,7 +72,9 @@ impl StateView for EarlierState<'_> {
 
     fn heads(&self) -> Result<Vec<(Address, Head)>, StateError> {
         let records = self.records.values();
-        let mut heads = Vec::from_iter(records.map(|one| (one.address.clone(), one.head.clone())));
+        let mut heads: Vec<_> = records
+            .map(|one| (one.address.clone(), one.head.clone()))
+            .collect();
         heads.sort_by(|(one, _), (other, _)| one.as_str().cmp(other.as_str()));
         Ok(heads)
     }

@@ -87,11 +87,9 @@ impl<'a> Evaluation<'a> {
     pub async fn instances_and_failure(self) -> (Vec<Instance>, Option<Failure>) {
         let mut instances = Vec::new();
         let keep = |found| {
-            instances.extend(if let Found::Instance(instance) = found {
-                Some(instance)
-            } else {
-                None
-            })
+            if let Found::Instance(instance) = found {
+                instances.push(instance);
+            }
         };
         let failure = match self.start() {
             Ok(mut specification) => self

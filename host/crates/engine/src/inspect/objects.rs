@@ -26,7 +26,7 @@ impl Engine<'_> {
         let unchanged = Plan::default();
         let plan = plan.unwrap_or(&unchanged);
         let mut records = plan.prior_records(state)?;
-        let mut changes = Vec::from_iter(&plan.document.changes);
+        let mut changes: Vec<_> = plan.document.changes.iter().collect();
         changes.retain(|change| change.deposed.is_none() && change.action != Action::NoOp);
         for change in &changes {
             records.remove(&change.address);

@@ -53,7 +53,8 @@ impl Evaluation<'_> {
     /// # Errors
     /// If the specification is invalid.
     pub async fn outline(self) -> Result<Outline, Failure> {
-        let (mut instances, mut bodies) = (HashMap::new(), Vec::new());
+        let mut instances = HashMap::new();
+        let mut bodies = Vec::new();
         let keep = |found| match found {
             Found::Instance(instance) => _ = instances.insert(instance.id, instance),
             Found::Body(body) => bodies.push(Body::from(*body)),
@@ -69,16 +70,12 @@ impl Evaluation<'_> {
         let published = (self.wanted != Wanted::Nothing)
             .then(|| read_output(specification.as_mut(), Some(PUBLISH)))
             .transpose()?;
+
         let entry = |body: Body| {
-            (
-                body.address.clone(),
-                (
-                    instances
-                        .get(&body.instance)
-                        .map(|instance| instance.address.clone()),
-                    comparable(body),
-                ),
-            )
+            let instance = instances
+                .get(&body.instance)
+                .map(|instance| instance.address.clone());
+            (body.address.clone(), (instance, comparable(body)))
         };
         Ok(Outline {
             published,
@@ -186,7 +183,8 @@ fn compare_instances(
     plan: &Plan,
     providers: &dyn Providers,
 ) -> Difference {
-    let (address, binding) = (&planned.address, &planned.binding);
+    let address = &planned.address;
+    let binding = &planned.binding;
     if *binding != now.binding {
         return Difference::At(address.to_string());
     }
@@ -201,10 +199,8 @@ fn compare_instances(
         return Difference::None;
     }
 
-    let (then, here) = (
-        providers.location(binding, &planned.config),
-        providers.location(binding, &now.config),
-    );
+    let then = providers.location(binding, &planned.config);
+    let here = providers.location(binding, &now.config);
     let credentials = [&planned.config, &now.config]
         .map(|config| providers.credentials_in(&binding.package, config))
         .concat();
@@ -239,11 +235,12 @@ fn compare_instances(
         .targets
         .iter()
         .any(|target| target.instance == *address);
-    let (then, here) = (then.unwrap_or_default(), here.unwrap_or_default());
+    let then = then.unwrap_or_default();
+    let here = here.unwrap_or_default();
     if then.address != here.address
         || !detail_differences(&then, &here).is_empty()
         || then.servers != here.servers
-        || then.login != here.login && is_used && !has_account
+        || (then.login != here.login && is_used && !has_account)
     {
         return Difference::At(format!("the location of {address}"));
     }
@@ -266,11 +263,9 @@ fn differences(one: &Value, other: &Value, path: Path, found: &mut Vec<Path>) {
             }
         }
         (Value::List(left), Value::List(right)) if left.len() == right.len() => {
-            (0..)
-                .zip(left.iter().zip(right))
-                .for_each(|(index, (left, right))| {
-                    differences(left, right, path.then(PathStep::Index(index)), found)
-                });
+            for (index, (left, right)) in (0..).zip(left.iter().zip(right)) {
+                differences(left, right, path.then(PathStep::Index(index)), found);
+            }
         }
         _ => found.push(path),
     }

@@ -56,7 +56,8 @@ impl Evaluation<'_> {
         path: Option<&str>,
         mut keep: impl FnMut(Found) + Send,
     ) -> Result<Output, Failure> {
-        let (pool, mut secrets) = (self.new_pool(), ConfiguredSecrets::default());
+        let pool = self.new_pool();
+        let mut secrets = ConfiguredSecrets::default();
         self.run(specification, &pool, |found| {
             secrets.add(pool.providers(), &found);
             keep(found);

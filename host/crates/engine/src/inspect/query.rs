@@ -80,11 +80,9 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     let configuring = Configuring::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
     let collect = |instances: &mut Vec<_>, found| {
-        instances.extend(if let Found::Instance(instance) = found {
-            Some(instance)
-        } else {
-            None
-        })
+        if let Found::Instance(instance) = found {
+            instances.push(instance);
+        }
     };
     let Configured {
         found: instances,
@@ -143,7 +141,7 @@ fn choose(
         Err(Diagnostic::error("query.instance", summary).with_help(help))
     };
     let mut found: Vec<(Instance, _)> = Vec::new();
-    let mut instances = Vec::from_iter(instances);
+    let mut instances: Vec<_> = instances.iter().collect();
     instances.sort_by_cached_key(|one| (one.address.segments().len(), one.address.clone()));
     for instance in instances.into_iter().filter(|instance| {
         request
@@ -212,7 +210,8 @@ async fn list(
     recognition: &Recognition,
     diagnostics: &mut Vec<Diagnostic>,
 ) -> Result<Vec<ListedObject>, Failed> {
-    let (type_name, package) = (request.type_name, &instance.binding.package);
+    let type_name = request.type_name;
+    let package = &instance.binding.package;
     let problems = schema
         .lists
         .get(type_name)
@@ -262,7 +261,7 @@ fn managed(
     recognition: &Recognition,
 ) -> Result<HashMap<Value, Address>, StateError> {
     let alike = instances.iter().filter(|other| are_alike(instance, other));
-    let alike = HashSet::from_iter(alike.map(|other| &other.address));
+    let alike: HashSet<_> = alike.map(|other| &other.address).collect();
     let entry = |record: Record| Some((recognition.of_record(&record, &alike)?, record.address));
     let records = request.state.load_all()?.into_iter();
     Ok(records

@@ -24,7 +24,8 @@ impl Evaluation<'_> {
     ) -> Result<(Vec<Instance>, Vec<Diagnostic>), Failure> {
         let services = Services::new(&self.engine.providers, &self.engine.observer);
         let survey = || Survey::new(self.state, &services.pool, self.known);
-        let (mut needs, mut selected) = (Needs::default(), Vec::new());
+        let mut needs = Needs::default();
+        let mut selected = Vec::new();
         let note = |found| {
             needs.note(&found, true);
             if let Found::Instance(instance) = found
@@ -35,7 +36,8 @@ impl Evaluation<'_> {
         };
         survey().run(self.start()?.as_mut(), note).await?;
         let inputs = needs.data_sources_of(&selected);
-        let (mut instances, mut errors) = (Vec::new(), Vec::new());
+        let mut instances = Vec::new();
+        let mut errors = Vec::new();
         if inputs.is_empty() {
             return Ok((instances, errors));
         }

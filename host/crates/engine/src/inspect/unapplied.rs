@@ -83,13 +83,20 @@ impl<'a> Configured<'a> {
                     .filter_map(|name| format!("{address}.{name}").parse().ok()),
             );
         }
-        Ok((!unapplied.is_empty()).then(|| {
-            let summary = format!("the specification differs from the state in {}", some_of(&unapplied));
-            Diagnostic::warning("output.unapplied", summary)
-                .with_detail("The result follows the specification, so it may not describe the real objects.")
-                .with_help("pass the variables of the last apply, or see the recorded values with \
-                            pravo show")
-        }))
+
+        if unapplied.is_empty() {
+            return Ok(None);
+        }
+        let summary = format!(
+            "the specification differs from the state in {}",
+            some_of(&unapplied)
+        );
+        let detail =
+            "The result follows the specification, so it may not describe the real objects.";
+        let help = "pass the variables of the last apply, or see the recorded values with \
+                                pravo show";
+        let warning = Diagnostic::warning("output.unapplied", summary);
+        Ok(Some(warning.with_detail(detail).with_help(help)))
     }
 
     /// The attributes that a body sets to something else than its record has.
@@ -114,10 +121,8 @@ impl<'a> Configured<'a> {
         {
             return None;
         }
-        let (recorded, config) = (
-            subject.restore_current(record),
-            shape.complete(&body.config),
-        );
+        let recorded = subject.restore_current(record);
+        let config = shape.complete(&body.config);
         let config = ignore_changes(shape, &body.meta.ignore_changes, &recorded, &config);
         let proposed = proposed_new(shape, &recorded, &config);
         // An older schema may have had the attribute under another name.
@@ -125,7 +130,8 @@ impl<'a> Configured<'a> {
             .and_then(|record| record.object.as_ref())
             .is_some_and(|object| object.schema_version < subject.schema().version);
         let differs = |name: &&Name| {
-            let (new, old) = (proposed.attribute(name), recorded.attribute(name));
+            let new = proposed.attribute(name);
+            let old = recorded.attribute(name);
             !body.config.attribute(name).is_null()
                 && shape.attribute(name).is_none_or(|one| !one.write_only)
                 && !new.is_unknown()

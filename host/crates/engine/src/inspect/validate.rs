@@ -49,7 +49,9 @@ impl Evaluation<'_> {
         specification: &mut dyn Conversation,
     ) -> Result<Vec<Diagnostic>, Failure> {
         let pool = self.new_pool();
-        let (mut instances, mut ids, mut bodies) = (Instances::default(), Vec::new(), Vec::new());
+        let mut instances = Instances::default();
+        let mut ids = Vec::new();
+        let mut bodies = Vec::new();
         let Findings {
             actions,
             warnings,
@@ -68,7 +70,8 @@ impl Evaluation<'_> {
         let mut diagnostics = [warnings, specification.locator().incomplete_resources()].concat();
         let providers = ids.into_iter().filter_map(|id| instances.get(id));
         let originals = providers.filter(|one| !passed.is_copy(&one.instance.address));
-        for provider in Vec::from_iter(originals) {
+        let originals: Vec<_> = originals.collect();
+        for provider in originals {
             let _ = check_instance(&pool, provider, &mut diagnostics).await;
         }
         bodies.extend(actions.into_iter().map(|action| (Box::new(action), true)));

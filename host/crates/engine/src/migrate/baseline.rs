@@ -142,10 +142,15 @@ fn contents(foreign: &ForeignRecord) -> Digest {
 fn details(foreign: &ForeignRecord, provider: Option<&Address>) -> Digest {
     let details = foreign.objects.as_ref().ok().map(|entry| {
         let deposed = entry.deposed.iter().map(|old| &old.object);
-        let objects = Vec::from_iter(entry.current.iter().chain(deposed).map(|one| {
-            let marks = BTreeSet::from_iter(&one.sensitive);
-            (&one.attributes, one.schema_version, &one.private, marks)
-        }));
+        let objects: Vec<_> = entry
+            .current
+            .iter()
+            .chain(deposed)
+            .map(|one| {
+                let marks: BTreeSet<_> = one.sensitive.iter().collect();
+                (&one.attributes, one.schema_version, &one.private, marks)
+            })
+            .collect();
         (objects, entry.create_before_destroy, &entry.dependencies)
     });
     Digest::of([&*serde_json::to_vec(&(provider, details)).unwrap_or_default()])

@@ -58,7 +58,8 @@ impl Engine<'_> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement =
             Placement::find(self.front_end, &pool, state, foreign, Some(providers)).await?;
-        let (records, bodies) = (state.load_all()?.into_iter(), placement.bodies.values());
+        let records = state.load_all()?.into_iter();
+        let bodies = placement.bodies.values();
         let records = records.map(|one| (one.address.clone(), one)).collect();
         let baseline = Baseline::read(state, &records)?;
         let mut merge = Merge {
@@ -71,8 +72,10 @@ impl Engine<'_> {
             was_exported,
             conflicts: Vec::new(),
         };
-        let (baseline, mut next) = (baseline.unwrap_or_default(), Baseline::empty(state)?);
-        let (mut fates, mut changed) = (vec![Fate::Unplaced; foreign.len()], Vec::new());
+        let baseline = baseline.unwrap_or_default();
+        let mut next = Baseline::empty(state)?;
+        let mut fates = vec![Fate::Unplaced; foreign.len()];
+        let mut changed = Vec::new();
         for (one, fate) in foreign.iter().zip(&mut fates) {
             let provider = providers.get(&one.name).map(|provider| &provider.instance);
             if let Some(entry) = baseline.unchanged(one, provider) {
@@ -87,14 +90,20 @@ impl Engine<'_> {
         for (name, entry) in &baseline.entries {
             if !next.entries.contains_key(name) {
                 let difference = differences.entry(entry.address.clone()).or_default();
-                (difference.name, difference.before) = (name, Some(entry));
+                difference.name = name;
+                difference.before = Some(entry);
             }
         }
-        let (mut migration, mut edges) = (Migration::default(), Edges::new(&placement));
+        let mut migration = Migration::default();
+        let mut edges = Edges::new(&placement);
         let changed: Vec<_> = stream::iter(changed).buffered(PARALLELISM).collect().await;
         for (one, provider, fate, converted) in changed {
-            let Ok((_, mut record, warnings)) = converted.map_err(|refusal| *fate = refusal) else {
-                continue;
+            let (mut record, warnings) = match converted {
+                Ok((_, record, warnings)) => (record, warnings),
+                Err(refusal) => {
+                    *fate = refusal;
+                    continue;
+                }
             };
             migration.diagnostics.extend(warnings);
             edges.add(one, &mut record.head.dependencies);
@@ -121,7 +130,8 @@ impl Engine<'_> {
         if !taken.is_empty() {
             migration.locations = placement.locations(&pool, state)?;
         }
-        let (arrived, changes) = (arrivals(&differences), &mut migration.changes);
+        let arrived = arrivals(&differences);
+        let changes = &mut migration.changes;
         for (address, difference) in differences.into_iter().filter(|one| taken.contains(&one.0)) {
             match (difference.after, merge.records.remove(&address)) {
                 (Some(theirs), _) => changes.push(Change::Put(theirs.into())),
@@ -173,7 +183,8 @@ impl Merge<'_> {
             .collect();
         let mut taken = BTreeSet::new();
         for (address, difference) in differences {
-            let (name, after) = (difference.name, difference.after.as_ref());
+            let name = difference.name;
+            let after = difference.after.as_ref();
             let (entry, record) = self.compare(address, difference);
             let keep_theirs = format!("to keep Terraform's, run pravo state rm '{address}'");
             let keep_ours = format!("to keep pravo's, run terraform state rm '{name}'");
@@ -244,7 +255,7 @@ impl Merge<'_> {
 
     fn compare(&self, address: &Address, difference: &Difference<'_>) -> (Theirs, Ours) {
         let contents = |one: &Record| {
-            let deposed = BTreeSet::from_iter(one.deposed.iter().map(|old| old.key.clone()));
+            let deposed: BTreeSet<_> = one.deposed.iter().map(|old| old.key.clone()).collect();
             let attributes = ObjectKey::of(one).attributes;
             (attributes, one.head.status, deposed, one.instance.clone())
         };
@@ -273,7 +284,9 @@ impl Merge<'_> {
 /// The objects in the entries that are new or have changed.
 fn arrivals(differences: &BTreeMap<Address, Difference<'_>>) -> HashSet<Digest> {
     let records = differences.values().flat_map(|one| &one.after);
-    HashSet::from_iter(records.map(|record| ObjectKey::of(record).identity().clone()))
+    records
+        .map(|record| ObjectKey::of(record).identity().clone())
+        .collect()
 }
 
 fn conflict(why: &str, help: &str) -> Diagnostic {

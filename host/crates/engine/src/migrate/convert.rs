@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::provider::ProviderBinding;
 use pravo_model::specification::Kind;
 use pravo_model::state::{self, Status, TransactionId};
-use pravo_model::{Address, Dependencies, Path, PathStep, Value};
+use pravo_model::{Address, Dependencies, Path, Value};
 
 use super::placement::Place;
 use super::{ForeignRecord, Objects};
@@ -156,12 +156,13 @@ fn noted<T>(result: Result<T, Diagnostic>, diagnostics: &mut Vec<Diagnostic>) ->
 /// Shortens a sensitive path to the part that exists in a value, but keeps at least its attribute.
 /// An upgrade may have changed the value's shape.
 fn fitted(path: &Path, mut value: &Value) -> Path {
-    let mut descend = |step: &&PathStep| {
-        value
-            .get(&Path(vec![(*step).clone()]))
-            .map(|inner| value = inner)
-            .is_some()
-    };
-    let length = path.steps().iter().take_while(&mut descend).count().max(1);
-    Path(path.steps().iter().take(length).cloned().collect())
+    let mut length = 0;
+    for step in path.steps() {
+        let Some(inner) = value.get(&Path(vec![step.clone()])) else {
+            break;
+        };
+        value = inner;
+        length += 1;
+    }
+    Path(path.steps().iter().take(length.max(1)).cloned().collect())
 }

@@ -48,8 +48,11 @@ struct Block {
 
 impl<'f> Edges<'f> {
     pub fn new(placement: &Placement<'f>) -> Self {
-        let placed = placement.placed().map(|(one, place)| (one, place.address));
-        Self::among(&Vec::from_iter(placed), placement)
+        let placed: Vec<_> = placement
+            .placed()
+            .map(|(foreign, place)| (foreign, place.address))
+            .collect();
+        Self::among(&placed, placement)
     }
 
     /// `placed` are the records with their addresses. The `placement` adds the specification's edges.

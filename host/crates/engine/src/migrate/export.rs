@@ -68,7 +68,8 @@ impl Engine<'_> {
     /// If the specification is invalid, or the state cannot be read.
     #[doc(hidden)]
     pub async fn export(&self, state: &dyn StateView) -> Result<Vec<Exported>, Failure> {
-        let (pool, records) = (Pool::new(Arc::clone(&self.providers)), state.load_all()?);
+        let pool = Pool::new(Arc::clone(&self.providers));
+        let records = state.load_all()?;
         let (Placement { mut bodies, .. }, outcome) =
             Placement::survey(self.front_end, &pool, state, &HashMap::new()).await?;
         outcome?;
@@ -100,10 +101,8 @@ fn ignored_marks(pool: &Pool, body: &bodies::Body, record: &records::Record) -> 
     if !kept.is_empty()
         && let Ok(subject) = Subject::of_stored_type(pool, record)
     {
-        let (ignore, recorded) = (
-            &body.meta.ignore_changes,
-            subject.restore_current(Some(record)),
-        );
+        let ignore = &body.meta.ignore_changes;
+        let recorded = subject.restore_current(Some(record));
         let ignored = ignored_differences(subject.shape(), ignore, &body.config, &recorded);
         kept.retain(|mark| marks::touch(&ignored, mark));
     }

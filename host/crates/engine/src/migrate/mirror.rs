@@ -18,10 +18,11 @@ pub struct Mirror<'f>(Edges<'f>);
 impl<'f> Mirror<'f> {
     /// Each record has the first of its places.
     pub fn new(all: &'f [ForeignRecord]) -> Self {
-        let placed = all
+        let placed: Vec<_> = all
             .iter()
-            .filter_map(|one| Some((one, one.places.first()?)));
-        Self(Edges::among(&Vec::from_iter(placed), &Placement::default()))
+            .filter_map(|one| Some((one, one.places.first()?)))
+            .collect();
+        Self(Edges::among(&placed, &Placement::default()))
     }
 
     /// All instances of the blocks that a record depends on.

@@ -155,7 +155,8 @@ impl Engine<'_> {
     ) -> Result<Migration, Failure> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement = Placement::find(self.front_end, &pool, state, foreign, providers).await?;
-        let (existing, mut edges) = (Existing::read(state, &placement)?, Edges::new(&placement));
+        let existing = Existing::read(state, &placement)?;
+        let mut edges = Edges::new(&placement);
         let mut migration = Migration {
             sources: placement.sources.clone(),
             ..Migration::default()
@@ -184,9 +185,9 @@ impl Engine<'_> {
                         edges.add(one, &mut record.head.dependencies);
                         migration.changes.push(Change::Put(record.into()));
                         migration.diagnostics.extend(warnings);
-                        migration
-                            .undeclared
-                            .extend(place.body.is_none().then(|| one.name.clone()));
+                        if place.body.is_none() {
+                            migration.undeclared.push(one.name.clone());
+                        }
                         Fate::Imported(place.address.clone())
                     })
                 }

@@ -62,14 +62,15 @@ impl<'f> Placement<'f> {
             };
             for one in foreign {
                 let addresses = if providers.is_some() {
-                    Vec::from_iter(one.places.first().cloned())
+                    one.places.first().cloned().into_iter().collect()
                 } else {
                     placement.candidates(one)
                 };
-                addresses
-                    .into_iter()
-                    .for_each(|address| placement.claims.entry(address).or_default().push(one));
+                for address in addresses {
+                    placement.claims.entry(address).or_default().push(one);
+                }
             }
+
             let before = assumed.len();
             assumed.extend(foreign.iter().filter_map(|one| placement.assumption(one)));
             if assumed.len() == before {
@@ -98,15 +99,16 @@ impl<'f> Placement<'f> {
         let outcome = outcome.map(drop);
         let mut moved: HashMap<Address, Vec<Address>> = HashMap::new();
         for body in placement.bodies.values() {
-            let earlier = BTreeSet::from_iter(placement.earlier_addresses(body));
-            earlier.into_iter().for_each(|from| {
+            let earlier: BTreeSet<_> = placement.earlier_addresses(body).collect();
+            for from in earlier {
                 moved
                     .entry(from.clone())
                     .or_default()
-                    .push(body.address.clone())
-            });
+                    .push(body.address.clone());
+            }
         }
         moved.values_mut().for_each(|addresses| addresses.sort());
+
         Ok((
             Self {
                 sources: specification.sources().clone(),
@@ -155,10 +157,10 @@ impl<'f> Placement<'f> {
     /// The resources for the first of a record's possible addresses that has any.
     fn candidates(&self, foreign: &ForeignRecord) -> Vec<Address> {
         let at = |place| {
-            Vec::from_iter(
-                self.resources_for(foreign, place)
-                    .map(|body| body.address.clone()),
-            )
+            let resources = self.resources_for(foreign, place);
+            resources
+                .map(|body| body.address.clone())
+                .collect::<Vec<_>>()
         };
         foreign
             .places
@@ -168,11 +170,12 @@ impl<'f> Placement<'f> {
             .unwrap_or_default()
     }
 
+    /// Returns where a foreign record goes, or its fate if it has no place.
     pub fn of<'a>(&'a self, foreign: &'a ForeignRecord) -> Result<Place<'a>, Fate> {
-        self.providers.map_or_else(
-            || self.with_resource(foreign),
-            |providers| self.at_own_address(foreign, providers),
-        )
+        match self.providers {
+            Some(providers) => self.at_own_address(foreign, providers),
+            None => self.with_resource(foreign),
+        }
     }
 
     /// The resource for a foreign record, if each matches only the other.

@@ -52,7 +52,8 @@ pub fn winner(theirs: Theirs, ours: Ours, interrupted: Option<IntentAction>) -> 
 
 /// The changes of pravo's whose outcome is not known.
 pub fn interruptions(state: &dyn StateView) -> Result<HashMap<Address, IntentAction>, StateError> {
-    let (heads, intents) = (state.heads()?.into_iter(), state.abandoned()?.into_iter());
+    let heads = state.heads()?.into_iter();
+    let intents = state.abandoned()?.into_iter();
     Ok(heads
         .filter(|(_, head)| head.status == Status::Uncertain)
         .map(|(address, _)| (address, IntentAction::Create))

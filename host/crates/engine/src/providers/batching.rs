@@ -118,7 +118,9 @@ impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
 
 /// Splits a batch into calls.
 fn split<Q: EncodedSize, A>(list: Requests<Q, A>) -> Vec<Requests<Q, A>> {
-    let (mut parts, mut part, mut bytes) = (Vec::new(), Vec::new(), 0);
+    let mut parts = Vec::new();
+    let mut part = Vec::new();
+    let mut bytes = 0;
     for waiting in list {
         if bytes >= CALL_BYTES {
             parts.push(std::mem::take(&mut part));

@@ -166,11 +166,8 @@ impl Calls<'_> {
         what: &str,
         called: Called<T>,
     ) -> Result<T, Failed> {
-        if let Some(reason) = called
-            .as_ref()
-            .ok()
-            .and_then(Reply::deferral)
-            .filter(|_| self.provider.may_defer())
+        if let Some(reason) = called.as_ref().ok().and_then(Reply::deferral)
+            && self.provider.may_defer()
         {
             self.diagnostics
                 .push(self.subject.reporter.deferred(reason));
@@ -424,7 +421,7 @@ impl Calls<'_> {
         // A dry run of the update is skipped, because the service rejecting it may be the very
         // reason for `--replace`.
         let is_dry_run = !input.prior.is_null() && self.subject.behaviour().plans_by_dry_run;
-        if input.tainted || input.replace && is_dry_run {
+        if input.tainted || (input.replace && is_dry_run) {
             // The handle tells a dry run that the existing object is the one that is replaced.
             let handle = if is_dry_run {
                 input.handle
@@ -541,7 +538,8 @@ impl Calls<'_> {
             proposed,
             private: admitted.private.clone(),
         };
-        let (repeats, subject) = (&self.provider.repeats, self.subject);
+        let repeats = &self.provider.repeats;
+        let subject = self.subject;
         let ObservedPlan {
             object: planned,
             files,
@@ -605,7 +603,8 @@ impl Calls<'_> {
 
     /// Has the provider mark an imported object as this project's. Returns its new handle.
     pub(crate) async fn mark_import(&mut self, object: &Object) -> Result<Handle, Failed> {
-        let (admitted, value) = (self.admit(&object.handle)?, self.upgrade(object).await?);
+        let admitted = self.admit(&object.handle)?;
+        let value = self.upgrade(object).await?;
         let request = ApplyRequest {
             prior: value.clone(),
             planned: value.clone(),
@@ -641,9 +640,13 @@ impl Calls<'_> {
 /// The single reply to a single request. It is empty if the provider returned a different number of
 /// replies.
 fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
-    let reply = replies.pop();
-    reply.filter(|_| replies.is_empty()).unwrap_or(Reply {
+    if replies.len() == 1
+        && let Some(reply) = replies.pop()
+    {
+        return reply;
+    }
+    Reply {
         value: None,
         diagnostics: Vec::new(),
-    })
+    }
 }

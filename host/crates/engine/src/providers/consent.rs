@@ -22,11 +22,10 @@ pub struct Consent {
 
 /// The path of the warning that the object of a create already exists.
 pub(crate) fn existence_path(subject: &Subject) -> Option<String> {
-    let attribute = subject
-        .schema()
-        .identity
-        .first()
-        .filter(|_| subject.features().identifies_objects)?;
+    if !subject.features().identifies_objects {
+        return None;
+    }
+    let attribute = subject.schema().identity.first()?;
     Some(subject.reporter.path(&Path::attribute(attribute.clone())))
 }
 

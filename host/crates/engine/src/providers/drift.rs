@@ -101,7 +101,8 @@ impl Subject {
     /// object is the same. This returns the recorded object with such entries as they are now.
     fn with_current_defaults<'v>(&self, recorded: &'v Value, current: &Value) -> Cow<'v, Value> {
         let mut result = Cow::Borrowed(recorded);
-        let (old, new) = (recorded.attribute("tags"), current.attribute("tags"));
+        let old = recorded.attribute("tags");
+        let new = current.attribute("tags");
         if old == new
             || self
                 .shape()

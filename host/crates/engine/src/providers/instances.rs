@@ -167,6 +167,21 @@ impl ProviderInstance {
             sensitive,
             ..
         } = body;
+
+        // A data source that reads files is not pure, so it is read again anyway.
+        let mut files = None;
+        if *kind == Kind::Resource {
+            let providers = pool.providers();
+            // A record from before pravo listed a component's files must not match, so that it is
+            // planned once to find them.
+            let observed = providers
+                .has_input_directory(&self.binding.package)
+                .then_some([0; 32]);
+            files = providers
+                .input_digest(&self.binding, type_name, config)
+                .or(observed);
+        }
+
         let input = fingerprint::Input {
             kind: *kind,
             type_name,
@@ -176,20 +191,7 @@ impl ProviderInstance {
             config,
             ephemeral,
             sensitive,
-            // A data source that reads files is not pure, so it is read again anyway.
-            files: (*kind == Kind::Resource)
-                .then(|| {
-                    let providers = pool.providers();
-                    // A record from before pravo listed a component's files must not match, so that
-                    // it is planned once to find them.
-                    let observed = providers
-                        .has_input_directory(&self.binding.package)
-                        .then_some([0; 32]);
-                    providers
-                        .input_digest(&self.binding, type_name, config)
-                        .or(observed)
-                })
-                .flatten(),
+            files,
         };
         let exact = fingerprint::fingerprint(key, &input)?;
         Some(Fingerprints::new(
@@ -336,9 +338,13 @@ impl Instances {
             .by_id
             .values()
             .filter(|provider| provider.binding.package == binding.package);
-        let only = candidates.next().filter(|_| candidates.next().is_none())?;
+        let only = candidates.next()?;
+        if candidates.next().is_some() {
+            return None;
+        }
         // In Terraform, no configuration stands in for an alias, nor the other way round.
-        let is_same = !self.is_synced || is_default(address) && is_default(&only.instance.address);
+        let is_same =
+            !self.is_synced || (is_default(address) && is_default(&only.instance.address));
         (is_same && only.can_serve(binding)).then(|| slot(pool, only))
     }
 

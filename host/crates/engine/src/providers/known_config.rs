@@ -26,7 +26,8 @@ pub(crate) struct KnownConfig {
 impl KnownConfig {
     /// `key` is the plan's, because a state that does not exist yet has another one at the apply.
     pub(crate) fn new(key: &[u8; 32], subject: &Subject, body: &Body) -> Self {
-        let (config, mut left_out) = (comparable(subject.shape(), body), body.ephemeral.clone());
+        let config = comparable(subject.shape(), body);
+        let mut left_out = body.ephemeral.clone();
         find_unknown(subject.value_type(), &config, &Path::root(), &mut left_out);
         let digests = attributes(config, &left_out)
             .into_iter()
@@ -57,7 +58,7 @@ impl KnownConfig {
                     && self.digests.get(*name) != Some(&digest(key, &[], [value]))
             })
         };
-        let names = BTreeSet::from_iter(self.digests.keys().chain(now.keys()));
+        let names: BTreeSet<_> = self.digests.keys().chain(now.keys()).collect();
         names.into_iter().filter(differs).cloned().collect()
     }
 }
@@ -133,7 +134,7 @@ fn attributes(mut config: Value, left_out: &[Path]) -> Entries {
 fn without_empty(value: Value) -> Value {
     let value = match value {
         Value::List(elements) => {
-            let mut elements = Vec::from_iter(elements.into_iter().map(without_empty));
+            let mut elements: Vec<_> = elements.into_iter().map(without_empty).collect();
             while elements.pop_if(|last| last.is_null()).is_some() {}
             Value::List(elements)
         }

@@ -35,7 +35,8 @@ pub(crate) fn without_echo(prior: &Value, planned: &Value, result: Value) -> Val
         return result;
     };
     let confirmed = |(name, value): (Name, Value)| {
-        let (before, planned) = (prior.attribute(&name), planned.attribute(&name));
+        let before = prior.attribute(&name);
+        let planned = planned.attribute(&name);
         // The id is how the object is found again, and a value that was unknown has come from the
         // service.
         let is_news = name == "id" || planned.is_unknown() || planned == before;

@@ -90,8 +90,8 @@ impl Slot {
 
     /// The provider, if it has started and was needed for more than its account.
     pub(crate) fn in_use(&self) -> Option<Arc<Running>> {
-        self.running()
-            .filter(|_| self.is_used.load(Ordering::Relaxed))
+        let running = self.running()?;
+        self.is_used.load(Ordering::Relaxed).then_some(running)
     }
 
     /// The provider, if it has started.

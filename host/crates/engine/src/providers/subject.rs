@@ -109,7 +109,8 @@ impl Subject {
     /// The subject for a record, with its own type or the one to which that was renamed.
     pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Self, Diagnostic> {
         Self::of_stored_type(pool, record).or_else(|error| {
-            let (binding, kind) = (Arc::new(record.binding.clone()), record.head.kind);
+            let binding = Arc::new(record.binding.clone());
+            let kind = record.head.kind;
             let schema = pool.providers().schema(&binding.package).ok();
             let name = schema.and_then(|schema| current_name(&schema, kind, &record.type_name));
             Self::new(pool, &binding, kind, &name.ok_or(error)?, &record.address)
@@ -147,14 +148,12 @@ impl Subject {
                 ),
             ));
         };
-        let (type_name, body_type) = (
-            Arc::clone(&body.type_name),
-            Arc::new(BodyType::new(
-                &action.block,
-                Behaviour::new(&schema, action, None),
-                Storage::State,
-            )),
-        );
+        let type_name = Arc::clone(&body.type_name);
+        let body_type = Arc::new(BodyType::new(
+            &action.block,
+            Behaviour::new(&schema, action, None),
+            Storage::State,
+        ));
         Ok(Self {
             reporter,
             kind: body.kind,
@@ -304,10 +303,10 @@ impl Subject {
     pub(crate) fn features(&self) -> &ResourceFeatures {
         static NONE: std::sync::LazyLock<ResourceFeatures> =
             std::sync::LazyLock::new(ResourceFeatures::default);
-        self.schema
-            .features(&self.type_name)
-            .filter(|_| self.kind == Kind::Resource)
-            .unwrap_or(&NONE)
+        if self.kind != Kind::Resource {
+            return &NONE;
+        }
+        self.schema.features(&self.type_name).unwrap_or(&NONE)
     }
 
     /// Whether a planned object is the result of a dry run against the service.
@@ -361,7 +360,7 @@ impl Subject {
     /// Whether its objects are in a service, and the type says anything about how they relate to
     /// others.
     pub(crate) fn has_declarations(&self) -> bool {
-        self.is_in_service() && !(self.relations().is_empty() && self.schema().identity.is_empty())
+        self.is_in_service() && (!self.relations().is_empty() || !self.schema().identity.is_empty())
     }
 
     /// Whether it is a resource whose object can affect others, and be affected by them.
@@ -376,8 +375,8 @@ impl Subject {
     /// Whether the code can restore all of an object. That is not so for a random value or a key.
     pub(crate) fn is_disposable(&self) -> bool {
         self.is_local_file()
-            || self.storage() == Storage::State
-                && ["terraform_data", "null_resource"].contains(&&*self.type_name)
+            || (self.storage() == Storage::State
+                && ["terraform_data", "null_resource"].contains(&&*self.type_name))
     }
 
     /// Whether nothing is known about what its provider does besides the planned change. This looks at
@@ -400,7 +399,7 @@ impl Subject {
     /// schema.
     pub(crate) fn expires(&self, config: &Value) -> bool {
         self.schema().expires
-            || !self.behaviour().declares_expiry && self.body_type.renewal.applies(config)
+            || (!self.behaviour().declares_expiry && self.body_type.renewal.applies(config))
     }
 
     /// The id of an object, if it has one that may be shown.

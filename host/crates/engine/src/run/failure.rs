@@ -58,26 +58,34 @@ pub(crate) fn drop_repetitions(diagnostics: &mut Vec<Diagnostic>) {
 /// A request that the gateway refuses fails all calls in its process. They share one error.
 fn merge_denials(diagnostics: &mut Vec<Diagnostic>) {
     let reason = |error: &Diagnostic| {
-        Some(
-            error
-                .summary
-                .strip_prefix(&error.path)
-                .filter(|_| error.code == DENIED)?
-                .to_owned(),
-        )
+        if error.code == DENIED {
+            error.summary.strip_prefix(&error.path).map(str::to_owned)
+        } else {
+            None
+        }
     };
+
+    // Keep the first error for each reason, and only the addresses of the others.
     let mut others = HashMap::<String, Vec<Address>>::new();
-    diagnostics.retain(
-        |error| match reason(error).map(|reason| others.entry(reason)) {
-            Some(Entry::Occupied(mut first)) => error
-                .path
-                .parse()
-                .map(|address| first.get_mut().push(address))
-                .is_err(),
-            Some(Entry::Vacant(first)) => first.insert(Vec::new()).is_empty(),
-            None => true,
-        },
-    );
+    diagnostics.retain(|error| {
+        let Some(reason) = reason(error) else {
+            return true;
+        };
+        match others.entry(reason) {
+            Entry::Vacant(entry) => {
+                entry.insert(Vec::new());
+                true
+            }
+            Entry::Occupied(mut entry) => match error.path.parse() {
+                Ok(address) => {
+                    entry.get_mut().push(address);
+                    false
+                }
+                Err(_) => true,
+            },
+        }
+    });
+
     for error in diagnostics {
         if let Some(others) = reason(error)
             .and_then(|reason| others.remove(&reason))

@@ -53,7 +53,8 @@ pub(crate) fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
 
 /// Every string in a value.
 pub(crate) fn texts(value: &Value) -> Vec<&str> {
-    let (mut found, mut open) = (Vec::new(), vec![value]);
+    let mut found = Vec::new();
+    let mut open = vec![value];
     while let Some(value) = open.pop() {
         match value {
             Value::String(text) => found.push(text.as_str()),

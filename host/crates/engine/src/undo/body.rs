@@ -114,19 +114,21 @@ pub(super) fn add_write_only(
         .attributes()
         .filter(|(_, attribute)| attribute.write_only)
     {
-        let (value, version) = (written.attribute(name), format!("{name}_version"));
+        let value = written.attribute(name);
+        let version = format!("{name}_version");
         let earlier = config.remove(version.as_str());
         let is_known = !value.is_null() && value.is_wholly_known();
         if is_known {
             config.insert(name.clone(), value.clone());
-            config.extend(
-                Some(written.attribute(&version))
-                    .filter(|number| !number.is_null())
-                    .map(|number| (version.as_str().into(), number.clone())),
-            );
+            let number = written.attribute(&version);
+            if !number.is_null() {
+                config.insert(version.as_str().into(), number.clone());
+            }
         }
         if earlier.is_some_and(|earlier| !is_known || earlier != *written.attribute(&version)) {
-            unrestored.extend(extent.covers(&version).then(|| name.clone()));
+            if extent.covers(&version) {
+                unrestored.push(name.clone());
+            }
             match &mut body.meta.ignore_changes {
                 IgnoreChanges::Names(names) => names.push(version),
                 IgnoreChanges::All => {}

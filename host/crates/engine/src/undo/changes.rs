@@ -43,10 +43,8 @@ fn of_transaction(
     state: &dyn StateView,
     run: &TransactionRecord,
 ) -> Result<Vec<Alteration>, StateError> {
-    let (id, previous) = (
-        TransactionId(run.id),
-        TransactionId(run.id.saturating_sub(1)),
-    );
+    let id = TransactionId(run.id);
+    let previous = TransactionId(run.id.saturating_sub(1));
     let ledger = Ledger::read(state, id)?.unwrap_or_default();
     let moved = moves::since(state, id, &ledger)?;
     let present = |then: &Address| moved.get(then).unwrap_or(then).clone();
@@ -54,7 +52,7 @@ fn of_transaction(
     let mut alterations = Vec::new();
     let Some(mut changed) = ledger.changed else {
         if may_have_changed_objects(run) {
-            let affected = Vec::from_iter(ledger.affected.iter().map(present));
+            let affected: Vec<_> = ledger.affected.iter().map(present).collect();
             for entry in state
                 .load_written(previous, id)?
                 .into_iter()
@@ -135,7 +133,8 @@ pub(super) fn revert(
     alterations: Vec<Alteration>,
     current: Option<&Record>,
 ) -> Option<(Record, Extent)> {
-    let (mut reverted, mut total) = (None, Extent::Attributes(Default::default()));
+    let mut reverted = None;
+    let mut total = Extent::Attributes(Default::default());
     for Alteration {
         mut before, extent, ..
     } in alterations.into_iter().rev()

@@ -38,10 +38,8 @@ struct Turnover {
 
 impl Turnover {
     fn read(state: &dyn StateView, transaction: TransactionId) -> Result<Self, StateError> {
-        let (before, mut turnover) = (
-            TransactionId(transaction.0.saturating_sub(1)),
-            Self::default(),
-        );
+        let before = TransactionId(transaction.0.saturating_sub(1));
+        let mut turnover = Self::default();
         for entry in state.load_written(before, transaction)? {
             let old = state.load_at(&entry.address, before)?;
             turnover.deposed += old.as_ref().map_or(0, |old| old.deposed.len() as u64);
@@ -86,14 +84,12 @@ impl Turnover {
         };
         let are_all_destroyed =
             (lost + self.deposed).saturating_add(most_replaced) <= run.destroyed;
-        (
-            gain,
-            if are_all_destroyed {
-                Event::Destroyed
-            } else {
-                Event::Disappeared
-            },
-        )
+        let loss = if are_all_destroyed {
+            Event::Destroyed
+        } else {
+            Event::Disappeared
+        };
+        (gain, loss)
     }
 }
 
@@ -112,7 +108,8 @@ pub(super) fn since(
         .filter(|run| run.id > after.0)
     {
         let id = TransactionId(run.id);
-        let (turnover, ledger) = (Turnover::read(state, id)?, Ledger::read(state, id)?);
+        let turnover = Turnover::read(state, id)?;
+        let ledger = Ledger::read(state, id)?;
         let is_undo = run.command.split(' ').next() == Some("undo");
         let mut add = |address: Address, event| {
             let earlier = events.entry(address).or_default();
@@ -131,10 +128,9 @@ pub(super) fn since(
                 let was_begun = unfinished.remove(&address) && only_records_results;
                 add(address, if was_begun { Event::Created } else { gain });
             }
-            turnover
-                .lost
-                .into_iter()
-                .for_each(|address| add(address, loss));
+            for address in turnover.lost {
+                add(address, loss);
+            }
             continue;
         };
         let moved = moves::since(state, id, &ledger)?;

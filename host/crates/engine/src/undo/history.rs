@@ -28,8 +28,10 @@ impl Undo {
         then: TransactionId,
         excludes: &[Address],
     ) -> Result<(), Failure> {
-        let (events, mut alterations) = (events::since(state, then)?, changes::since(state, then)?);
-        let (mut imports, mut unrestored) = (Imports::since(state, then)?, Vec::new());
+        let events = events::since(state, then)?;
+        let mut alterations = changes::since(state, then)?;
+        let mut imports = Imports::since(state, then)?;
+        let mut unrestored = Vec::new();
         let edges: HashMap<_, _> = state
             .heads()?
             .into_iter()
@@ -62,22 +64,20 @@ impl Undo {
             ));
         }
         let needed = self.needed_by_excluded(&edges);
-        let (mut forgotten, mut recreated) = (OtherRecords::default(), Vec::new());
-        for address in addresses.iter().filter(|address| {
-            events
-                .get(*address)
-                .is_some_and(|events| events.first() == Some(&Event::Forgotten))
-        }) {
-            state
-                .load_at(address, then)?
-                .iter()
-                .for_each(|record| forgotten.add(&self.services.pool, record));
+        let mut forgotten = OtherRecords::default();
+        let mut recreated = Vec::new();
+        for address in &addresses {
+            let first_event = events.get(address).and_then(|events| events.first());
+            if first_event == Some(&Event::Forgotten)
+                && let Some(record) = state.load_at(address, then)?
+            {
+                forgotten.add(&self.services.pool, &record);
+            }
         }
+
         for address in addresses {
-            let (old, new) = (
-                living(state.load_at(&address, then)?),
-                state.load(&address)?,
-            );
+            let old = living(state.load_at(&address, then)?);
+            let new = state.load(&address)?;
             if self.excluded.cover(&address) {
                 continue;
             }
@@ -153,22 +153,20 @@ impl Undo {
                 }
                 Remedy::Destroy if !is_preexisting => Ok(()),
                 Remedy::Destroy | Remedy::Forget => {
-                    let imported = imported.filter(|_| remedy == Remedy::Forget);
-                    if imported
-                        .and_then(|imported| {
-                            self.undo_import(
-                                &imported,
-                                new.as_ref(),
-                                earlier.as_ref().map(|(_, extent)| extent),
-                            )
-                        })
-                        .is_none()
-                    {
+                    let changed = earlier.as_ref().map(|(_, extent)| extent);
+                    let is_import_undone = match imported {
+                        Some(imported) if remedy == Remedy::Forget => {
+                            self.undo_import(&imported, new.as_ref(), changed).is_some()
+                        }
+                        _ => false,
+                    };
+                    if !is_import_undone {
                         self.departures.forget.push((address.clone(), None));
-                        unrestored.extend(
-                            new.filter(|new| is_restorable(&self.services.pool, new))
-                                .map(|new| new.address),
-                        );
+                        if let Some(new) = new
+                            && is_restorable(&self.services.pool, &new)
+                        {
+                            unrestored.push(new.address);
+                        }
                     }
                     Ok(())
                 }
@@ -196,26 +194,27 @@ impl Undo {
         self.drop_unused_instances();
         self.warnings.extend(unrestored_warning(&unrestored));
         self.keep_interrupted(state, then)?;
-        // A body that waited for a record without one would keep that from being deleted or
-        // forgotten.
-        let leaving = Vec::from_iter(
-            edges
-                .keys()
-                .filter(|address| {
-                    !self.departures.keep.contains(*address) && !self.wanted.contains_key(*address)
-                })
-                .cloned(),
-        );
-        let leaving = Dependencies::from_iter(leaving);
-        for body in self
-            .replay
-            .bodies
-            .iter_mut()
-            .filter(|_| !leaving.is_empty())
-        {
+        self.drop_edges_to_leaving(&edges);
+        self.plan_moves(state, then)
+    }
+
+    /// Removes the dependencies of the bodies on records that the undo deletes or forgets. A body
+    /// that waited for such a record would keep it from being deleted or forgotten. `edges` has an
+    /// entry for every record.
+    fn drop_edges_to_leaving(&mut self, edges: &HashMap<Address, Dependencies>) {
+        let leaving: Dependencies = edges
+            .keys()
+            .filter(|address| {
+                !self.departures.keep.contains(*address) && !self.wanted.contains_key(*address)
+            })
+            .cloned()
+            .collect();
+        if leaving.is_empty() {
+            return;
+        }
+        for body in &mut self.replay.bodies {
             body.depends_on = body.depends_on.difference(&leaving).into_iter().collect();
         }
-        self.plan_moves(state, then)
     }
 
     /// Adds the bodies for deleted objects, once it is known which other records stay.
@@ -318,8 +317,12 @@ impl Undo {
     }
 
     fn needed_by_excluded(&self, edges: &HashMap<Address, Dependencies>) -> HashSet<Address> {
-        let mut open = Vec::from_iter(edges.keys().filter(|address| self.excluded.cover(address)));
-        let (mut needed, mut junctions) = (HashSet::new(), HashSet::new());
+        let mut open: Vec<_> = edges
+            .keys()
+            .filter(|address| self.excluded.cover(address))
+            .collect();
+        let mut needed = HashSet::new();
+        let mut junctions = HashSet::new();
         while let Some(address) = open.pop() {
             let used = edges
                 .get(address)
@@ -341,7 +344,7 @@ impl Undo {
                 .record
                 .is_some_and(|planned| self.protection.add_record(&self.services.pool, &planned));
             let is_undone = intent.transaction > then && !self.excluded.cover(&intent.address);
-            if is_undone && !is_takeover && !self.departures.keep.contains(&intent.address)
+            if (is_undone && !is_takeover && !self.departures.keep.contains(&intent.address))
                 || self.wanted.contains_key(&intent.address)
                 || self.restored.contains_key(&intent.address)
             {
@@ -359,23 +362,27 @@ impl Undo {
     }
 }
 
+/// Returns a warning if a record has no current object because a change to it is unfinished.
 fn unfinished(record: &Record) -> Option<Diagnostic> {
-    let why = match record {
-        Record {
-            object: Some(_), ..
-        } => return None,
+    if record.object.is_some() {
+        return None;
+    }
+    let why = if !record.deposed.is_empty() {
         // A plan would destroy the deposed object, which may be the one that is wanted.
-        Record { deposed, .. } if !deposed.is_empty() => "its replacement is unfinished",
-        Record { head, .. } if head.status == Status::Uncertain => {
-            "an interrupted create may have left an object"
-        }
-        _ => return None,
+        "its replacement is unfinished"
+    } else if record.head.status == Status::Uncertain {
+        "an interrupted create may have left an object"
+    } else {
+        return None;
     };
     Some(irreversible(&record.address, why).with_help("pravo apply finishes it"))
 }
 
 fn unrestored_warning(addresses: &[Address]) -> Option<Diagnostic> {
-    let names = (!addresses.is_empty()).then(|| some_of(addresses))?;
+    if addresses.is_empty() {
+        return None;
+    }
+    let names = some_of(addresses);
     let summary = format!("the import of {names} is undone, but the objects stay as they are now");
     let detail = "The history does not have them as they were imported, or not in a form that can \
                   be restored.";

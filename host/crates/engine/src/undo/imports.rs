@@ -54,21 +54,19 @@ impl Imports {
             for then in imported {
                 let object = imports::read(state, &then, transaction)?;
                 let address = moved.get(&then).cloned().unwrap_or(then);
-                match (
-                    written.contains(&address),
-                    object.is_some() || only_imported,
-                ) {
-                    (true, true) => {
-                        _ = found.insert(
-                            address,
-                            Import {
-                                transaction,
-                                object,
-                            },
-                        )
-                    }
-                    (true, false) => _ = found.remove(&address),
-                    (false, _) => {}
+                if !written.contains(&address) {
+                    continue;
+                }
+                if object.is_some() || only_imported {
+                    found.insert(
+                        address,
+                        Import {
+                            transaction,
+                            object,
+                        },
+                    );
+                } else {
+                    found.remove(&address);
                 }
             }
         }

@@ -39,12 +39,11 @@ impl Undo {
         let all: BTreeMap<_, _> = all
             .filter(|(present, _)| remains(present) && !self.excluded.cover(present))
             .collect();
-        let (mut possible, mut changes) = (BTreeMap::new(), BTreeMap::new());
+        let mut possible = BTreeMap::new();
+        let mut changes = BTreeMap::new();
         for (present, earlier) in &all {
-            let (old, current) = (
-                living(state.load_at(present, then)?),
-                living(state.load(present)?),
-            );
+            let old = living(state.load_at(present, then)?);
+            let current = living(state.load(present)?);
             // A record that was converted to another type does not fit its earlier address.
             let Some(old) = old.filter(|old| {
                 current
@@ -130,8 +129,9 @@ pub(super) fn reused(
             .iter()
             .flatten()
             .filter(|(_, extent)| **extent == Extent::Whole);
-        let arrived =
-            Vec::from_iter(deleted.filter_map(|(address, _)| ledger.moved_back.get(address)));
+        let arrived: Vec<_> = deleted
+            .filter_map(|(address, _)| ledger.moved_back.get(address))
+            .collect();
         if !arrived.is_empty() {
             let moved = since(state, TransactionId(run.id), &ledger)?;
             reused.extend(

@@ -139,8 +139,9 @@ impl Protection {
             Some(subject.restore_attribute(current.object.as_ref()?, &path))
         });
         let is_preexisting = flag == Some(Value::Bool(true));
-        self.preexisting
-            .extend(is_preexisting.then(|| current.address.clone()));
+        if is_preexisting {
+            self.preexisting.insert(current.address.clone());
+        }
         is_preexisting
     }
 
@@ -204,10 +205,11 @@ impl Protection {
             return Err(Diagnostic::error("undo.preexisting", text)
                 .with_help("apply the earlier specification instead"));
         }
-        let settings = self
-            .settings
-            .get(address)
-            .filter(|_| change.action == Action::Delete);
+
+        if change.action != Action::Delete {
+            return Ok(());
+        }
+        let settings = self.settings.get(address);
         let Some((name, _)) = settings
             .into_iter()
             .flatten()

@@ -162,7 +162,7 @@ impl Undo {
             || subject.shape().attribute("id").is_none()
             || course.changed.is_some_and(|extent| extent.covers("id"));
         if current.type_name != record.type_name
-            || is_replaced && self.rules.guards_destroy(address, &current.type_name)
+            || (is_replaced && self.rules.guards_destroy(address, &current.type_name))
         {
             // The plan deletes the current object like any other.
             self.write_back(subject, record, None, Action::Create);
@@ -226,7 +226,8 @@ impl Undo {
         current: Option<&Record>,
         action: Action,
     ) {
-        let (address, is_import) = (record.address.clone(), action == Action::NoOp);
+        let address = record.address.clone();
+        let is_import = action == Action::NoOp;
         let after = subject.restore_current(Some(&record));
         let before = if is_import {
             after.clone()

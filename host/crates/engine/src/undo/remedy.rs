@@ -41,8 +41,14 @@ pub(super) fn choose(
             "to manage it again, declare it in the code before you undo, or use {import}"
         ))
     };
+
     // Gains and losses alternate, unless a move has merged the histories of two records.
-    if exists != (existed ^ (events.len() % 2 == 1)) {
+    let should_exist = if events.len() % 2 == 1 {
+        !existed
+    } else {
+        existed
+    };
+    if exists != should_exist {
         return leave(
             "another record has moved to its address",
             "pravo state diff shows what changed",

@@ -63,12 +63,16 @@ impl Conversation for Replay {
             .iter()
             .map(|one| (&one.address, one.id))
             .collect();
-        let passed = Vec::from_iter(self.passed.iter().filter_map(|(copy, original)| {
-            Some(Event::PassedInstance {
-                copy: *ids.get(copy)?,
-                original: *ids.get(original)?,
+        let passed: Vec<_> = self
+            .passed
+            .iter()
+            .filter_map(|(copy, original)| {
+                Some(Event::PassedInstance {
+                    copy: *ids.get(copy)?,
+                    original: *ids.get(original)?,
+                })
             })
-        }));
+            .collect();
         let instances = self
             .instances
             .drain(..)

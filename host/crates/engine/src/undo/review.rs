@@ -20,7 +20,16 @@ impl Undo {
     ///
     /// If the plan destroys something that the specification protects.
     pub fn review(&self, plan: &mut Plan) -> Result<(), Failure> {
-        let document = &mut plan.document;
+        self.check_deletions(plan)?;
+        self.add_warnings(plan);
+        self.add_last_changes(plan);
+        Ok(())
+    }
+
+    /// Fails if the plan deletes an object that is protected or excluded, whether directly or
+    /// together with another object.
+    fn check_deletions(&self, plan: &Plan) -> Result<(), Failure> {
+        let document = &plan.document;
         let restored = self.restored.values().map(|(_, change)| change);
         document
             .changes
@@ -46,6 +55,12 @@ impl Undo {
                     .with_help(format!("exclude {} too", loss.cause)),
             ));
         }
+        Ok(())
+    }
+
+    /// Adds warnings about everything that the plan does not restore, or that it overwrites.
+    fn add_warnings(&self, plan: &mut Plan) {
+        let document = &mut plan.document;
         let changes = document
             .changes
             .iter()
@@ -69,7 +84,11 @@ impl Undo {
                 .iter()
                 .filter_map(|drift| conflict(drift, changes.get(&drift.address)?)),
         );
-        let renewed = Vec::from_iter(document.changes.iter().filter(|change| is_new(change)));
+        let renewed: Vec<_> = document
+            .changes
+            .iter()
+            .filter(|change| is_new(change))
+            .collect();
         for body in &self.replay.bodies {
             // Either list can be long, so the shorter one is searched.
             let other = if renewed.len() < body.depends_on.len() {
@@ -91,12 +110,26 @@ impl Undo {
             }
         }
         document.warnings.extend(self.warnings.iter().cloned());
+    }
+
+    /// Adds the changes to records that the undo makes after its last round, and the errors for the
+    /// addresses that it leaves out.
+    fn add_last_changes(&self, plan: &mut Plan) {
+        let document = &mut plan.document;
         for (_, change) in self.restored.values() {
             let summary = &mut document.summary;
-            summary.add += u64::from(is_new(change));
-            summary.change += u64::from(change.action == Action::Update);
-            summary.destroy += u64::from(change.action.is_replace());
-            summary.import += u64::from(change.import.is_some());
+            if is_new(change) {
+                summary.add += 1;
+            }
+            if change.action == Action::Update {
+                summary.change += 1;
+            }
+            if change.action.is_replace() {
+                summary.destroy += 1;
+            }
+            if change.import.is_some() {
+                summary.import += 1;
+            }
             document.changes.push(change.clone());
         }
         document
@@ -122,7 +155,6 @@ impl Undo {
             .iter()
             .map(|(present, change)| (present.clone(), change.address.clone()))
             .collect();
-        Ok(())
     }
 }
 
@@ -133,13 +165,14 @@ fn is_new(change: &ResourceChange) -> bool {
 /// A warning if somebody else has changed an attribute that the undo sets back.
 fn conflict(drift: &Drift, change: &ResourceChange) -> Option<Diagnostic> {
     let overwritten = drift.after.as_map()?.iter().filter(|(name, value)| {
-        let (recorded, planned) = (drift.before.attribute(name), change.after.attribute(name));
+        let recorded = drift.before.attribute(name);
+        let planned = change.after.attribute(name);
         change.action == Action::Update
             && planned.is_wholly_known()
             && planned != recorded
             && overwrites(recorded, value, planned)
     });
-    let names = Vec::from_iter(overwritten.map(|(name, _)| name.as_str()));
+    let names: Vec<_> = overwritten.map(|(name, _)| name.as_str()).collect();
     let summary = format!(
         "the undo overwrites later changes to {}: {}",
         drift.address,
@@ -173,7 +206,12 @@ fn shortfall(
 ) -> Option<Diagnostic> {
     let is_new = is_new(change);
     let is_restored = |name: &str| {
-        let is_ignored = matches!(&body.meta.ignore_changes, IgnoreChanges::Names(names) if names.iter().any(|ignored| ignored.split(['.', '[']).next() == Some(name)));
+        let is_ignored = match &body.meta.ignore_changes {
+            IgnoreChanges::Names(names) => names
+                .iter()
+                .any(|ignored| ignored.split(['.', '[']).next() == Some(name)),
+            _ => false,
+        };
         let is_read_only = subject
             .shape()
             .attribute(name)
@@ -186,7 +224,7 @@ fn shortfall(
     let lost = wanted.as_map()?.iter().filter(|(name, value)| {
         change.after.attribute(name) != *value && (is_new || is_restored(name))
     });
-    let lost = Vec::from_iter(lost.map(|(name, _)| name.as_str()));
+    let lost: Vec<_> = lost.map(|(name, _)| name.as_str()).collect();
     let why = if is_new {
         "it is created as a new object, without the data of the old one"
     } else {

@@ -33,29 +33,24 @@ pub(super) fn leave_out(
     else {
         return;
     };
-    let (current, ty) = (subject.restore(object), subject.schema().block.value_type());
+    let current = subject.restore(object);
+    let ty = subject.schema().block.value_type();
     let restored = members(&body.config, &ty).filter_map(|(name, value, ty)| {
-        let (is_unchanged, written) = (
-            current.attribute(name) == earlier.attribute(name),
-            part(written, name),
-        );
+        let is_unchanged = current.attribute(name) == earlier.attribute(name);
+        let written = part(written, name);
         let is_computed = subject
             .shape()
             .attribute(name)
             .is_some_and(|attribute| attribute.computed);
         let is_unset = is_unchanged && written.is_null() && (is_computed || value.is_zero());
-        (!is_unset).then(|| {
-            (
-                name.clone(),
-                nested(
-                    value,
-                    ty,
-                    inner(Some(&subject.schema().block), name),
-                    &[written],
-                    is_unchanged,
-                ),
-            )
-        })
+        if is_unset {
+            return None;
+        }
+        let block = inner(Some(&subject.schema().block), name);
+        Some((
+            name.clone(),
+            nested(value, ty, block, &[written], is_unchanged),
+        ))
     });
     body.config = Value::object(restored);
 }
@@ -135,18 +130,20 @@ fn nested(
         (Value::List(elements), Type::List(element) | Type::Set(element))
             if matches!(**element, Type::Object(_)) =>
         {
-            let written = Vec::from_iter(written.iter().flat_map(|list| {
-                if let Value::List(all) = list {
-                    &all[..]
-                } else {
-                    std::slice::from_ref(*list)
-                }
-            }));
-            let mut elements = Vec::from_iter(
-                elements
-                    .iter()
-                    .map(|one| nested(one, element, block, &written, is_unchanged)),
-            );
+            let written: Vec<_> = written
+                .iter()
+                .flat_map(|list| {
+                    if let Value::List(all) = list {
+                        &all[..]
+                    } else {
+                        std::slice::from_ref(*list)
+                    }
+                })
+                .collect();
+            let mut elements: Vec<_> = elements
+                .iter()
+                .map(|one| nested(one, element, block, &written, is_unchanged))
+                .collect();
             if matches!(ty, Type::Set(_)) {
                 elements.sort();
                 elements.dedup();
@@ -155,7 +152,7 @@ fn nested(
         }
         (Value::Map(_), Type::Object(_)) => {
             Value::object(members(value, ty).map(|(name, value, ty)| {
-                let written = Vec::from_iter(written.iter().map(|object| part(object, name)));
+                let written: Vec<_> = written.iter().map(|object| part(object, name)).collect();
                 let looks_unset = value.as_str() == Some("")
                     || is_unchanged
                         && value.is_zero()
@@ -168,13 +165,12 @@ fn nested(
                     && written
                         .iter()
                         .all(|written| *written != value && !written.is_unknown());
+                if is_unset {
+                    return (name.clone(), Value::Null);
+                }
                 (
                     name.clone(),
-                    if is_unset {
-                        Value::Null
-                    } else {
-                        nested(value, ty, inner(block, name), &written, is_unchanged)
-                    },
+                    nested(value, ty, inner(block, name), &written, is_unchanged),
                 )
             }))
         }

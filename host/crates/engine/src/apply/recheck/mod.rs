@@ -53,11 +53,14 @@ pub(super) struct Altered {
     /// It is set before the first of those steps starts.
     baseline: OnceCell<Baseline>,
     /// The configurations of those steps that have secrets, which they may have copied to the object.
-    secrets: Mutex<Vec<Arc<Secrets>>>,
+    secrets: Mutex<Vec<Arc<SecretConfig>>>,
 }
 
-/// A configuration and the paths of its secrets.
-type Secrets = (Value, Vec<Path>);
+/// The configuration of an altering step, and the paths of its secrets.
+struct SecretConfig {
+    config: Value,
+    paths: Vec<Path>,
+}
 
 /// An object before the steps that alter it.
 pub(super) enum Baseline {
@@ -71,7 +74,11 @@ impl Reasons {
     /// The alterations, if nothing else can have changed the object.
     pub(super) fn only_alteration(&self) -> Option<&Altered> {
         let has_others = self.deletion || self.update || self.creation;
-        self.alteration.as_deref().filter(|_| !has_others)
+        if has_others {
+            None
+        } else {
+            self.alteration.as_deref()
+        }
     }
 }
 
@@ -79,8 +86,8 @@ impl Recheck {
     /// Whether a record that is written now, while other steps are open, has to be read afterwards.
     pub(super) fn is_due(&self, address: &Address, open: OpenSteps) -> bool {
         self.due.get(address).is_some_and(|reasons| {
-            reasons.deletion && open.deletions > 0
-                || reasons.update && open.deletions + open.updates > 0
+            (reasons.deletion && open.deletions > 0)
+                || (reasons.update && open.deletions + open.updates > 0)
                 || reasons.creation
                 || reasons.alteration.is_some()
         })
@@ -88,21 +95,29 @@ impl Recheck {
 
     /// Reads the objects that a step alters, unless an earlier step has done so.
     pub(super) async fn before_step(&self, context: &StepContext, job: &StepJob) {
-        let Some(altered) = self
-            .altered
-            .get(&job.target.address)
-            .filter(|_| job.work != Work::Invoke)
-        else {
+        if job.work == Work::Invoke {
+            return;
+        }
+        let Some(altered) = self.altered.get(&job.target.address) else {
             return;
         };
+
         let secrets = job.body.as_ref().and_then(|body| {
             let paths = marks::union([&body.sensitive, &job.subject.sensitive(&body.config)]);
-            (!paths.is_empty()).then(|| Arc::new((body.config.clone(), paths)))
+            (!paths.is_empty()).then(|| {
+                Arc::new(SecretConfig {
+                    config: body.config.clone(),
+                    paths,
+                })
+            })
         });
-        let reads = altered.iter().map(|one| {
-            let mut known = one.secrets.lock().unwrap_or_else(PoisonError::into_inner);
+        let reads = altered.iter().map(|object| {
+            let mut known = object
+                .secrets
+                .lock()
+                .unwrap_or_else(PoisonError::into_inner);
             known.extend(secrets.clone());
-            one.baseline.get_or_init(|| one.read(context, job))
+            object.baseline.get_or_init(|| object.read(context, job))
         });
         futures::future::join_all(reads).await;
     }
@@ -149,7 +164,7 @@ impl Altered {
 
     pub(super) fn hide_secrets(&self, subject: &mut Subject) {
         for secrets in &*self.secrets.lock().unwrap_or_else(PoisonError::into_inner) {
-            subject.reporter.hide(&secrets.0, &secrets.1);
+            subject.reporter.hide(&secrets.config, &secrets.paths);
         }
     }
 }

@@ -348,7 +348,7 @@ impl<'c> Changes<'c> {
         let mut pairs = BTreeMap::<&Address, BTreeSet<&Address>>::new();
         let planned = index.all(Side::Planned);
         for source in self.updated.iter().chain(&self.deleted).chain(planned) {
-            let mut altered = Vec::from_iter(index.altered_by(source));
+            let mut altered: Vec<_> = index.altered_by(source).collect();
             if let Some(target) = targets.get(&source.address) {
                 altered.extend(possibly_altered(index, source, target));
             }
@@ -421,7 +421,10 @@ fn dependents(
     if objects.is_empty() {
         return Ok(BTreeSet::new());
     }
-    let addresses = Vec::from_iter(objects.iter().map(|object| object.address.clone()));
+    let addresses: Vec<_> = objects
+        .iter()
+        .map(|object| object.address.clone())
+        .collect();
     Ok(state
         .dependents(&addresses)?
         .into_iter()
@@ -436,7 +439,7 @@ fn possibly_altered<'i>(
     source: &Description,
     target: &StepTarget,
 ) -> Vec<&'i Description> {
-    let prefixes = Vec::from_iter(source.keys.unknown(Relation::Alters));
+    let prefixes: Vec<_> = source.keys.unknown(Relation::Alters).collect();
     if prefixes.is_empty() {
         return Vec::new();
     }

@@ -136,9 +136,8 @@ impl Applier<'_> {
         }
     }
 
-    fn finish_step(
-        &mut self,
-        StepResult {
+    fn finish_step(&mut self, finished: StepResult) {
+        let StepResult {
             step,
             address,
             result,
@@ -149,8 +148,7 @@ impl Applier<'_> {
             diagnostics,
             files,
             queued,
-        }: StepResult,
-    ) {
+        } = finished;
         self.busy.remove(&address);
         self.schedule.wake(&address);
         self.diagnostics(diagnostics);

@@ -20,7 +20,8 @@ impl Applier<'_> {
             return Ok(());
         }
         self.overlay.reopen();
-        let (pool, mut calls) = (&*self.context.pool, Vec::new());
+        let pool = &*self.context.pool;
+        let mut calls = Vec::new();
         for (address, _) in imports {
             if self.schedule.producer(address).is_none()
                 && let Some(record) = self.overlay.get(address)?
@@ -72,13 +73,14 @@ async fn mark(
 
 /// This is not an error, because permission to read an object is enough to import it.
 fn unmarked(address: &Address, reported: &[Diagnostic]) -> Diagnostic {
-    let reasons = reported
+    let reasons: Vec<&str> = reported
         .iter()
-        .flat_map(|reason| [reason.summary.as_str(), &reason.detail]);
+        .flat_map(|reason| [reason.summary.as_str(), &reason.detail])
+        .collect();
     Diagnostic::warning(
         "apply.unmarked",
         format!("{address} was imported, but could not be marked as this root's"),
     )
-    .with_detail(Vec::from_iter(reasons).join("\n").trim_end())
+    .with_detail(reasons.join("\n").trim_end())
     .with_help("its next update marks it; if another root manages it too, forget it there")
 }

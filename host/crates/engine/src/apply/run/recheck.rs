@@ -153,12 +153,9 @@ impl Applier<'_> {
                     changes.push(Change::Head(address, record.head.into()))
                 }
                 Finding::Harmless(record) => {
-                    affected.extend(
-                        self.schedule
-                            .producer(&address)
-                            .is_none()
-                            .then_some(address),
-                    );
+                    if self.schedule.producer(&address).is_none() {
+                        affected.push(address);
+                    }
                     changes.push(Change::Put(record.into()));
                 }
                 Finding::Changed => surprises.changed.push(address),
@@ -253,7 +250,8 @@ impl Reading<'_> {
         baseline: Option<&Baseline>,
     ) -> Option<Record> {
         let subject = self.subject;
-        let baseline = match self.body.and(baseline)? {
+        self.body?;
+        let baseline = match baseline? {
             Baseline::AsRecorded => None,
             Baseline::Read(value) => Some(value),
             Baseline::Unreadable => return None,
@@ -313,8 +311,9 @@ impl Surprises {
         let lists = [("missing", &self.gone), ("changed", &self.changed)]
             .into_iter()
             .filter(|(_, addresses)| !addresses.is_empty());
-        let found =
-            Vec::from_iter(lists.map(|(what, addresses)| format!("{} {what}", some_of(addresses))));
+        let found: Vec<_> = lists
+            .map(|(what, addresses)| format!("{} {what}", some_of(addresses)))
+            .collect();
         (!found.is_empty()).then(|| {
             Diagnostic::warning(
                 "apply.side_effect",

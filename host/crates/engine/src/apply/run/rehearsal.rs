@@ -22,8 +22,11 @@ const HELP: &str = "pravo has stopped before destroying what it could not create
 impl Applier<'_> {
     /// Fails if the service would refuse the new object of a step.
     pub(super) async fn rehearse(&self, step: StepId, body: &Body) -> Result<(), Diagnostic> {
-        let (pool, task) = (&self.context.pool, self.schedule.task(step));
-        let Some((_, target)) = task.filter(|_| self.schedule.is_recreation(step)) else {
+        let pool = &self.context.pool;
+        if !self.schedule.is_recreation(step) {
+            return Ok(());
+        }
+        let Some((_, target)) = self.schedule.task(step) else {
             return Ok(());
         };
         let instance = self.instances.at(&target.instance);
@@ -45,7 +48,8 @@ impl Applier<'_> {
         let Some(object) = record.and_then(|record| record.object) else {
             return Ok(());
         };
-        let (slot, mut diagnostics) = (instances::slot(pool, instance), Vec::new());
+        let slot = instances::slot(pool, instance);
+        let mut diagnostics = Vec::new();
         let planned = async {
             let provider = pool.get(&slot, &mut diagnostics).await?;
             let mut calls = Calls {
@@ -53,10 +57,8 @@ impl Applier<'_> {
                 subject: &subject,
                 diagnostics: &mut diagnostics,
             };
-            let (prior, config) = (
-                calls.upgrade(&object).await?,
-                calls.validate(&body.config).await?,
-            );
+            let prior = calls.upgrade(&object).await?;
+            let config = calls.validate(&body.config).await?;
             let input = PlanInput {
                 prior: &prior,
                 handle: &object.handle,

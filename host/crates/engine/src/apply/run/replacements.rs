@@ -25,7 +25,7 @@ use crate::run::observer::RunEvent;
 pub(super) fn steps_to_check(schedule: &Schedule<'_>) -> BTreeSet<StepId> {
     let mut open = schedule.find(StepState::is_pending);
     open.retain(|step| schedule.is_recreation(*step));
-    let mut found = BTreeSet::from_iter(open.iter().copied());
+    let mut found: BTreeSet<_> = open.iter().copied().collect();
     while let Some(step) = open.pop() {
         open.extend(schedule.needs(step).filter(|need| found.insert(*need)));
     }
@@ -53,8 +53,10 @@ impl Applier<'_> {
             }
         }
         for &step in &steps {
-            let address = self.schedule.address(step);
-            let Some(address) = address.filter(|_| self.schedule.state(step).is_pending()) else {
+            if !self.schedule.state(step).is_pending() {
+                continue;
+            }
+            let Some(address) = self.schedule.address(step) else {
                 continue;
             };
             let error = match self.bodies.get(address).or(previews.get(address)) {
@@ -119,7 +121,8 @@ impl Applier<'_> {
         wanted: &HashSet<&Address>,
         bodies: &mut HashMap<Address, Box<Body>>,
     ) -> Result<(), Failure> {
-        let (request, pool) = (self.request, &self.context.pool);
+        let request = self.request;
+        let pool = &self.context.pool;
         let targets = request.plan.content.targets.iter();
         let planned: KnownObjects = targets
             .filter(|target| !target.after.is_null())
@@ -136,10 +139,8 @@ impl Applier<'_> {
             .collect();
         let mut purpose = request.plan.apply_purpose();
         purpose.is_apply = false;
-        let (state, mut specification) = (
-            request.store.view()?,
-            request.engine.front_end.start(&purpose)?,
-        );
+        let state = request.store.view()?;
+        let mut specification = request.engine.front_end.start(&purpose)?;
         let keep = |found| match found {
             Found::Body(body) if wanted.contains(&body.address) => {
                 _ = bodies.insert(body.address.clone(), body)
@@ -154,10 +155,8 @@ impl Applier<'_> {
 
     fn difference(&self, step: StepId, body: &Body) -> Option<Diagnostic> {
         let (_, target) = self.schedule.task(step)?;
-        let (known, subject) = (
-            target.known_config.as_ref()?,
-            target.subject(&self.context.pool)?,
-        );
+        let known = target.known_config.as_ref()?;
+        let subject = target.subject(&self.context.pool)?;
         let names = known.differences(&self.context.key, subject.shape(), body);
         (!names.is_empty()).then(|| {
             changed(
@@ -185,14 +184,18 @@ impl Applier<'_> {
     /// Skips the deletions that make way for those of these steps that will not run. That may skip
     /// other replacements, whose deletions are then skipped too.
     fn skip_needless_deletions(&mut self, steps: impl IntoIterator<Item = StepId>) {
-        let (mut aborted, mut seen) = (VecDeque::from_iter(steps), HashSet::new());
+        let mut aborted: VecDeque<_> = steps.into_iter().collect();
+        let mut seen = HashSet::new();
         while let Some(step) = aborted.pop_front() {
-            let is_lost =
-                is_aborted(self.schedule.state(step)) && self.schedule.is_recreation(step);
-            let Some(cause) = self.schedule.address(step).filter(|_| is_lost) else {
+            if !is_aborted(self.schedule.state(step)) || !self.schedule.is_recreation(step) {
+                continue;
+            }
+            let Some(cause) = self.schedule.address(step) else {
                 continue;
             };
-            let mut open = Vec::from_iter(self.schedule.needs(step));
+
+            // Walk back through deletions and barriers, which are the steps without a task.
+            let mut open: Vec<_> = self.schedule.needs(step).collect();
             while let Some(need) = open.pop() {
                 let is_deletion = self.schedule.is_deletion(need);
                 if (is_deletion || self.schedule.task(need).is_none()) && seen.insert(need) {

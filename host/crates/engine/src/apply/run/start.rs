@@ -90,31 +90,23 @@ impl Applier<'_> {
         };
         let context = Arc::clone(&self.context);
         self.jobs.spawn(async move {
-            let (pool, mut diagnostics) = (&context.pool, Vec::new());
+            let pool = &context.pool;
+            let mut diagnostics = Vec::new();
             let subject = match provider.subject(pool, &body) {
                 Ok(subject) => subject,
                 Err(error) => return FinishedStep::Open(body.address, None, vec![error]),
             };
-            let value = context
-                .services
-                .ephemerals
-                .open(
-                    pool,
-                    &instances::slot(pool, &provider),
-                    &subject,
-                    &body.config,
-                    &mut diagnostics,
-                )
+            let slot = instances::slot(pool, &provider);
+            let ephemerals = &context.services.ephemerals;
+            let value = ephemerals
+                .open(pool, &slot, &subject, &body.config, &mut diagnostics)
                 .await;
-            FinishedStep::Open(
-                body.address,
-                value.ok().map(|value| Produced {
-                    subject,
-                    value,
-                    sensitive: Vec::new(),
-                }),
-                diagnostics,
-            )
+            let opened = value.ok().map(|value| Produced {
+                subject,
+                value,
+                sensitive: Vec::new(),
+            });
+            FinishedStep::Open(body.address, opened, diagnostics)
         });
     }
 
@@ -191,7 +183,8 @@ impl Applier<'_> {
                 Ok(job) => {
                     self.busy.insert(target.address.clone());
                     self.schedule.set(step, StepState::Running);
-                    let (context, holds) = (Arc::clone(&self.context), self.holds.clone());
+                    let context = Arc::clone(&self.context);
+                    let holds = self.holds.clone();
                     self.jobs.spawn(async move {
                         context.recheck.before_step(&context, &job).await;
                         // Spawning copies a future several times, and this one is large.
@@ -239,17 +232,16 @@ impl Applier<'_> {
                 .into());
         }
         let taints = taints(&mut self.overlay, target)?;
-        let (pool, record) = (&self.context.pool, self.overlay.get(&target.address)?);
+        let pool = &self.context.pool;
+        let record = self.overlay.get(&target.address)?;
         let subject = match work {
             Work::Invoke => Subject::of_action(pool, &provider.binding, &body)?,
             _ => provider
                 .subject(pool, &body)?
                 .hiding_record(record.as_ref()),
         };
-        let (slot, fingerprints) = (
-            instances::slot(pool, provider),
-            provider.fingerprints(pool, &self.key, subject.shape(), &body),
-        );
+        let slot = instances::slot(pool, provider);
+        let fingerprints = provider.fingerprints(pool, &self.key, subject.shape(), &body);
         Ok(StepJob {
             step,
             work: work.clone(),
@@ -314,10 +306,8 @@ impl Applier<'_> {
                 &target.address,
             ),
         }?;
-        let (subject, replacing) = (
-            subject.hiding_record(record.as_ref()),
-            self.replacing.get(&target.address).cloned(),
-        );
+        let subject = subject.hiding_record(record.as_ref());
+        let replacing = self.replacing.get(&target.address).cloned();
         Ok(StepJob {
             step,
             work: work.clone(),

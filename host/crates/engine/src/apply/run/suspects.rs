@@ -20,8 +20,9 @@ impl Applier<'_> {
             return Ok(());
         }
         self.overlay.reopen();
-        let failed = HashSet::<_>::from_iter(self.applied.failed.clone());
-        let (pool, mut reads) = (&*context.pool, Vec::new());
+        let failed: HashSet<_> = self.applied.failed.iter().cloned().collect();
+        let pool = &*context.pool;
+        let mut reads = Vec::new();
         for address in &context.recheck.suspects {
             if !failed.contains(address)
                 && let Some(mut record) = self.overlay.get(address)?

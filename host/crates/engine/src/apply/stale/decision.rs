@@ -74,15 +74,20 @@ pub(super) fn decide(facts: &Facts) -> Verdict {
         .or_else(|| in_any_run(outdated_read))
         .or_else(|| in_any_run(changed_sibling))
         .or_else(|| facts.is_pruned.then_some(Reason::Pruned));
-    Verdict::Stale(match (reason, &facts.bodies) {
-        (Some(reason), _) => reason,
-        (_, Bodies::Invalid) => Reason::Invalid,
-        (_, Bodies::Keep(address)) => Reason::StillWanted(address.clone()),
-        (_, Bodies::Differ(address)) => Reason::ValueChanged(address.clone()),
-        (_, Bodies::NotEvaluated) => return Verdict::NeedsEvaluation,
-        _ if facts.runs.iter().any(applies_other_code) => return Verdict::ValidAfterOtherCode,
-        (_, Bodies::AsPlanned) => return Verdict::Valid,
-    })
+    if let Some(reason) = reason {
+        return Verdict::Stale(reason);
+    }
+
+    match &facts.bodies {
+        Bodies::Invalid => Verdict::Stale(Reason::Invalid),
+        Bodies::Keep(address) => Verdict::Stale(Reason::StillWanted(address.clone())),
+        Bodies::Differ(address) => Verdict::Stale(Reason::ValueChanged(address.clone())),
+        Bodies::NotEvaluated => Verdict::NeedsEvaluation,
+        Bodies::AsPlanned if facts.runs.iter().any(applies_other_code) => {
+            Verdict::ValidAfterOtherCode
+        }
+        Bodies::AsPlanned => Verdict::Valid,
+    }
 }
 
 fn applies_other_code(run: &Run) -> bool {
@@ -162,8 +167,10 @@ fn outdated_read(changes: &Changes, run: &Run) -> Option<Reason> {
 
 /// The other code may have changed what all instances share, such as a right that they lose.
 fn changed_sibling(changes: &Changes, run: &Run) -> Option<Reason> {
-    let mut changed = run.changed.iter().filter(|_| applies_other_code(run));
-    changed.find_map(|sibling| {
+    if !applies_other_code(run) {
+        return None;
+    }
+    run.changed.iter().find_map(|sibling| {
         let added = changes.siblings.get(sibling)?;
         Some(Reason::SiblingChanged(added.clone(), sibling.clone()))
     })

@@ -28,11 +28,12 @@ impl LaterRuns {
         state: &dyn StateView,
     ) -> Result<Option<Self>, StateError> {
         let basis = &content.basis;
+        // A further round is planned under the lock.
         let planned = basis.transaction.map(|transaction| transaction.0);
         let planned = planned.or(content.saved().map(|saved| saved.transaction()));
-        // A further round is planned under the lock.
-        let Some(mut planned) = planned.filter(|_| !content.follows) else {
-            return Ok(None);
+        let mut planned = match planned {
+            Some(planned) if !content.follows => planned,
+            _ => return Ok(None),
         };
         if !basis.was_open
             && state
@@ -161,9 +162,10 @@ impl LaterRuns {
             .iter()
             .map(|one| (&one.address, &one.head))
             .collect();
-        let (mut used, mut junctions) = (BTreeMap::new(), HashSet::new());
+        let mut used = BTreeMap::new();
+        let mut junctions = HashSet::new();
         for address in addresses {
-            let mut open = Vec::from_iter(heads.get(address));
+            let mut open: Vec<_> = heads.get(address).into_iter().collect();
             while let Some(head) = open.pop() {
                 for dependency in head.dependencies.unseen(&mut junctions) {
                     if used.insert(dependency.clone(), address.clone()).is_none() {

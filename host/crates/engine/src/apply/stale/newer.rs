@@ -28,7 +28,7 @@ pub(super) fn collision(
         later.is_some_and(|later| later.have_written(record))
             && !compared.current.contains(&record.address)
     };
-    let newer = Vec::from_iter(records.iter().filter(is_newer));
+    let newer: Vec<_> = records.iter().filter(is_newer).collect();
     let is_whole_destroy = content.destroy && !content.partial && content.saved().is_some();
     let mut resources = newer
         .iter()
@@ -132,13 +132,17 @@ fn recorded_twice(
         ))
     });
     created.chain(imported).find_map(|object| {
-        let declared = index.same(&object).into_iter().map(|(other, _)| other);
-        let by_id = index
-            .with_id_of(&object)
-            .filter(|_| object.side == Side::Prior);
-        let owner = declared
-            .chain(by_id)
-            .find(|other| other.side == Side::Prior && newer.contains(&other.address))?;
+        let mut declared = index.same(&object).into_iter().map(|(other, _)| other);
+        let is_newer_owner =
+            |other: &&Description| other.side == Side::Prior && newer.contains(&other.address);
+        // Only an imported object already has an ID.
+        let owner = if object.side == Side::Prior {
+            declared
+                .chain(index.with_id_of(&object))
+                .find(is_newer_owner)?
+        } else {
+            declared.find(is_newer_owner)?
+        };
         Some(Collision::SameObject(
             owner.address.clone(),
             object.address.clone(),

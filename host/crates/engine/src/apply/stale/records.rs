@@ -73,23 +73,27 @@ pub(super) fn compare<'c>(
             is_newly_unverified: now.head.is_unverified() && !has_stamp,
             is_newly_suspect: now.head.is_suspect() && !has_head,
         })));
-        compared.current.extend(is_same_object.then_some(address));
+        if is_same_object {
+            compared.current.insert(address);
+        }
+
         if matches!(need, Need::Record | Need::Nothing) {
             continue;
         }
         // Only a read that came after the other runs may clear a mark.
         let is_due = now.head.is_marked() || now.head.last_read == LastRead::Never;
-        let is_superseded = !has_stamp || was_rewritten || !has_head || is_due && later.is_some();
+        let is_superseded = !has_stamp || was_rewritten || !has_head || (is_due && later.is_some());
         if is_superseded {
             compared.superseded.insert(address);
             // The plan has used the refreshed values, if it has any.
-            let is_as_used = match refreshed.contains_key(address) {
-                true => is_as_refreshed(),
-                false => is_as_loaded,
+            let is_as_used = if refreshed.contains_key(address) {
+                is_as_refreshed()
+            } else {
+                is_as_loaded
             };
-            compared
-                .changed
-                .extend((!is_as_used).then(|| address.clone()));
+            if !is_as_used {
+                compared.changed.push(address.clone());
+            }
         }
     }
     Ok(compared)

@@ -29,7 +29,8 @@ pub(super) async fn evaluate(
 ) -> Result<Bodies, Failure> {
     let digests = body_digests(engine, plan, state, pool).await?;
     for target in &plan.content.targets {
-        let (address, now) = (&target.address, digests.get(&target.address));
+        let address = &target.address;
+        let now = digests.get(&target.address);
         if target.action == Action::Delete && now.is_some() {
             return Ok(Bodies::Keep(address.clone()));
         }
@@ -53,8 +54,10 @@ async fn body_digests(
     let mut purpose = plan.apply_purpose();
     purpose.is_apply = false;
     let mut specification = engine.front_end.start(&purpose)?;
-    let (objects, key) = (planned_objects(plan, state, pool)?, state.key());
-    let (mut instances, mut digests) = (Instances::default(), HashMap::new());
+    let objects = planned_objects(plan, state, pool)?;
+    let key = state.key();
+    let mut instances = Instances::default();
+    let mut digests = HashMap::new();
     let mut add = |instances: &Instances, body: &Body| {
         let provider = instances.get(body.instance);
         let digest = provider.map(|provider| provider.body_digest(pool, &key, body));

@@ -67,7 +67,8 @@ impl RunningStep<'_> {
         let observer = Arc::clone(&self.context.observer);
         let address = self.done.address.clone();
         let progress = {
-            let (observer, reporter) = (Arc::clone(&observer), self.job.subject.reporter.clone());
+            let observer = Arc::clone(&observer);
+            let reporter = self.job.subject.reporter.clone();
             Arc::new(move |message: &str| {
                 observer.event(RunEvent::Progress {
                     address: reporter.address.clone(),
@@ -93,10 +94,12 @@ impl RunningStep<'_> {
             }
         };
         self.has_unplanned_files = has_input_files && self.done.files.is_none();
-        let outcome = match doubt {
-            _ if reply.has_errors() || crash.is_some() => ChangeOutcome::Failed,
-            Some(_) => ChangeOutcome::Doubted,
-            None => ChangeOutcome::Succeeded,
+        let outcome = if reply.has_errors() || crash.is_some() {
+            ChangeOutcome::Failed
+        } else if doubt.is_some() {
+            ChangeOutcome::Doubted
+        } else {
+            ChangeOutcome::Succeeded
         };
         let object = reply.value.filter(|object| !object.value.is_null());
         // A partial result may hold a secret that the provider has just generated.

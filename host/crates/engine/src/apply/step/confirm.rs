@@ -52,13 +52,11 @@ impl RunningStep<'_> {
         else {
             return Ok(());
         };
-        let (subject, handle) = (
-            &self.job.subject,
-            record
-                .object
-                .as_ref()
-                .map_or(Handle::NONE, |object| &object.handle),
-        );
+        let subject = &self.job.subject;
+        let handle = record
+            .object
+            .as_ref()
+            .map_or(Handle::NONE, |object| &object.handle);
         let input = PlanInput {
             prior: &produced.value,
             handle,

@@ -134,7 +134,8 @@ impl RunningStep<'_> {
 
     /// Checks the rules that have waited for the values of this object.
     fn check_policies(&mut self, object: &Value) -> Result<(), Failed> {
-        let (rules, address) = (&self.context.deferred_rules, &self.job.target.address);
+        let rules = &self.context.deferred_rules;
+        let address = &self.job.target.address;
         if !rules.covers(address) {
             return Ok(());
         }
@@ -306,13 +307,11 @@ impl RunningStep<'_> {
     /// The changes that withdraw the intent of a create, and restore the object that was deposed
     /// for it.
     fn rollback(&self, creates_first: bool) -> Vec<Change> {
-        let record = self
-            .job
-            .record
-            .iter()
-            .filter(|_| creates_first)
-            .map(|record| Change::Put(record.clone().into()));
-        std::iter::once(self.close(None)).chain(record).collect()
+        let mut changes = vec![self.close(None)];
+        if creates_first && let Some(record) = &self.job.record {
+            changes.push(Change::Put(record.clone().into()));
+        }
+        changes
     }
 
     /// Records the resulting object, even if it is a partial result. `is_last` means that the step
@@ -343,7 +342,10 @@ impl RunningStep<'_> {
         }
         record.head.last_read = self.last_read(&record, failed);
         let mut changes = vec![Change::Put(record.clone().into()), self.close(None)];
-        changes.extend(job.taints.iter().filter(|_| !failed).cloned());
+        if !failed {
+            changes.extend(job.taints.iter().cloned());
+        }
+
         let subject = job.subject.clone().hiding_value(&object.value, &sensitive);
         let id = subject.id(&object.value);
         let unrecorded = UnrecordedObject {
@@ -441,24 +443,21 @@ impl RunningStep<'_> {
         let called = self
             .call(&provider, Operation::Update, id, &request, &admitted)
             .await;
-        let (new, failed) = self.answer(&provider, called, &request.planned)?;
+        let (mut new, failed) = self.answer(&provider, called, &request.planned)?;
+
+        // Some providers return the planned values after a failure, whether or not they were applied.
         let may_echo = failed
             && (job.subject.behaviour().echoes_failed_update
                 || provider.has_legacy_types(&job.subject.type_name));
         if may_echo {
             self.warn_of_unconfirmed_secrets(&request);
+            new = new.map(|new| CurrentObject {
+                value: old_sdk::without_echo(&request.prior, &request.planned, new.value),
+                ..new
+            });
         }
 
-        match new.map(|new| {
-            if may_echo {
-                CurrentObject {
-                    value: old_sdk::without_echo(&request.prior, &request.planned, new.value),
-                    ..new
-                }
-            } else {
-                new
-            }
-        }) {
+        match new {
             Some(new) => self
                 .record_applied(&provider, &request, base, new, failed, Operation::Update)
                 .await

@@ -120,23 +120,20 @@ impl RunningStep<'_> {
                 deposed: others.clone(),
                 ..record.clone()
             });
-        let (old, new) = (
-            job.subject.restore(&deposed.object),
-            job.subject.restore_current(Some(record)),
-        );
-        if let Some(rest) = rest
-            .as_ref()
-            .filter(|_| job.subject.is_same_object(&old, &new))
+        let old = job.subject.restore(&deposed.object);
+        let new = job.subject.restore_current(Some(record));
+        if let Some(rest) = &rest
+            && job.subject.is_same_object(&old, &new)
         {
             return self.forget_deposed(key, rest.clone(), operation).await;
         }
         let kept = |object: Object| {
             let mut record = record.clone();
-            record
-                .deposed
-                .iter_mut()
-                .filter(|deposed| deposed.key == key)
-                .for_each(|deposed| deposed.object = object.clone());
+            for deposed in &mut record.deposed {
+                if deposed.key == key {
+                    deposed.object = object.clone();
+                }
+            }
             record
         };
         let object = deposed.object.clone();

@@ -25,12 +25,13 @@ pub(super) async fn complete(
         .lock()
         .unwrap_or_else(PoisonError::into_inner)
         .remove(&job.target.address);
-    let Some(
-        record @ Record {
-            object: Some(old), ..
-        },
-    ) = job.record.as_ref().filter(|_| is_incomplete)
-    else {
+    if !is_incomplete {
+        return Ok(());
+    }
+    let Some(record) = &job.record else {
+        return Ok(());
+    };
+    let Some(old) = &record.object else {
         return Ok(());
     };
     let Some(id) = job.subject.primary_identity(&job.subject.restore(old)) else {
@@ -57,8 +58,9 @@ pub(super) async fn complete(
             object: Some(object.map_err(|error| calls.fail(error))?),
             ..record.clone()
         };
-        let annotations =
-            Vec::from_iter(imports::annotation(&record, context.writer.transaction()));
+        let annotations = imports::annotation(&record, context.writer.transaction())
+            .into_iter()
+            .collect();
         let committed = context
             .writer
             .commit_annotated(vec![Change::Put(record.clone().into())], annotations)

@@ -8,7 +8,8 @@ use crate::run::observer::InvocationEvent;
 
 impl RunningStep<'_> {
     pub(super) async fn invoke(&mut self) -> Result<StepOutcome, Failed> {
-        let (subject, observer) = (&self.job.subject, &self.context.observer);
+        let subject = &self.job.subject;
+        let observer = &self.context.observer;
         let config = subject.shape().complete(&self.body()?.config);
         let provider = self
             .context
@@ -21,7 +22,8 @@ impl RunningStep<'_> {
         }
         observer.invocation(subject.address(), InvocationEvent::Started);
         let progress = {
-            let (observer, reporter) = (Arc::clone(observer), subject.reporter.clone());
+            let observer = Arc::clone(observer);
+            let reporter = subject.reporter.clone();
             Arc::new(move |message: &str| {
                 observer.invocation(
                     &reporter.address,
@@ -35,11 +37,11 @@ impl RunningStep<'_> {
             .at(subject.address())
             .invoke_action(&subject.type_name, &config, progress)
             .await;
-        if subject
+
+        let outcome = subject
             .reporter
-            .optional(Phase::Action, called, &mut self.done.diagnostics)
-            .is_err()
-        {
+            .optional(Phase::Action, called, &mut self.done.diagnostics);
+        if outcome.is_err() {
             if let Some(error) = self
                 .done
                 .diagnostics

@@ -109,13 +109,13 @@ impl RunningStep<'_> {
     }
 
     async fn run_command(&self, shell: &dyn Shell, command: &Command) -> Result<(), Diagnostic> {
-        let (observer, address) = (
-            Arc::clone(&self.context.observer),
-            self.done.address.clone(),
-        );
+        let observer = Arc::clone(&self.context.observer);
+        let address = self.done.address.clone();
         let print = move |line: String| observer.provisioner(&address, &line);
         print(match command.visibility {
-            Visibility::All => format!("Executing: {:?}", Vec::from_iter(command.words())),
+            Visibility::All => {
+                format!("Executing: {:?}", command.words().collect::<Vec<_>>())
+            }
             Visibility::Output => "Executing...".to_owned(),
             Visibility::Nothing => {
                 "Executing... (output suppressed because of a sensitive value)".to_owned()

@@ -52,8 +52,11 @@ impl<'a> RunningStep<'a> {
     ) -> Option<(ResourcePlan, Value)> {
         let target = &self.job.target;
         // A plan that could not ask about conflicts has not asked the service at all.
-        let is_checked = !consent::has_unknown_conflicts(&self.job.subject, &target.after);
-        let planned_from = target.planned_from.filter(|_| is_checked)?;
+        if consent::has_unknown_conflicts(&self.job.subject, &target.after) {
+            return None;
+        }
+        let planned_from = target.planned_from?;
+
         let shape = self.job.subject.shape();
         let config = shape.complete(&self.job.body.as_ref()?.config);
         let input = PlanInput {
@@ -163,21 +166,19 @@ impl<'a> RunningStep<'a> {
     /// Refuses to take over more than the plan showed. If the plan could not find that out,
     /// `--force-conflicts` covers every field.
     fn check_consent(&mut self, planned: &Value) -> Result<(), Failed> {
-        let (subject, shown, diagnostics) = (
-            &self.job.subject,
-            &self.job.target.after,
-            &mut self.done.diagnostics,
-        );
+        let subject = &self.job.subject;
+        let shown = &self.job.target.after;
+        let diagnostics = &mut self.done.diagnostics;
         let allowed = consent::conflicts(subject, shown);
         let is_allowed = consent::conflicts(subject, planned)
             .iter()
             .all(|conflict| allowed.contains(conflict))
             || self.context.consent.force_conflicts && !subject.has_forecast(shown);
-        let conflicts = consent::take_warning(diagnostics, consent::conflicts_path(subject))
-            .filter(|_| !is_allowed);
-        let Some(warning) =
-            consent::take_warning(diagnostics, consent::existence_path(subject)).or(conflicts)
-        else {
+        // Both warnings are removed even if they do not lead to an error.
+        let conflicts = consent::take_warning(diagnostics, consent::conflicts_path(subject));
+        let conflicts = if is_allowed { None } else { conflicts };
+        let existence = consent::take_warning(diagnostics, consent::existence_path(subject));
+        let Some(warning) = existence.or(conflicts) else {
             return Ok(());
         };
         let help = if consent::has_unknown_conflicts(subject, shown) {

@@ -31,7 +31,8 @@ pub(super) fn configuration(
         return Value::Null;
     }
     let attributes = shape.attributes().filter_map(|(name, attribute)| {
-        let (value, names) = (object.attribute(name), below(above, name));
+        let value = object.attribute(name);
+        let names = below(above, name);
         // Terraform's old SDK declares `id` as optional, but rejects it.
         let is_result = attribute.computed && (!attribute.optional || names == ["id"]);
         let is_kept = || {
@@ -42,7 +43,7 @@ pub(super) fn configuration(
                 is_computed: attribute.computed,
             })
         };
-        if is_result || value.is_null() || !attribute.required && !is_kept() {
+        if is_result || value.is_null() || (!attribute.required && !is_kept()) {
             return None;
         }
         let value = match &attribute.kind {
@@ -54,7 +55,8 @@ pub(super) fn configuration(
         Some((name.clone(), value))
     });
     let blocks = shape.blocks().filter_map(|(name, nested)| {
-        let (value, names) = (object.attribute(name), below(above, name));
+        let value = object.attribute(name);
+        let names = below(above, name);
         let is_kept = || {
             keeps(Member {
                 names: names.clone(),
@@ -83,7 +85,8 @@ fn typed(kind: &Type, value: &Value, above: &[Name], keeps: &dyn Fn(Member) -> b
         ),
         (Type::Object(kinds), Value::Map(_)) => {
             Value::object(kinds.iter().filter_map(|(name, kind)| {
-                let (value, names) = (value.attribute(name), below(above, name));
+                let value = value.attribute(name);
+                let names = below(above, name);
                 let may_be_unset = value.is_zero() && !matches!(value, Value::Number(_));
                 let is_kept = || {
                     keeps(Member {

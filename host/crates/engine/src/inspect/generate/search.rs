@@ -109,7 +109,9 @@ impl<'a> Search<'a> {
                 && let distance = self.distance(&candidate, &IgnoreChanges::None).await
                 && distance < best
             {
-                (config, best, since_improvement) = (candidate, distance, 0);
+                config = candidate;
+                best = distance;
+                since_improvement = 0;
             } else {
                 self.toggle(member);
             }
@@ -139,8 +141,10 @@ impl<'a> Search<'a> {
                     text != id && text.ends_with(id) && text.contains(':')
                 });
                 let new = self.plan_create(&candidate).await;
-                if !member.is_computed || is_derived_from_id || new.is_some() && new == created {
-                    (config, best, created) = (candidate, distance, new);
+                if !member.is_computed || is_derived_from_id || (new.is_some() && new == created) {
+                    config = candidate;
+                    best = distance;
+                    created = new;
                     continue;
                 }
             }
@@ -158,7 +162,8 @@ impl<'a> Search<'a> {
                 .is_some_and(|value| !value.is_null())
         };
         let may_ignore = self.body.meta.ignore_changes == IgnoreChanges::None;
-        let (mut missing, mut ignored) = (Vec::new(), Vec::<String>::new());
+        let mut missing = Vec::new();
+        let mut ignored = Vec::<String>::new();
         let mut secrets = self
             .subject
             .sensitive(&self.subject.shape().complete(&config));
@@ -176,7 +181,8 @@ impl<'a> Search<'a> {
             if self.distance(&candidate, &names(&ignored)).await <= best {
                 tried = candidate;
             } else if may_ignore && self.distance(&candidate, &names(&with_path)).await <= best {
-                (tried, ignored) = (candidate, with_path);
+                tried = candidate;
+                ignored = with_path;
             } else {
                 missing.push(path.to_string());
             }
@@ -194,7 +200,8 @@ impl<'a> Search<'a> {
                 && let distance = self.distance(&tried, &names(&with_name)).await
                 && distance < best
             {
-                (ignored, best) = (with_name, distance);
+                ignored = with_name;
+                best = distance;
             }
         }
         if let Value::Map(entries) = &mut config {
@@ -281,7 +288,8 @@ fn differences(one: &Value, other: &Value) -> usize {
     match (one, other) {
         _ if one == other => 0,
         (Value::Map(left), Value::Map(right)) => {
-            BTreeSet::from_iter(left.keys().chain(right.keys()))
+            let names: BTreeSet<_> = left.keys().chain(right.keys()).collect();
+            names
                 .into_iter()
                 .map(|name| differences(one.attribute(name), other.attribute(name)))
                 .sum::<usize>()

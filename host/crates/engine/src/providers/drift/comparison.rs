@@ -75,7 +75,7 @@ impl Comparison {
     /// value is empty: an empty block may be a rule that allows everything.
     fn canonical(&self, place: &Place<'_>, value: &Value) -> Value {
         let is_collection = matches!(place.kind, Type::List(_) | Type::Set(_) | Type::Map(_));
-        if (self.has_loose_values || is_collection) && value.is_zero()
+        if ((self.has_loose_values || is_collection) && value.is_zero())
             || self.ignored.contains(&place.path)
         {
             return Value::Null;
@@ -147,12 +147,12 @@ impl Comparison {
     /// harmless, since aligning never changes meaning.
     fn align_elements(&self, place: &Place<'_>, old: &[Value], new: &[Value]) -> Value {
         let mut unpaired: HashMap<Value, Vec<usize>> = HashMap::new();
-        new.iter().enumerate().rev().for_each(|(index, new)| {
+        for (index, new) in new.iter().enumerate().rev() {
             unpaired
                 .entry(self.canonical(place, new))
                 .or_default()
-                .push(index)
-        });
+                .push(index);
+        }
         let pairs: Vec<Option<usize>> = old
             .iter()
             .map(|old| unpaired.get_mut(&self.canonical(place, old))?.pop())
@@ -176,11 +176,10 @@ impl Comparison {
 
 /// A JSON object or array without white space, and with sorted keys.
 fn canonical_json(text: &str) -> Option<String> {
-    let mut document = text
-        .trim_start()
-        .starts_with(['{', '['])
-        .then(|| json::parse(text.as_bytes()))?
-        .ok()?;
+    if !text.trim_start().starts_with(['{', '[']) {
+        return None;
+    }
+    let mut document = json::parse(text.as_bytes()).ok()?;
     document.sort_all_objects();
     Some(document.to_string())
 }

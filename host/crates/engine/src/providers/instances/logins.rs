@@ -29,7 +29,10 @@ enum Login {
 
 impl Login {
     fn of(providers: &dyn Providers, record: &InstanceRecord) -> Self {
-        let granted = BTreeSet::from_iter(providers.granted_credentials(&record.binding));
+        let granted: BTreeSet<_> = providers
+            .granted_credentials(&record.binding)
+            .into_iter()
+            .collect();
         if !granted.is_empty() {
             return Self::Granted(granted);
         }
@@ -106,9 +109,12 @@ impl Holder<'_> {
         };
         let keeps_its_own =
             matches!(&self.before, Login::Granted(before) if before.is_subset(granted));
+        if keeps_its_own {
+            return None;
+        }
         granted
             .iter()
-            .filter(|credential| !keeps_its_own && !self.before.has(credential))
+            .filter(|credential| !self.before.has(credential))
             .find(is_others)
             .map(String::as_str)
     }
@@ -122,14 +128,18 @@ pub(crate) fn check<'a>(
     instances: impl IntoIterator<Item = &'a Instance>,
     confirmed: &[Address],
 ) -> Result<(), Failure> {
-    let stored = BTreeMap::from_iter(state.instances()?);
-    let specified = BTreeMap::from_iter(
-        instances
+    let stored: BTreeMap<_, _> = state.instances()?.into_iter().collect();
+    let specified: BTreeMap<_, _> = instances
+        .into_iter()
+        .map(|instance| (&instance.address, instance))
+        .collect();
+    let granted = |instance: &Instance| -> BTreeSet<String> {
+        providers
+            .granted_credentials(&instance.binding)
             .into_iter()
-            .map(|instance| (&instance.address, instance)),
-    );
-    let granted =
-        |instance: &Instance| BTreeSet::from_iter(providers.granted_credentials(&instance.binding));
+            .collect()
+    };
+
     // Without secrets or granted credentials, no stored configuration has to be decoded.
     if stored.len() < 2
         || stored.values().all(|record| record.sensitive.is_empty())
@@ -139,41 +149,47 @@ pub(crate) fn check<'a>(
     {
         return Ok(());
     }
-    let holders = BTreeMap::from_iter(stored.iter().map(|(address, record)| {
-        let is_new = |instance: &&Instance| {
-            instance.binding.package == record.binding.package
-                && !stored.contains_key(&instance.address)
-        };
-        let successors = match specified.get(address) {
-            Some(same) => vec![*same],
-            None => specified.values().copied().filter(is_new).collect(),
-        };
-        let holder = Holder {
-            record,
-            before: Login::of(providers, record),
-            successors: successors
-                .into_iter()
-                .map(|instance| (instance, granted(instance)))
-                .collect(),
-        };
-        (address, holder)
-    }));
+    let holders: BTreeMap<_, _> = stored
+        .iter()
+        .map(|(address, record)| {
+            let is_new = |instance: &&Instance| {
+                instance.binding.package == record.binding.package
+                    && !stored.contains_key(&instance.address)
+            };
+            let successors = match specified.get(address) {
+                Some(same) => vec![*same],
+                None => specified.values().copied().filter(is_new).collect(),
+            };
+            let holder = Holder {
+                record,
+                before: Login::of(providers, record),
+                successors: successors
+                    .into_iter()
+                    .map(|instance| (instance, granted(instance)))
+                    .collect(),
+            };
+            (address, holder)
+        })
+        .collect();
+
+    // A stored instance is refused only if every one of its possible successors is.
     let mut refusals = BTreeMap::new();
     for (address, holder) in &holders {
         let refusal_of = |successor: &(&Instance, _)| {
+            let (instance, _) = *successor;
+            if confirmed.contains(&instance.address) {
+                return None;
+            }
             let mut others = holders.iter().filter(|(other, _)| *other != address);
-            others
-                .find_map(|(name, other)| {
-                    Some(refusal(
-                        successor.0,
-                        name,
-                        holder.takes_from(other, successor, providers)?,
-                    ))
-                })
-                .filter(|_| !confirmed.contains(&successor.0.address))
+            others.find_map(|(name, other)| {
+                let credential = holder.takes_from(other, successor, providers)?;
+                Some(refusal(instance, name, credential))
+            })
         };
         let all: Option<Vec<_>> = holder.successors.iter().map(refusal_of).collect();
-        refusals.extend(all.and_then(|mut all| Some((*address, all.pop()?))));
+        if let Some(last) = all.and_then(|mut all| all.pop()) {
+            refusals.insert(*address, last);
+        }
     }
     if refusals.is_empty() {
         return Ok(());

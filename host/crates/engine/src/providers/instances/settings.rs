@@ -35,7 +35,8 @@ struct Settings {
 impl Settings {
     /// Nothing in the result depends on the `hidden` parts of the configuration.
     fn of(pool: &Pool, instance: &Instance, hidden: &[Path]) -> Self {
-        let (providers, binding) = (pool.providers(), &instance.binding);
+        let providers = pool.providers();
+        let binding = &instance.binding;
         let config = routes::without(instance.config.clone(), hidden);
         let mut connection = providers.connection(binding, &config);
         let Some(route) = Route::of(pool, instance) else {
@@ -70,7 +71,8 @@ pub(crate) fn fingerprint(
 ) -> Result<Option<Contribution>, ProviderFailure> {
     let providers = pool.providers();
     let package = &instance.binding.package;
-    let (code, schema) = (providers.hash(package)?, providers.schema(package)?);
+    let code = providers.hash(package)?;
+    let schema = providers.schema(package)?;
     // An unknown credential also makes the fingerprint unknown.
     if routes::lasting_config(instance).is_none() {
         return Ok(None);
@@ -92,7 +94,10 @@ pub(crate) fn fingerprint(
         Some(bytes)
     };
     let location = settings.location.as_ref();
-    let address = Vec::from_iter(location.into_iter().flat_map(|one| hash_address(key, one)));
+    let address: Vec<_> = location
+        .into_iter()
+        .flat_map(|one| hash_address(key, one))
+        .collect();
     let login = hash_pairs(key, location.into_iter().flat_map(|one| &one.login));
     let classes = settings.connection.classes;
     let contribution = || {
@@ -133,18 +138,20 @@ fn hash_pairs<'a>(
 
 fn hash_address(key: &[u8; 32], location: &Location) -> [u8; 16] {
     let servers = location.servers.clone().unwrap_or_default();
-    let hosts = Vec::from_iter(servers.granted.iter().map(ToString::to_string));
+    let hosts: Vec<_> = servers.granted.iter().map(ToString::to_string).collect();
     let settings = location.address.iter().chain(&servers.settings);
     let parts = settings
         .flat_map(|(name, value)| [name, value])
         .chain(&hosts);
-    digest(key, &Vec::from_iter(parts.map(String::as_bytes)), [])
+    let parts: Vec<&[u8]> = parts.map(String::as_bytes).collect();
+    digest(key, &parts, [])
 }
 
 /// A digest of each setting that may change the objects, apart from secret ones. `None` if the
 /// configuration is still unknown.
 pub(crate) fn digests(pool: &Pool, instance: &Instance) -> Option<Digests> {
-    let (providers, package) = (pool.providers(), &instance.binding.package);
+    let providers = pool.providers();
+    let package = &instance.binding.package;
     let config = routes::lasting_config(instance)?;
     let mut hidden = stored::secrets(providers, package, &config, &instance.sensitive);
     hidden.extend_from_slice(&instance.ephemeral);

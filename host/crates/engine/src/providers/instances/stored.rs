@@ -74,11 +74,14 @@ pub(super) fn record(
         &instance.sensitive,
     );
     let mut config = instance.config.clone();
-    instance
-        .ephemeral
-        .iter()
-        .chain(secrets.iter().filter(|_| !keeps_secrets))
-        .for_each(|path| clear(&mut config, path.steps()));
+    for path in &instance.ephemeral {
+        clear(&mut config, path.steps());
+    }
+    if !keeps_secrets {
+        for path in &secrets {
+            clear(&mut config, path.steps());
+        }
+    }
     if !config.is_wholly_known() {
         return None;
     }
@@ -172,7 +175,10 @@ pub(crate) fn exposed(
 
 /// The warning for the result of [`exposed`].
 pub(crate) fn exposure_warning(instances: &[Address]) -> Option<Diagnostic> {
-    let names = (!instances.is_empty()).then(|| crate::diagnostics::some_of(instances))?;
+    if instances.is_empty() {
+        return None;
+    }
+    let names = crate::diagnostics::some_of(instances);
     let warning = Diagnostic::warning(
         "state.exposed",
         format!("the unencrypted state contains credentials for {names}"),

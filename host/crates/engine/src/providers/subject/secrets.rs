@@ -115,26 +115,28 @@ impl Subject {
     fn copies(&self, config: &Value, object: &Value, marks: &[Path]) -> Vec<Path> {
         let hidden = union([marks, &self.sensitive(object)]);
         let mut secrets = self.reporter.secrets().clone();
-        hidden
-            .iter()
-            .filter_map(|mark| object.get(mark))
-            .for_each(|secret| secrets.add(secret));
+        for secret in hidden.iter().filter_map(|mark| object.get(mark)) {
+            secrets.add(secret);
+        }
         if secrets.is_empty() {
             return Vec::new();
         }
-        let (mut shown, mut unmarked) = (config.clone(), object.clone());
-        union([&hidden, &self.sensitive(config)])
-            .iter()
-            .for_each(|mark| clear(&mut shown, mark.steps()));
-        hidden
-            .iter()
-            .for_each(|mark| clear(&mut unmarked, mark.steps()));
+
+        // Search only the visible part of the object, and tell the search which text is public anyway.
+        let mut shown = config.clone();
+        for mark in union([&hidden, &self.sensitive(config)]) {
+            clear(&mut shown, mark.steps());
+        }
+        let mut unmarked = object.clone();
+        for mark in &hidden {
+            clear(&mut unmarked, mark.steps());
+        }
         let copies = Copies::of(&secrets, &texts(&shown));
         // What the specification itself marks is secret, whatever it looks like.
         let mut declared = config.clone();
-        marks
-            .iter()
-            .for_each(|mark| clear(&mut declared, mark.steps()));
+        for mark in marks {
+            clear(&mut declared, mark.steps());
+        }
         let mut words = ordinary_words("", &declared);
         let public: HashSet<&str> = texts(&shown).into_iter().collect();
         words.retain(|word| !public.contains(word));
@@ -184,9 +186,11 @@ impl Search<'_> {
     /// positions.
     fn find(&self, name: &str, value: &Value, path: Path, found: &mut Vec<Path>) {
         match value {
-            Value::Map(entries) => entries.iter().for_each(|(key, entry)| {
-                self.find(key, entry, path.then(PathStep::Key(key.clone())), found)
-            }),
+            Value::Map(entries) => {
+                for (key, entry) in entries {
+                    self.find(key, entry, path.then(PathStep::Key(key.clone())), found);
+                }
+            }
             _ if self.holds_copy(name, value) => found.push(path),
             _ => {}
         }

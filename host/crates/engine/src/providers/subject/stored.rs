@@ -94,9 +94,12 @@ impl Subject {
 /// Finds one entry of a JSON object. Earlier entries are skipped, and later ones are not read at
 /// all.
 fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
-    struct Only<'n, 'de>(&'n str, &'n mut Option<&'de RawValue>);
+    struct EntryFinder<'n, 'de> {
+        name: &'n str,
+        found: &'n mut Option<&'de RawValue>,
+    }
 
-    impl<'de> Visitor<'de> for Only<'_, 'de> {
+    impl<'de> Visitor<'de> for EntryFinder<'_, 'de> {
         type Value = ();
 
         fn expecting(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
@@ -105,8 +108,8 @@ fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
 
         fn visit_map<A: MapAccess<'de>>(self, mut entries: A) -> Result<Self::Value, A::Error> {
             while let Some(name) = entries.next_key::<Name<'de>>()? {
-                if name.0 == self.0 {
-                    *self.1 = Some(entries.next_value()?);
+                if name.0 == self.name {
+                    *self.found = Some(entries.next_value()?);
                     return Ok(());
                 }
                 entries.next_value::<IgnoredAny>()?;
@@ -121,6 +124,9 @@ fn entry<'a>(json: &'a [u8], name: &str) -> Option<&'a RawValue> {
 
     let mut found = None;
     // The parser reports the unread rest of the object as an error, which does not matter here.
-    let _ = serde_json::Deserializer::from_slice(json).deserialize_map(Only(name, &mut found));
+    let _ = serde_json::Deserializer::from_slice(json).deserialize_map(EntryFinder {
+        name,
+        found: &mut found,
+    });
     found
 }
