@@ -25,8 +25,8 @@ pub(crate) struct Behaviour {
     /// The provider stores `""`, `false` and zero for "not set", and returns JSON documents as its
     /// service formats them.
     pub(crate) has_loose_values: bool,
-    /// The provider was written for a tool that reads every object in every plan, and so repairs side
-    /// effects and incomplete writes in the next apply.
+    /// The provider was written for a tool that reads every object in every plan, and so repairs
+    /// side effects and incomplete writes in the next apply.
     pub(crate) relies_on_full_refresh: bool,
     /// The provider warns about deprecated attributes itself.
     pub(crate) reports_deprecations: bool,
@@ -35,7 +35,7 @@ pub(crate) struct Behaviour {
 }
 
 impl Behaviour {
-    /// `None` if the provider does not have the type.
+    /// Looks up the behaviour of a type. Returns `None` if the provider does not have the type.
     pub(crate) fn of(provider: &ProviderSchema, kind: Kind, type_name: &str) -> Option<Self> {
         let features = if kind == Kind::Resource {
             provider.features(type_name)
@@ -49,6 +49,7 @@ impl Behaviour {
         ))
     }
 
+    /// Derives the behaviour of a type from its schema. Only resource types have `features`.
     pub(crate) fn new(
         provider: &ProviderSchema,
         schema: &ResourceSchema,

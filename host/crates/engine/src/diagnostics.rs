@@ -78,7 +78,7 @@ pub(crate) fn locate(diagnostics: &mut [Diagnostic], locator: &dyn Locator) {
     }
 }
 
-/// `a, b and 3 more`.
+/// Lists the first few addresses for a message, as in `a, b, c, d, e and 3 more`.
 pub(crate) fn some_of(addresses: &[Address]) -> String {
     const MOST_NAMED: usize = 5;
     let named: Vec<&str> = addresses
@@ -264,7 +264,8 @@ impl Reporter {
         }
     }
 
-    /// Like [`Reporter::optional`], for a reply that must have a value.
+    /// Like [`Reporter::optional`], for a reply that must have a value. `what` says what the
+    /// provider has done, as in "read an object", for the error about a missing value.
     pub(crate) fn required<T>(
         &self,
         package: &str,

@@ -93,7 +93,7 @@ fn irreversible(address: &Address, why: &str) -> Diagnostic {
     )
 }
 
-/// The record, if it has a managed object.
+/// Returns the record if it is that of a resource and has a current object.
 fn living(record: Option<Record>) -> Option<Record> {
     record.filter(|record| record.head.kind == Kind::Resource && record.object.is_some())
 }
@@ -117,6 +117,7 @@ impl Engine<'_> {
             .set_addresses(ConfirmedAddresses::read(state)?);
         let configuring = Configuring::new(self.front_end, state, &services);
         let mut specification = configuring.start()?;
+
         let mut undo = Undo {
             departures: Departures::default(),
             replay: Replay::new(specification.as_ref()),
@@ -134,6 +135,7 @@ impl Engine<'_> {
             refused: Vec::new(),
             services: Arc::clone(&services),
         };
+
         let then = TransactionId(first.0.saturating_sub(1));
         let surveyed = undo.survey(configuring, &mut specification).await;
         if let Err(failure) = surveyed.and_then(|()| undo.read_history(state, then, excludes)) {
@@ -223,6 +225,7 @@ impl Undo {
         Ok((body, object))
     }
 
+    /// Adds a body to the undo's specification, with the object that it is expected to produce.
     fn restore(&mut self, subject: Subject, body: Body, object: Value) {
         self.wanted.insert(body.address.clone(), (subject, object));
         self.replay.bodies.push(body);

@@ -17,7 +17,8 @@ type Started = Result<Box<dyn Conversation>, Failure>;
 
 /// A front end that has already started the conversation for the apply of a plan.
 ///
-/// It is not for a specification that can read the clock, because the review may take any time.
+/// Do not use this for a specification that can read the clock, because the review may take any
+/// time.
 pub struct EvaluatedAhead {
     front_end: Arc<dyn FrontEnd>,
     purpose: Purpose,
@@ -54,6 +55,8 @@ impl EvaluatedAhead {
 }
 
 impl FrontEnd for EvaluatedAhead {
+    /// Hands over the conversation that was started early, if it has this `purpose` and has not
+    /// been taken yet. Otherwise starts a new conversation.
     fn start(&self, purpose: &Purpose) -> Started {
         let thread = self
             .thread

@@ -2,8 +2,8 @@
 //!
 //! A deletion cannot always wait for the apply's own evaluation, in which a configuration may wait
 //! for a step that waits for the deletion. So a configuration that reads anything is evaluated once
-//! beforehand, from the records and from freshly read credentials. So is one that the front end
-//! announces only when a resource needs it.
+//! beforehand, from the records and from freshly read credentials. The same goes for a
+//! configuration that the front end announces only when a resource needs it.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -20,6 +20,7 @@ use crate::providers::pool::{Pool, Slot};
 use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
+/// Chooses the provider configuration with which each object is deleted.
 pub(super) struct Deleters<'a> {
     content: &'a Content,
     /// The instances as they were before the apply.
@@ -38,7 +39,8 @@ impl<'a> Deleters<'a> {
         }
     }
 
-    /// Evaluates the configurations, unless no deletion needs that.
+    /// Evaluates the provider configurations from the records, unless no deletion needs them.
+    /// Errors in the evaluation are kept until [`Self::slot`] lacks a configuration.
     pub(super) async fn survey(
         &mut self,
         request: &ApplyRun<'_>,
@@ -52,12 +54,15 @@ impl<'a> Deleters<'a> {
                 .flat_map(|step| &step.task)
                 .any(|task| matches!(task.work, Work::Delete | Work::DeleteDeposed(_)))
         };
+
+        // The inputs are the data sources and ephemerals that have to be fetched again.
         let inputs: HashSet<Address> = match &content.deleters {
             Some(deleters) if deleters.surveyed.is_empty() => return Ok(()),
             Some(deleters) => deleters.inputs.iter().cloned().collect(),
             None if deletes() => content.ephemerals.iter().cloned().collect(),
             None => return Ok(()),
         };
+
         let view = request.store.view()?;
         let mut specification = request
             .engine
@@ -73,6 +78,7 @@ impl<'a> Deleters<'a> {
                 self.before.add(instance, None);
             }
         };
+
         // Old values may violate a constraint of the new specification. That matters only if it
         // leaves a deletion without a configuration.
         let surveyed = survey.run(specification.as_mut(), keep).await;
@@ -85,8 +91,11 @@ impl<'a> Deleters<'a> {
         Ok(())
     }
 
-    /// The provider for deleting an object of an instance. `None` while the apply's evaluation has
-    /// not reached that instance.
+    /// Returns the provider that deletes the objects of `instance`, or `None` if the deletion has
+    /// to wait until the apply's evaluation reaches that instance. `live` has the instances that
+    /// the evaluation has reached so far.
+    ///
+    /// Fails if the configuration of the instance is not known.
     pub(super) fn slot(
         &self,
         pool: &Pool,
@@ -109,6 +118,7 @@ impl<'a> Deleters<'a> {
                 .or_else(|| self.before.implied_slot(pool, instance, binding)),
             _ => self.before.slot_for_record(pool, instance, binding),
         };
+
         slot.map(Some).ok_or_else(|| {
             let reasons: Vec<&str> = self
                 .errors

@@ -18,8 +18,10 @@ pub(crate) fn is_restorable(pool: &Pool, record: &Record) -> bool {
     Subject::of_record(pool, record).is_ok_and(|subject| subject.features().identifies_objects)
 }
 
-/// `None` for a transaction of `pravo import`, whose records are as they were imported, and for
-/// those of earlier versions.
+/// Reads the object that `transaction` has imported at `address`.
+///
+/// Returns `None` for a transaction of `pravo import`, whose records are as they were imported, and
+/// for the transactions of earlier versions of pravo.
 pub(crate) fn read(
     state: &dyn StateView,
     address: &Address,
@@ -32,6 +34,8 @@ pub(crate) fn read(
     object.transpose().map_err(|error| error.at(address))
 }
 
+/// Builds the annotation that keeps the object of a record that `transaction` imports. Returns
+/// `None` if the record has no object.
 pub(crate) fn annotation(record: &Record, transaction: TransactionId) -> Option<Annotation> {
     let object = Object {
         handle: Handle::default(),

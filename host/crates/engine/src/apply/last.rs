@@ -1,5 +1,5 @@
-//! The changes to records that an undo makes after its last round, which still needs them as they
-//! are.
+//! The changes to records that an undo makes after its last round. They cannot come earlier,
+//! because the rounds still need the records as they are.
 
 use std::collections::HashSet;
 
@@ -9,14 +9,18 @@ use pravo_model::state::{Change, StateError};
 use super::{Applied, ApplyRun};
 use crate::plan::moves_in_sequence;
 
-/// Records are restored and move back even after a failure, because applying the earlier
-/// specification is the usual next step.
+/// Forgets, restores and moves the records that the plan of an undo has left for the end, and adds
+/// the restored records to the counts in `applied`. Does nothing for other plans.
+///
+/// Records are forgotten only if the apply is complete. They are restored and moved back even after
+/// a failure, because applying the earlier specification is the usual next step.
 pub(super) async fn write(request: &ApplyRun<'_>, applied: &mut Applied) -> Result<(), StateError> {
     let is_complete = applied.is_complete();
     let last = &request.plan.content.last;
     if last.is_empty() {
         return Ok(());
     }
+
     let view = request.store.view()?;
     let forgotten: &[_] = if is_complete { &last.forgets } else { &[] };
     let mut recorded: HashSet<_> = view
@@ -27,6 +31,7 @@ pub(super) async fn write(request: &ApplyRun<'_>, applied: &mut Applied) -> Resu
     for address in forgotten {
         recorded.remove(address);
     }
+    // An open intent means that the outcome of a change at that address is not known.
     let mut in_doubt: HashSet<_> = view
         .intents()?
         .into_iter()
@@ -64,6 +69,7 @@ pub(super) async fn write(request: &ApplyRun<'_>, applied: &mut Applied) -> Resu
         .into_iter()
         .map(|(from, to)| Change::Move { from, to });
     changes.extend(moves);
+
     request.writer.commit(changes).await?;
     applied.transaction = counts;
     Ok(())

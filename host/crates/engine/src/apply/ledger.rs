@@ -18,8 +18,10 @@ use crate::providers::subject::Subject;
 use crate::records::ledger::{AppliedCode, Extent, Ledger, Protected};
 use crate::records::{Handle, Load, Object, Record};
 
-/// The annotations that add a round to its transaction. `state` does not have the plan's findings
-/// yet, and `puts` are the records among them.
+/// Returns the annotations that add a round to its transaction: the updated ledger, and the prior
+/// objects that an undo could not find in the history. Returns none if the round changes nothing.
+///
+/// `state` does not have the plan's findings yet, and `puts` are the records among those findings.
 pub(super) fn annotations(
     plan: &Plan,
     puts: &[Record],
@@ -38,6 +40,7 @@ pub(super) fn annotations(
     {
         return Ok(Vec::new());
     }
+
     let mut ledger = Ledger::read(state, transaction)?.unwrap_or_default();
     add_code(&mut ledger, plan, state, transaction)?;
     ledger
@@ -50,6 +53,7 @@ pub(super) fn annotations(
             .iter()
             .map(|(from, to)| (to.clone(), from.clone())),
     );
+
     let refreshed: HashMap<_, _> = puts
         .iter()
         .map(|record| (&record.address, record))
@@ -101,10 +105,13 @@ pub(super) fn annotations(
             },
         }
     }
+
     annotations.push(AnnotationKey::Ledger(transaction).set_json(&ledger));
     Ok(annotations)
 }
 
+/// Notes in the ledger which code is applied, and what this round moves and uses. Saved plans are
+/// later checked against these notes.
 fn add_code(
     ledger: &mut Ledger,
     plan: &Plan,
@@ -115,6 +122,8 @@ fn add_code(
     let Some(footprint) = &content.footprint else {
         return Ok(());
     };
+
+    // The first round describes the code. Further rounds only add to that description.
     if !content.follows {
         ledger.code = Some(AppliedCode {
             digest: content.code_digest(&state.key()),
@@ -124,6 +133,7 @@ fn add_code(
             protected: Protected::new(&footprint.protected, state, transaction)?,
         });
     }
+
     if let Some(code) = &mut ledger.code {
         let moves = content
             .moves
@@ -160,7 +170,8 @@ fn extent(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
     Extent::Attributes(differing.map(|(name, _)| name.to_string()).collect())
 }
 
-/// The object that a step starts from. `None` if the history of earlier transactions has it.
+/// Returns the object that a step starts from, which is that of the `refreshed` record if the plan
+/// has read it. Returns `None` if the history of earlier transactions already has that object.
 fn prior(
     pool: &Pool,
     stored: &Record,
@@ -219,9 +230,10 @@ pub(super) async fn commit_instances(
     commit(&*request.writer, changes, annotations).await
 }
 
-/// Commits changes with annotations that may include the ledger. Without it, an undo has to guess
-/// what a transaction did, so a failed write stops the apply. Only a store that has no annotations
-/// may go on.
+/// Commits changes together with annotations, which may include the ledger.
+///
+/// Without the ledger, an undo has to guess what a transaction did, so a failure to write it stops
+/// the apply. That failure is ignored only if the store does not support annotations.
 pub(super) async fn commit(
     writer: &dyn StateWriter,
     changes: Vec<Change>,

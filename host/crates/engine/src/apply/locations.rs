@@ -15,8 +15,8 @@ use crate::providers::services::Services;
 use crate::records::location::{DISPLACED, Mismatch, unknown_account};
 use crate::run::failure::Failure;
 
-/// Checks the instances whose configurations read nothing, before anything is changed. The others
-/// are checked before each of their steps.
+/// Checks the locations of the provider instances whose configurations read nothing, before
+/// anything is changed. The other instances are checked before each of their steps.
 pub(super) async fn check_constant(
     request: &ApplyRun<'_>,
     services: &Services,
@@ -68,6 +68,7 @@ pub(super) async fn check_constant(
     Ok(())
 }
 
+/// Fails unless the provider in `slot` points to the location that `instance` had in the plan.
 pub(super) async fn check(
     pool: &Pool,
     slot: &Slot,

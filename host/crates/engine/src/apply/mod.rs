@@ -9,16 +9,16 @@
 //! | When does a replacement stop before it destroys? | `run::replacements` |
 //! | When is a rule of a policy checked during the apply? | `policies` |
 //! | What does one step do? | `step` |
-//! | When are intents and results committed? | `turns` |
-//! | What does an interrupt wait for, and what does a second one do? | `operations`, `run::interrupts` |
+//! | When are intents and results committed? | `group_commit` |
+//! | What do the first and the second interrupt do? | `operations`, `run::interrupts` |
 //! | What are the records in the middle of an apply? | `overlay`, `pending` |
 //! | Which configuration deletes an object? | `deleters` |
 //! | Which other objects are read after the steps? | `recheck`, `run::first_reads` |
 //! | How do several rounds form one transaction? | `rounds` |
-//! | How does the evaluation for an apply start while the plan is being reviewed? | `ahead` |
+//! | How does an apply start evaluating during the review? | `early_evaluation` |
 //! | Which outputs of a Terraform project are stored? | `outputs` |
 //! | What is stored for a later undo? | `ledger` |
-//! | When does an undo restore, forget and move records? | `last` |
+//! | When does an undo restore, forget and move records? | `undo_cleanup` |
 //! | What was an object like before the apply that imported it? | `imports` |
 
 mod ahead;
@@ -111,12 +111,12 @@ impl ApplyRun<'_> {
 /// The result of one round.
 struct AppliedRound {
     applied: Applied,
-    /// `None` if it has marked no record as unverified.
+    /// `None` if the round has marked no record as unverified.
     verified: Option<Verified>,
-    /// The warnings of its evaluation. `None` if it had no steps, so that those of its plan still
-    /// hold.
+    /// The warnings of the round's evaluation. `None` if the round had no steps, so that the
+    /// warnings of its plan still hold.
     warnings: Option<Vec<Diagnostic>>,
-    /// Whether other runs have changed the state since its plan.
+    /// Whether other runs have changed the state since the round was planned.
     is_rebased: bool,
 }
 
@@ -137,6 +137,7 @@ async fn conclude(
     if applied.is_err() && request.writer.commits() == 0 {
         return applied;
     }
+
     let counts = applied
         .as_ref()
         .map(|applied| applied.transaction.clone())
@@ -157,6 +158,8 @@ async fn conclude(
     Ok(applied)
 }
 
+/// Applies one plan, unless it violates a policy or is stale. Closes the ephemerals that its steps
+/// have opened, but leaves the transaction open for further rounds.
 async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let plan = request.plan;
     if let Some(violation) = plan.violations.first() {
@@ -166,9 +169,11 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
         );
         return Err(Failure::of(Diagnostic::error("policy.violation", text)));
     }
+
     let mut specification = request.engine.front_end.start(&plan.apply_purpose())?;
     let services = Services::new(&request.engine.providers, &request.engine.observer);
     services.pool.set_interrupt(&request.engine.interrupt);
+    // From here on, the plan is the one that is rebased on whatever other runs have written since.
     let plan = &*Box::pin(stale::check(
         request,
         specification.as_mut(),
@@ -184,6 +189,7 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let round = Box::pin(steps(request, &services, specification.as_mut())).await;
     request.warn(&services.ephemerals.close().await);
     let mut round = round?;
+
     let applied = &mut round.applied;
     applied.failed.sort();
     applied.failed.dedup();
@@ -194,6 +200,8 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     Ok(round)
 }
 
+/// Carries out a plan that is known not to be stale: writes its findings, runs its steps, and
+/// stores the outputs and the provider configurations.
 async fn steps(
     request: &ApplyRun<'_>,
     services: &Arc<Services>,
@@ -202,6 +210,8 @@ async fn steps(
     let content = &request.plan.content;
     let deferred_rules =
         DeferredRules::new(request.plan, request.engine.policies).map_err(Failure::of)?;
+
+    // Gather everything that depends on the state as it is before the round writes to it.
     let view = request.store.view()?;
     request.engine.providers.set_project(view.project_id());
     services.pool.load_known_attributes(&*view)?;
@@ -240,9 +250,12 @@ async fn steps(
     let outputs = PendingOutputs::new(content, &*view, specification)?;
     let listed_files = FileLists::read(&*view)?;
     drop(view);
+
+    // Only a saved plan has a mark, and only a saved plan may be applied in another environment.
     if applied_mark.is_some() {
         locations::check_constant(request, services).await?;
     }
+
     // Writing the findings removes the records of data sources in a destroy, but updates them in
     // any other plan. The survey needs those records, so it runs first in a destroy and second
     // otherwise.
@@ -263,6 +276,9 @@ async fn steps(
     if !content.destroy {
         deleters.survey(request, services).await?;
     }
+
+    // Mark the objects that the steps may affect before the first step, so that the next plan reads
+    // them even if this run is killed.
     let (recheck, marks) = recheck::selection::select(
         content,
         &*request.store.view()?,
@@ -321,6 +337,7 @@ async fn steps(
         preparing: Arc::new(Semaphore::new(parallelism)),
         turns: Turns::new(Arc::clone(&request.writer), parallelism),
     });
+
     let mut applier = Applier::new(request, Arc::clone(&context), key, instances, deleters);
     applier.verified = verified;
     applier.listed_files = listed_files;
@@ -346,6 +363,7 @@ async fn steps(
         };
         applier.applied.errors.extend(committed.err());
     }
+
     let has_marked =
         !context.recheck.due.is_empty() || content.targets.iter().any(|target| target.deletes());
     let warnings = (!content.steps.is_empty()).then_some(applier.warnings);
@@ -357,7 +375,8 @@ async fn steps(
     })
 }
 
-/// The new facts about the state as a whole that later runs need to know.
+/// Returns the annotations about the state as a whole that this round changes, and that later runs
+/// need.
 fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
     let mut annotations = Vec::new();
 
@@ -366,6 +385,7 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     if !exposed.is_empty() {
         annotations.extend(AnnotationKey::ExposedSecrets.update(state, listed)?);
     }
+
     let Content {
         targets,
         puts,
@@ -375,6 +395,7 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
         ..
     } = &request.plan.content;
     annotations.extend(file_lists.annotation(state, moves, removes)?);
+
     let written = targets.iter().map(|target| {
         (
             target.binding.package.as_str(),
@@ -391,11 +412,13 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
     }));
     let attributes = KnownAttributes::read(state)?;
     annotations.extend(attributes.updated(&*request.engine.providers, written));
+
     if let Some(settings) = &request.plan.content.provider_settings
         && request.plan.records_something()
     {
         annotations.push(AnnotationKey::ProviderSettings.set_json(settings));
     }
+
     // After other runs, some of the plan's reads are not stored.
     if !request.plan.content.is_rebased {
         annotations.extend(ForeignChanges::remove(
@@ -432,12 +455,14 @@ fn findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Ve
         .closes
         .iter()
         .map(|(address, key)| Change::Close(address.clone(), key.clone()));
+
     // The plan file of an earlier version may hold credentials.
     let instances = content.instances.iter().filter(|(_, record)| {
         is_encrypted || !stored::has_secrets(&*request.engine.providers, record)
     });
     let instances = instances
         .map(|(address, record)| Change::PutInstance(address.clone(), Box::new(record.clone())));
+
     closes
         .chain(moves)
         .chain(removes)
@@ -447,6 +472,8 @@ fn findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Ve
         .collect()
 }
 
+/// Reports each import of the plan as completed. An import has no step, because its record is among
+/// the plan's findings.
 fn report_imports(request: &ApplyRun<'_>) {
     for (address, id) in &request.plan.content.imports {
         let completed = RunEvent::Completed {
@@ -475,6 +502,7 @@ fn instance_changes(
     let mut changes: Vec<Change> = changed
         .map(|(address, record)| Change::PutInstance(address, Box::new(record)))
         .collect();
+
     let left: Vec<Address> = applier.instances.left();
     // Without a conversation, every instance would look as if it had been removed.
     if !left.is_empty() && !content.steps.is_empty() {

@@ -11,6 +11,7 @@ use pravo_model::Address;
 
 use crate::run::interrupt::Interrupt;
 
+/// The addresses at which an operation is running.
 pub(super) struct RunningOperations {
     interrupt: Interrupt,
     /// The steps for one address never overlap, so the address identifies an operation.

@@ -28,7 +28,8 @@ pub(super) struct PendingOutputs {
 }
 
 impl PendingOutputs {
-    /// `state` is the one before the round. `None` if the round leaves the outputs alone.
+    /// Prepares to store the outputs, given the `state` before the round. Returns `None` if the
+    /// round leaves the outputs alone.
     pub(super) fn new(
         content: &Content,
         state: &dyn StateView,
@@ -51,7 +52,9 @@ impl PendingOutputs {
         }))
     }
 
-    /// Stores what the conversation has evaluated, as far as the round was `applied`.
+    /// Stores the outputs that the conversation has evaluated, except for those that depend on a
+    /// resource that the round has not `applied`. Writes nothing if the state already has the
+    /// result.
     pub(super) async fn store(
         self,
         request: &ApplyRun<'_>,
@@ -65,6 +68,8 @@ impl PendingOutputs {
             project_outputs(specification)?
         };
         let declared: HashSet<_> = evaluated.keys().cloned().collect();
+
+        // Drop the outputs that use a resource that has failed, or was skipped or held back.
         let left = [&applied.failed, &applied.skipped, &plan.document.held_back];
         let mut left: HashSet<_> = left.into_iter().flatten().collect();
         let is_complete = applied.errors.is_empty() && left.is_empty();
@@ -80,7 +85,9 @@ impl PendingOutputs {
             (output.value.is_wholly_known() || self.merge_key.is_some())
                 && !output.resources.iter().any(|one| left.contains(one))
         });
-        // When Terraform's apply fails, it keeps only the outputs whose resources it has not applied.
+
+        // When Terraform's apply fails, it keeps only the outputs whose resources it has not
+        // applied.
         let follows_terraform =
             self.is_synced && !is_complete && !applied.interrupted && !declared.is_empty();
         let Some(mut after) = self.planned.updated(
@@ -103,6 +110,7 @@ impl PendingOutputs {
                 .planned
                 .merged(key, &self.before.unwrap_or_default(), after);
         }
+
         let stored = request
             .store
             .view()

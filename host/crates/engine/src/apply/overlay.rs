@@ -13,16 +13,16 @@ use super::schedule::StepId;
 use crate::records::{Load, Record};
 use crate::run::failure::state_diagnostic;
 
-/// The number of records that are written before the view is closed.
+/// The number of records that may be written before the view of the state is closed.
 const FRESH: usize = 64;
 
 /// The state with the changes of this run.
 pub(super) struct Overlay<'a> {
     store: &'a dyn StateStore,
     view: Option<Box<dyn StateView>>,
-    /// What was written since the view was opened.
+    /// The records that were written since the view was opened. `None` stands for a removal.
     written: HashMap<Address, Option<Record>>,
-    /// What may not be durable yet, with the step that it comes from.
+    /// The records that may not be durable yet, each with the step that it comes from.
     queued: HashMap<Address, (StepId, Option<Record>)>,
 }
 
@@ -36,6 +36,7 @@ impl<'a> Overlay<'a> {
         }
     }
 
+    /// Returns the open view of the state, or opens a new view.
     fn view(&mut self) -> Result<&dyn StateView, StateError> {
         let view = match self.view.take() {
             Some(view) => view,
@@ -49,7 +50,8 @@ impl<'a> Overlay<'a> {
         self.queued.insert(address.clone(), (step, record));
     }
 
-    /// Notes that the commit of such a result has ended, unless a later step has another one.
+    /// Notes that the commit of a result that was passed to [`Self::queue`] has ended. Does nothing
+    /// if a later step has queued another result for the address.
     pub(super) fn settle(&mut self, address: &Address, step: StepId, is_written: bool) {
         if self
             .queued

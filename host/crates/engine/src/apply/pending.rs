@@ -12,12 +12,16 @@ use crate::plan::Content;
 use crate::records::fingerprint::{Fingerprints, plan_key};
 use crate::records::{Head, LastRead};
 
+/// The heads of the records that get a new fingerprint once the apply has evaluated their bodies.
 pub(super) struct PendingFingerprints {
     heads: HashMap<Address, Head>,
+    /// The heads that have got their new fingerprints, and are yet to be written.
     pub(super) settled: Vec<(Address, Head)>,
 }
 
 impl PendingFingerprints {
+    /// Selects the records that the plan writes without a usable fingerprint, and that no step is
+    /// going to write. `key` is the state's key for fingerprints.
     pub(super) fn new(content: &Content, key: &[u8; 32]) -> Self {
         let other_key = plan_key(key) != content.key;
         // In these plans having no change does not mean that a record matches its body.
@@ -30,6 +34,7 @@ impl PendingFingerprints {
                     was_compared
                 }
         };
+
         let puts = content
             .puts
             .iter()
@@ -50,6 +55,7 @@ impl PendingFingerprints {
         {
             heads.remove(&target.address);
         }
+
         // The apply may run with other variables than the plan. Its fingerprint must not vouch for
         // a result from another location.
         let constant = content
@@ -69,6 +75,7 @@ impl PendingFingerprints {
                 .entry(record.address.clone())
                 .and_modify(|head| head.last_read = LastRead::Never);
         }
+
         Self {
             heads,
             settled: Vec::new(),
@@ -83,8 +90,10 @@ impl PendingFingerprints {
         self.heads.contains_key(address)
     }
 
-    /// Whether a difference was ignored is not known here, so it is assumed. At worst, the resource
-    /// is planned once more.
+    /// Gives the record at `address` its fingerprint, if it is waiting for one.
+    ///
+    /// It is not known here whether `ignore_changes` has hidden a difference, so that is assumed.
+    /// At worst, the resource is planned once more.
     pub(super) fn settle(&mut self, address: &Address, fingerprints: Fingerprints) {
         if let Some(head) = self.heads.remove(address) {
             self.settled.push((

@@ -17,7 +17,7 @@ use crate::secrets::marks;
 /// The rules that one round of an apply has to check.
 #[derive(Default)]
 pub(super) struct DeferredRules {
-    /// Each with the addresses that it waits for.
+    /// Each policy with the addresses that it waits for.
     policies: Vec<(Arc<dyn Policy>, BTreeSet<Address>)>,
     /// Checks run one at a time, so that the last one sees the values of all others.
     progress: Mutex<Progress>,
@@ -31,7 +31,8 @@ struct Progress {
 }
 
 impl DeferredRules {
-    /// Fails if the plan has passed only because of a policy that the apply does not have.
+    /// Collects the rules that the plan has deferred. Fails if one of them belongs to a policy that
+    /// is not among the `policies` of the apply.
     pub(super) fn new(plan: &Plan, policies: &[Arc<dyn Policy>]) -> Result<Self, Diagnostic> {
         let needed = &plan.content.deferring_policies;
         let given = plan.deferring_policies(policies.len());
@@ -45,6 +46,7 @@ impl DeferredRules {
             return Err(Diagnostic::error("policy.undecided", summary)
                 .with_help("pass the same --policy as for the plan, or plan again"));
         }
+
         if needed.is_empty() {
             return Ok(Self::default());
         }
@@ -61,13 +63,15 @@ impl DeferredRules {
         })
     }
 
+    /// Whether a rule waits for the values of the change at `address`.
     pub(super) fn covers(&self, address: &Address) -> bool {
         self.policies
             .iter()
             .any(|(_, addresses)| addresses.contains(address))
     }
 
-    /// The violations, now that the change at an address is known to lead to `after`.
+    /// Checks the policies that wait for `address`, now that its change is known to lead to the
+    /// object `after`. Returns the violations. If there are none, later checks see the new values.
     pub(super) fn check(
         &self,
         address: &Address,
@@ -87,6 +91,7 @@ impl DeferredRules {
             sensitive: marks::union([&planned.sensitive, sensitive]),
             ..planned.clone()
         };
+
         // Most policies look at one change at a time, so a check need not cost the whole plan.
         let alone = PlanDocument {
             changes: vec![known.clone()],
@@ -95,6 +100,7 @@ impl DeferredRules {
             ..PlanDocument::default()
         };
         document.changes.splice(index..=index, [known]);
+
         let mut violations = Vec::new();
         for (policy, awaited) in &self.policies {
             if !awaited.contains(address) {
@@ -125,6 +131,8 @@ impl DeferredRules {
                 violations.push(with_place_in_text(violation, address, policy.sources()));
             }
         }
+
+        // A change that is refused does not happen, so later checks must not see its values.
         if violations.is_empty() {
             passed.insert(address.clone());
         } else {
@@ -134,7 +142,8 @@ impl DeferredRules {
     }
 }
 
-/// The errors of an apply point into the specification, so they cannot have labels in a policy.
+/// Replaces the labels of a violation with a sentence that gives the position of the rule. The
+/// errors of an apply point into the specification, so they cannot have labels in a policy.
 fn with_place_in_text(mut error: Diagnostic, address: &Address, sources: &SourceMap) -> Diagnostic {
     let place = std::mem::take(&mut error.labels)
         .into_iter()

@@ -15,6 +15,7 @@ pub(super) struct Produced {
     pub(super) sensitive: Vec<Path>,
 }
 
+/// Answers the front end's questions from the objects that the steps produce.
 pub(super) struct Results {
     /// `None` for what failed or was skipped.
     objects: HashMap<Address, Option<Produced>>,
@@ -31,7 +32,8 @@ impl Results {
         }
     }
 
-    /// Answers a question now, or once its owner is resolved.
+    /// Answers a question about `path` in the object of `owner`. If the step of `owner` has not
+    /// ended, the question waits for [`Self::resolve`].
     pub(super) fn ask(&mut self, question: QuestionId, owner: &Address, path: Path) {
         match self.objects.get(owner) {
             Some(Some(object)) => self.answers.push(
@@ -51,7 +53,8 @@ impl Results {
         self.objects.contains_key(owner)
     }
 
-    /// Sets the object of an address, or notes that there will be none.
+    /// Sets the object of an address, or notes that there will be none, and answers the questions
+    /// that have waited for it.
     pub(super) fn resolve(&mut self, owner: &Address, object: Option<Produced>) {
         self.objects.insert(owner.clone(), object);
         for (question, path) in self.waiting.remove(owner).unwrap_or_default() {

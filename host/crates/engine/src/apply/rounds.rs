@@ -57,6 +57,7 @@ impl ApplyRun<'_> {
     }
 }
 
+/// The progress of an apply after its first round.
 struct Rounds<'a> {
     request: &'a ApplyRun<'a>,
     reviewer: &'a dyn Reviewer,
@@ -69,6 +70,10 @@ struct Rounds<'a> {
 }
 
 impl Rounds<'_> {
+    /// Plans and applies further rounds until no work is left. `verified` says which records the
+    /// first round has read after its steps.
+    ///
+    /// Fails if the reviewer declines a round, or if the rounds do not come to an end.
     async fn follow(&mut self, mut verified: Option<Verified>) -> Result<(), Failure> {
         let mut latest = None;
         for number in 2.. {
@@ -76,7 +81,9 @@ impl Rounds<'_> {
             if !self.has_work(previous, verified.as_ref())? {
                 break;
             }
+
             let plan = self.plan(previous, verified.as_ref()).await?;
+            // A plan without changes needs no approval, but is still applied to store its findings.
             if plan.is_empty() && plan.violations.is_empty() {
                 let is_known = |warning| {
                     self.request
@@ -101,6 +108,7 @@ impl Rounds<'_> {
             } else if !self.reviewer.approve(number, &plan).await {
                 return Err(self.leave(&plan, &format!("round {number} was not applied")));
             }
+
             let done = round(&ApplyRun {
                 plan: &plan,
                 ..self.request.clone()
@@ -114,8 +122,10 @@ impl Rounds<'_> {
         Ok(())
     }
 
-    /// Whether another round can achieve anything. Warns about unverified records that it cannot
-    /// read.
+    /// Whether another round after the `previous` plan can achieve anything. Warns about the
+    /// unverified records that another round would not read.
+    ///
+    /// `verified` is `None` if the previous round has marked no record as unverified.
     fn has_work(&self, previous: &Plan, verified: Option<&Verified>) -> Result<bool, Failure> {
         let content = &previous.content;
         let has_ended = !self.total.errors.is_empty() || self.total.interrupted;
@@ -139,6 +149,7 @@ impl Rounds<'_> {
                     !verified.read.contains(address) && !verified.foreign.contains(address)
                 })
             });
+
         // A plan file from a version without rounds does not record what it was limited to.
         let remaining = if content.destroy || has_ended {
             None
@@ -155,10 +166,13 @@ impl Rounds<'_> {
         Ok(!covered.is_empty() || (has_waiting && !content.steps.is_empty()))
     }
 
+    /// Plans the work that the `previous` round has left.
     async fn plan(&self, previous: &Plan, verified: Option<&Verified>) -> Result<Plan, Failure> {
         let request = self.request;
         let mut remaining = previous.content.remaining.clone().unwrap_or_default();
         let view = request.store.view()?;
+        // This code may not know the objects of other runs, so the round is limited to the records
+        // that this apply has marked.
         if self.is_rebased {
             let heads = view.load_heads()?.into_iter();
             let marked =
@@ -167,6 +181,7 @@ impl Rounds<'_> {
                 verified.is_some_and(|verified| !verified.foreign.contains(address))
             }));
         }
+
         let options = PlanOptions {
             lock: request.lock.to_owned(),
             tags: previous.tags().to_vec(),
@@ -196,7 +211,8 @@ impl Rounds<'_> {
         }
     }
 
-    /// Ends the apply without applying a plan.
+    /// Records the changes of `plan` as skipped, and returns the failure that ends the apply
+    /// without them.
     fn leave(&mut self, plan: &Plan, why: &str) -> Failure {
         let changes = plan.document.changes.iter().map(|change| &change.address);
         self.total.skipped = changes.chain(&plan.document.held_back).cloned().collect();
@@ -227,6 +243,7 @@ impl Rounds<'_> {
     }
 }
 
+/// The warning about unverified records that the apply does not read, or `None` if there are none.
 fn unread_warning(addresses: &[Address]) -> Option<Diagnostic> {
     if addresses.is_empty() {
         return None;

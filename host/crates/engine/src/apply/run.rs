@@ -62,6 +62,7 @@ enum FinishedStep {
 /// An ephemeral with the steps that have to be done before it is opened.
 type Ephemeral = (Box<Body>, Vec<StepId>);
 
+/// Runs the steps of one round while the front end evaluates their bodies.
 pub(super) struct Applier<'a> {
     request: &'a ApplyRun<'a>,
     context: Arc<StepContext>,
@@ -77,7 +78,7 @@ pub(super) struct Applier<'a> {
     bodies: HashMap<Address, Box<Body>>,
     /// Ephemerals that may be ready to open.
     opening: Vec<Ephemeral>,
-    /// The other ones, by the step that they wait for.
+    /// The ephemerals that are not ready, by the step that they wait for.
     unopened: HashMap<StepId, Vec<Ephemeral>>,
     rules: BlockRules,
     /// The addresses whose deletions wait for the rule with their provisioners.
@@ -89,7 +90,8 @@ pub(super) struct Applier<'a> {
     jobs: JoinSet<FinishedStep>,
     /// The steps that are done, but whose results may not be durable yet.
     uncommitted: VecDeque<Uncommitted>,
-    /// They keep the latest results waiting until the steps that follow from them have started.
+    /// These keep the latest results from being committed until the steps that follow from those
+    /// results have started.
     holds: Vec<Arc<Hold>>,
     /// The addresses that have a running step. Steps for one address never overlap.
     busy: HashSet<Address>,
@@ -97,15 +99,15 @@ pub(super) struct Applier<'a> {
     replacing: HashMap<Address, (Instant, Option<String>)>,
     /// The resources whose results the front end may still reject.
     checked: HashSet<Address>,
-    /// The deletions of their previous objects, which wait until the front end has seen all results
-    /// that it can get without them.
+    /// The deletions of the previous objects of the `checked` resources. They wait until the front
+    /// end has seen all results that it can get without them.
     retirements: Vec<StepId>,
     skipped: HashSet<Address>,
     /// See [`Ledger::input_files`].
     input_files: Vec<(Address, String)>,
     /// The files that components have read to plan the finished steps.
     file_lists: FileLists,
-    /// The lists that the state had before this round.
+    /// The lists of files that the state had before this round.
     pub(super) listed_files: FileLists,
     pub(super) verified: Verified,
     pub(super) warnings: Vec<Diagnostic>,
@@ -162,6 +164,7 @@ impl Participant for Applier<'_> {
         self.warnings.push(warning);
     }
 
+    /// Answers from the result of the owner's step, or from the owner's record if it has no step.
     fn on_question(&mut self, question: Question) {
         let Some((question, owner, path)) = self.results.answers.route(question) else {
             return;
@@ -173,6 +176,7 @@ impl Participant for Applier<'_> {
         {
             return self.results.ask(question, &owner, path);
         }
+
         let answer = match self.overlay.get(&owner) {
             Ok(Some(record)) if record.object.is_some() => {
                 answers::from_record(&self.context.pool, &record, &path)
@@ -266,7 +270,7 @@ impl<'a> Applier<'a> {
             || !self.pending_fingerprints.is_empty()
     }
 
-    /// Runs all steps.
+    /// Runs all steps, and then checks their side effects. Errors are collected in `self.applied`.
     pub(super) async fn run(&mut self, specification: &mut dyn Conversation) {
         self.schedule.report_progress(&*self.context.observer);
         if let Ok(Ending::Invalid(errors)) = converse(specification, self, None).await {
@@ -288,6 +292,7 @@ impl<'a> Applier<'a> {
             }
         }
         self.skip_the_rest();
+
         for amended in [
             self.withdraw_skipped().await,
             self.record_input_files().await,
@@ -301,17 +306,20 @@ impl<'a> Applier<'a> {
         self.applied.errors.extend(settled.err());
         let marked = self.mark_imports().await;
         self.applied.errors.extend(marked.err());
+
         let verified = self.recheck().await;
         self.applied.errors.extend(verified.err());
         let confirmed = Box::pin(self.read_suspects()).await;
         self.applied.errors.extend(confirmed.err());
         let first_reads = Box::pin(self.read_for_first_time()).await;
         self.applied.errors.extend(first_reads.err());
+
         locate(&mut self.applied.errors, specification.locator());
         self.applied.sources = specification.sources().clone();
     }
 
-    /// A record may have been marked or tainted since the plan, and must stay so.
+    /// Writes the fingerprints that only the apply could compute. A record that has been marked or
+    /// tainted since the plan stays so.
     async fn record_fingerprints(&mut self) -> Result<(), Diagnostic> {
         let mut changes = Vec::new();
         self.overlay.reopen();
@@ -327,7 +335,8 @@ impl<'a> Applier<'a> {
         self.commit(changes).await
     }
 
-    /// The provider that manages a record, and its subject with all secrets hidden.
+    /// Returns the provider that manages a record, and the record's subject with all secrets
+    /// hidden. Returns `None` if the provider's configuration or the type is not known.
     fn provider_of(&self, record: &Record) -> Option<(Arc<Slot>, Subject)> {
         let pool = &self.context.pool;
         let instance = &record.instance;
@@ -360,6 +369,7 @@ impl<'a> Applier<'a> {
         })
     }
 
+    /// Commits changes outside of any step, unless there are none.
     async fn commit(&mut self, changes: Vec<Change>) -> Result<(), Diagnostic> {
         if changes.is_empty() {
             return Ok(());
@@ -385,6 +395,7 @@ impl<'a> Applier<'a> {
             .into_iter()
             .filter_map(|step| self.schedule.address(step))
             .collect();
+
         let writer = &self.context.writer;
         let ledger = Ledger::amend(
             &*self.request.store.view()?,
@@ -414,7 +425,8 @@ impl<'a> Applier<'a> {
         super::ledger::commit(&**writer, Vec::new(), vec![ledger]).await
     }
 
-    /// The plan has stored its own lists, so this writes only if a step has read other files.
+    /// Stores the lists of the files that components have read. The plan has stored its own lists,
+    /// so this writes only if a step has read other files.
     async fn record_file_lists(&mut self) -> Result<(), StateError> {
         if self.file_lists.is_empty() {
             return Ok(());
@@ -430,8 +442,8 @@ impl<'a> Applier<'a> {
         .await
     }
 
-    /// Lets the previous objects be deleted, now that no result can be rejected before that.
-    /// Returns whether there are any.
+    /// Allows the deletions that have waited in `retirements`, now that the front end cannot reject
+    /// any further result before them. Returns whether there were any.
     fn release_retirements(&mut self) -> bool {
         let addresses: Vec<_> = self
             .retirements
@@ -445,6 +457,8 @@ impl<'a> Applier<'a> {
         !addresses.is_empty()
     }
 
+    /// Hands the body of a resource or a data source to its step. A body without a step may still
+    /// be needed for a read after the steps, or for a pending fingerprint.
     fn add_body(&mut self, body: Box<Body>) {
         let never_read = &self.request.plan.content.never_read;
         if self.context.recheck.due.contains_key(&body.address)
@@ -453,6 +467,7 @@ impl<'a> Applier<'a> {
             self.due_bodies
                 .insert(body.address.clone(), (*body).clone());
         }
+
         self.schedule.wake(&body.address);
         match self.schedule.producer(&body.address) {
             Some(step) if body.reads_failed => self.skip(step),
@@ -471,6 +486,8 @@ impl<'a> Applier<'a> {
         }
     }
 
+    /// The fingerprints of a body, or `None` if the body or its provider's configuration is not
+    /// known.
     fn fingerprints(&self, body: &Body) -> Option<Fingerprints> {
         let provider = self.instances.get(body.instance)?;
         provider.fingerprints(
@@ -500,6 +517,7 @@ impl<'a> Applier<'a> {
                 .collect();
             return self.opening.push((body, steps));
         }
+
         let subject = provider
             .subject(&self.context.pool, &body)
             .map_err(|error| self.applied.errors.push(error));

@@ -37,12 +37,13 @@ pub(super) struct OpenSteps {
     pub(super) updates: usize,
 }
 
+/// The state of each step of a plan, and the queue of the steps that may start.
 pub(super) struct Schedule<'a> {
     steps: &'a [Step],
     targets: &'a [Arc<StepTarget>],
     states: Vec<StepState>,
     dependents: Vec<Vec<StepId>>,
-    /// Keyed by their places.
+    /// The queued steps, by their positions in `places`.
     queue: BTreeMap<usize, StepId>,
     /// The order in which steps were first queued. A step that was parked returns to its place.
     places: HashMap<StepId, usize>,
@@ -59,11 +60,14 @@ pub(super) struct Schedule<'a> {
     tasks_done: usize,
 }
 
+/// Calls `next` until it returns a step that is still queued. A step may have been skipped while it
+/// was in a queue.
 fn next_queued(next: impl FnMut() -> Option<StepId>, states: &[StepState]) -> Option<StepId> {
     std::iter::from_fn(next).find(|id| states.get(id.0) == Some(&StepState::Queued))
 }
 
 impl<'a> Schedule<'a> {
+    /// Builds the schedule of a plan, with the steps that need nothing already queued.
     pub(super) fn new(steps: &'a [Step], targets: &'a [Arc<StepTarget>]) -> Self {
         let states = steps
             .iter()
@@ -86,6 +90,7 @@ impl<'a> Schedule<'a> {
             tasks: steps.iter().filter(|step| step.task.is_some()).count(),
             tasks_done: 0,
         };
+
         for (id, step) in (0..).map(StepId).zip(steps) {
             for need in &step.needs {
                 if let Some(dependents) = schedule.dependents.get_mut(*need) {
@@ -99,6 +104,8 @@ impl<'a> Schedule<'a> {
                 schedule.producers.insert(&target.address, id);
             }
         }
+
+        // A barrier cannot be queued, and is done as soon as nothing blocks it.
         for id in schedule.find(|state| state == StepState::Blocked { by: 0 }) {
             if !schedule.enqueue(id) {
                 schedule.finish(id);
@@ -113,6 +120,7 @@ impl<'a> Schedule<'a> {
         Some((&task.work, self.targets.get(task.target)?))
     }
 
+    /// What one step contributes to the numbers of open deletions and updates.
     fn count(&self, id: StepId) -> OpenSteps {
         let work = self.task(id).map(|(work, _)| work);
         OpenSteps {
@@ -121,6 +129,7 @@ impl<'a> Schedule<'a> {
         }
     }
 
+    /// The numbers of open deletions and updates, not counting the step `id`.
     pub(super) fn open_besides(&self, id: StepId) -> OpenSteps {
         let own = self.count(id);
         OpenSteps {
@@ -133,7 +142,7 @@ impl<'a> Schedule<'a> {
         self.count(id).deletions > 0
     }
 
-    /// The steps that it directly waits for.
+    /// The steps that a step directly waits for.
     pub(super) fn needs(&self, id: StepId) -> impl Iterator<Item = StepId> + use<'a> {
         let needs = self
             .steps
@@ -143,7 +152,7 @@ impl<'a> Schedule<'a> {
         needs.copied().map(StepId)
     }
 
-    /// Whether it creates an object once the former one is destroyed.
+    /// Whether a step creates an object after the former object has been destroyed.
     pub(super) fn is_recreation(&self, id: StepId) -> bool {
         matches!(self.task(id), Some((Work::Create, _)))
             && self.needs(id).any(|need| self.is_deletion(need))
@@ -265,7 +274,7 @@ impl<'a> Schedule<'a> {
         skipped
     }
 
-    /// Queues a step if it has a task.
+    /// Queues a step and returns `true`, unless the step is a barrier.
     fn enqueue(&mut self, id: StepId) -> bool {
         let has_task = self.task(id).is_some();
         if has_task {

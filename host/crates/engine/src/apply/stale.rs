@@ -1,8 +1,8 @@
 //! Decides whether a plan can still be applied, after other runs may have changed the state.
 //!
 //! `decision` has the rules, and the other modules gather the `facts` for it. A plan that is still
-//! valid is rebased: it leaves the records, provider configurations and outputs of the other runs as
-//! they are.
+//! valid is rebased: it leaves the records, provider configurations and outputs of the other runs
+//! as they are.
 //!
 //! | Question | Module |
 //! | --- | --- |
@@ -58,6 +58,9 @@ pub(super) async fn check<'p>(
         Some(_) => (Cow::Borrowed(request.plan), Vec::new()),
         None => gather(&mut facts, request.plan, &*state, pool)?,
     };
+
+    // The rules ask for an evaluation only if nothing else makes the plan stale. They then decide a
+    // second time, with its result.
     let mut failure = Failure::new(Vec::new(), Default::default());
     let mut detail = None;
     loop {
@@ -106,6 +109,7 @@ fn gather<'p>(
     let later = LaterRuns::read(content, state)?;
     let puts = content.unsealed_puts(&state.key()).map_err(Failure::of)?;
     let compared = records::compare(content, &puts, state, later.as_ref())?;
+
     facts.interrupted = [
         content.basis.abandoned.clone(),
         abandoned(state.load_abandoned()?.iter()),
@@ -121,6 +125,7 @@ fn gather<'p>(
     if !compared.changed.is_empty() && !content.destroy {
         facts.bodies = Bodies::NotEvaluated;
     }
+
     match later {
         None if compared.superseded.is_empty() => return Ok((Cow::Borrowed(plan), Vec::new())),
         None => {}
@@ -134,6 +139,8 @@ fn gather<'p>(
     Ok((Cow::Owned(rebased), compared.changed))
 }
 
+/// Summarises what a plan does to existing objects, under the addresses that their records have
+/// before the plan's moves.
 fn changes(content: &Content) -> Changes {
     let basis = &content.basis;
     let mut origins = HashMap::new();
@@ -142,6 +149,7 @@ fn changes(content: &Content) -> Changes {
         origins.insert(to, origin);
     }
     let stored = |address| origins.get(address).copied().unwrap_or(address).clone();
+
     let with_action = |action| {
         let targets = content.targets.iter().filter(|one| one.action == action);
         targets.map(|target| stored(&target.address)).collect()
@@ -159,7 +167,8 @@ fn changes(content: &Content) -> Changes {
     }
 }
 
-/// The plan without its findings about what other runs have written since.
+/// Returns the plan without its findings about the `superseded` records, which other runs have
+/// written since. `puts` are the plan's unsealed records.
 fn rebase(
     plan: &Plan,
     mut puts: Vec<Record>,
@@ -176,6 +185,7 @@ fn rebase(
         .heads
         .retain(|(address, _)| !superseded.contains(address));
 
+    // Do not overwrite a provider configuration that another run has changed.
     let stored: HashMap<_, _> = state.instances()?.into_iter().collect();
     for (address, then) in &content.basis.instances {
         let now = stored

@@ -185,14 +185,15 @@ struct RunningStep<'a> {
     /// at a time.
     serial: Option<OwnedSemaphorePermit>,
     turn: Option<Turn>,
-    /// They keep the results of its dependencies waiting for its intent.
+    /// These keep the results of the step's dependencies from being committed before its intent can
+    /// join them.
     holds: Vec<Arc<Hold>>,
     /// Whether the change has read local files, although its plan has not.
     has_unplanned_files: bool,
     done: StepResult,
 }
 
-/// Runs a step.
+/// Runs a step to its end, and reports a failure to the observer.
 pub(super) async fn run(
     context: Arc<StepContext>,
     mut job: StepJob,
@@ -239,6 +240,7 @@ pub(super) async fn run(
         Work::Delete => run.delete_previous().await,
         Work::DeleteDeposed(key) => run.delete_deposed(key, Operation::DeleteDeposed).await,
     };
+
     let mut done = run.done;
     context.operations.end(&done.address);
     done.result = result;
@@ -262,8 +264,8 @@ impl<'a> RunningStep<'a> {
         self.context.observer.event(event);
     }
 
-    /// Checks the location for a saved plan. Updates and deletions are checked against the location
-    /// of their object instead.
+    /// For a saved plan, checks that the step's provider points to the planned location. Updates
+    /// and deletions are checked against the location of their object instead.
     async fn check_location(&mut self) -> Result<(), Failed> {
         let job = self.job;
         if !matches!(job.work, Work::Create | Work::Read | Work::Invoke) {
@@ -283,6 +285,7 @@ impl<'a> RunningStep<'a> {
         .await
     }
 
+    /// Fails the step because its provider has violated the protocol.
     fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
         let subject = &self.job.subject;
         self.done
@@ -291,8 +294,9 @@ impl<'a> RunningStep<'a> {
         Failed
     }
 
-    /// Waits for a turn to call the provider, and for the intent to be durable. Returns `false` if
-    /// the run ends first, in which case nothing has changed.
+    /// Waits for a turn to call the provider, and for the `intent` to be durable. Returns `false`
+    /// if the run ends first. The changes in `undo` have then withdrawn the intent, if it was
+    /// written.
     async fn begin(
         &mut self,
         provider: &Running,
@@ -346,7 +350,8 @@ impl<'a> RunningStep<'a> {
             && self.job.provisioners.is_empty()
     }
 
-    /// Ends the step's turn without waiting for the commit. `completed` is reported after that.
+    /// Ends the step's turn and queues its result, without waiting for the commit. The event
+    /// `completed` is reported once the result is durable.
     fn queue_result(
         &mut self,
         changes: Vec<Change>,
@@ -367,11 +372,13 @@ impl<'a> RunningStep<'a> {
         });
     }
 
+    /// Fails the step because the state could not be written.
     fn not_written(&mut self, error: &StateError) -> Failed {
         self.done.diagnostics.push(state_diagnostic(error));
         Failed
     }
 
+    /// Reports that the provider is about to be called.
     fn started(&self, operation: Operation, id: Option<String>) {
         tracing::debug!(address = %self.done.address, ?operation, "calling the provider");
         self.event(RunEvent::Started {
@@ -381,6 +388,7 @@ impl<'a> RunningStep<'a> {
         });
     }
 
+    /// Builds the event for an operation that has succeeded.
     fn completed(&self, operation: Operation, began: Instant, id: Option<String>) -> RunEvent {
         RunEvent::Completed {
             address: self.done.address.clone(),
@@ -390,6 +398,8 @@ impl<'a> RunningStep<'a> {
         }
     }
 
+    /// The change that opens the intent of this step. `deposed` is the key of the object if that is
+    /// a deposed one, and `record` is what a create is going to record.
     fn open(
         &self,
         action: IntentAction,
@@ -408,6 +418,7 @@ impl<'a> RunningStep<'a> {
         )
     }
 
+    /// The change that closes the intent of this step, for the current object or the `deposed` one.
     fn close(&self, deposed: Option<String>) -> Change {
         Change::Close(self.done.address.clone(), deposed)
     }

@@ -43,6 +43,7 @@ pub(super) struct Turns {
     commits: watch::Sender<u64>,
 }
 
+/// The state of [`Turns`] that its lock protects.
 #[derive(Default)]
 struct Inner {
     /// Intents that are written or about to be, and whose calls have not ended.
@@ -94,7 +95,8 @@ impl Drop for Hold {
 pub(super) struct Receipt(oneshot::Receiver<Result<Option<Turn>, StateError>>);
 
 impl Receipt {
-    /// Can be cancelled, but must not be called again once it has returned.
+    /// Waits until the result is durable. The wait can be cancelled, but this must not be called
+    /// again once it has returned.
     pub(super) async fn durable(&mut self) -> Result<(), StateError> {
         // Without a confirmation, it must not count as written.
         let lost = || StateError {
@@ -115,6 +117,7 @@ enum Delay {
     Elapsed,
 }
 
+/// An intent or a result of a step that waits for its commit.
 struct Waiting {
     changes: Vec<Change>,
     /// The changes that withdraw the intent.
@@ -163,8 +166,9 @@ impl Turns {
         self.lock().ending
     }
 
-    /// Waits for a turn, and for its intent to be durable. Returns `None` if the run ends first,
-    /// after undoing what was written. The holds end once the intent is queued.
+    /// Waits for a turn, and for the `intent` to be durable. Returns `None` if the run ends first,
+    /// after committing `undo` if the intent was already written. The `holds` end once the intent
+    /// is queued.
     pub(super) async fn begin(
         self: &Arc<Self>,
         intent: Vec<Change>,
@@ -193,8 +197,11 @@ impl Turns {
         receipt.durable().await
     }
 
-    /// Ends a turn, if there is one, and queues its result. That is durable no later than anything
-    /// that is queued afterwards.
+    /// Ends a turn, if there is one, and queues its result. The result is durable no later than
+    /// anything that is queued afterwards.
+    ///
+    /// If the step `has_dependents`, this also returns a hold that delays the commit, so that their
+    /// intents can join it.
     pub(super) fn submit(
         self: &Arc<Self>,
         turn: Option<Turn>,
@@ -218,6 +225,8 @@ impl Turns {
             hold
         });
         drop(inner);
+
+        // Either way, the next commit is started if it is due.
         match turn {
             Some(turn) => drop(turn),
             None => self.change(|_| {}),
@@ -236,6 +245,8 @@ impl Turns {
         let _ = commits.wait_for(|ended| *ended >= needed).await;
     }
 
+    /// Changes the state under the lock, and then hands out the turns and starts the commit that
+    /// have become possible.
     fn change(self: &Arc<Self>, change: impl FnOnce(&mut Inner)) {
         let mut inner = self.lock();
         change(&mut inner);
@@ -252,7 +263,7 @@ impl Turns {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
-    /// The steps whose turn has come.
+    /// Takes the steps whose turn has come out of the queue, and counts them as calling.
     fn grant(&self, inner: &mut Inner) -> Vec<Waiting> {
         if inner.ending {
             inner.cancel_waiting();
@@ -280,9 +291,13 @@ impl Turns {
             inner.open += 1;
             inner.batch.intents.push(waiting);
         }
+
         if inner.writing || inner.batch.intents.is_empty() && inner.batch.results.is_empty() {
             return;
         }
+
+        // Choose the timer of the batch: the long one while dependents are being prepared and no
+        // intent has arrived, and otherwise the short one.
         let is_held = inner.batch.hold.strong_count() > 0 && !inner.ending;
         let (timer, duration): (fn(&mut Batch) -> &mut Delay, _) =
             if is_held && inner.batch.intents.is_empty() {
@@ -317,6 +332,8 @@ impl Turns {
         }
     }
 
+    /// Commits changes. While the commit takes longer than [`STALL`], no call begins, and each
+    /// result that queues up behind it is offered to the store for safekeeping.
     async fn commit_or_stall(&self, changes: Vec<Change>) -> Result<(), StateError> {
         let mut commit = self.writer.commit(changes);
         let mut offered = 0;
@@ -339,6 +356,8 @@ impl Turns {
         }
     }
 
+    /// Commits a batch, tells the steps about their results, and queues the steps whose intents are
+    /// now durable for their turns.
     async fn write(self: Arc<Self>, mut batch: Batch) {
         let all = batch.results.iter_mut().chain(&mut batch.intents);
         let changes = all
@@ -350,6 +369,7 @@ impl Turns {
             "writing the state"
         );
         let written = self.commit_or_stall(changes).await;
+
         if written.is_ok() {
             for announce in batch.announcements {
                 announce();
@@ -358,6 +378,7 @@ impl Turns {
         for result in batch.results {
             result.answer(written.clone().map(|()| None));
         }
+
         self.commits.send_replace(batch.number + 1);
         self.change(|inner| {
             inner.writing = false;

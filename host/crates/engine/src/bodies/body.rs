@@ -16,13 +16,13 @@ pub(crate) struct Body {
     pub(crate) role: Role,
     pub(crate) type_name: Arc<str>,
     pub(crate) instance: InstanceId,
-    /// The address of the copy through which it uses that instance, if any.
+    /// The address of the copy through which the body uses its provider instance, if any.
     pub(crate) passed_as: Option<Address>,
     pub(crate) config: Value,
     pub(crate) sensitive: Vec<Path>,
     pub(crate) ephemeral: Vec<Path>,
     pub(crate) meta: Meta,
-    /// What it reads, and what it only comes after.
+    /// The addresses that the body reads. `depends_on` has those that it only comes after.
     pub(crate) references: Dependencies,
     pub(crate) depends_on: Dependencies,
     pub(crate) relations: Relations,
@@ -56,8 +56,9 @@ pub(crate) struct Relations {
 }
 
 impl Body {
-    /// What the body comes after is added to its references, so that it is ordered, targeted and
-    /// stored like any other dependency.
+    /// Adds the relations that the front end has sent for this body. What the body comes after is
+    /// added to its references, so that it is ordered, targeted and stored like any other
+    /// dependency.
     pub(crate) fn relate(&mut self, relations: front_end::Relations) {
         self.relations = Relations {
             deferring: (!relations.after.is_empty())
@@ -75,7 +76,8 @@ impl Body {
         }
     }
 
-    /// What it reads and what it lists, as precisely as its front end can tell.
+    /// The addresses that the body reads and those that it lists in `depends_on`, as precisely as
+    /// its front end can tell.
     pub(crate) fn uses(&self) -> Uses {
         self.relations.uses.clone().unwrap_or_else(|| Uses {
             references: self.references.clone(),
@@ -83,7 +85,8 @@ impl Body {
         })
     }
 
-    /// Whether its type is part of its address, so that a record of another type cannot be its own.
+    /// Whether the body's type is part of its address, so that a record of another type cannot
+    /// belong to it.
     pub(crate) fn address_names_type(&self) -> bool {
         self.relations.language == Language::Terraform
     }

@@ -29,7 +29,8 @@ fn has_deprecated_member(shape: Shape<'_>) -> bool {
     in_attribute || shape.blocks().any(|(_, nested)| deprecates(&nested.block))
 }
 
-/// The warnings for the configuration of a block. `name` describes the block.
+/// Returns a warning for each deprecated part of a block that `config` uses. `name` describes the
+/// block in the messages.
 pub(crate) fn warnings(
     reporter: &Reporter,
     name: &str,
@@ -51,8 +52,11 @@ pub(crate) fn warnings(
         .collect()
 }
 
+/// Each deprecated part that is used: its path, the summary of the warning, and the provider's
+/// reason.
 type Deprecations<'s> = Vec<(Path, String, &'s str)>;
 
+/// Adds the deprecated attributes and blocks that the object `value` sets to `found`.
 fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecations<'s>) {
     let is_set = |value: &Value| !value.is_null() && !value.is_unknown();
     for (name, attribute) in shape.attributes() {
@@ -72,6 +76,7 @@ fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecat
             below(*nesting, attributes.into(), value, &path, found);
         }
     }
+
     for (name, nested) in shape.blocks() {
         let value = value.attribute(name);
         let path = path.then(PathStep::Attribute(name.clone()));
@@ -89,6 +94,7 @@ fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecat
     }
 }
 
+/// Adds the deprecated parts of each object in a nested attribute or block to `found`.
 fn below<'s>(
     nesting: Nesting,
     shape: Shape<'s>,

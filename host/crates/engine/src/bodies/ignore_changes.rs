@@ -9,8 +9,8 @@ use pravo_model::{Address, Name, Path, PathStep, Segment, Value};
 
 use crate::shape::{Shape, each};
 
-/// The body with its ignored parts taken from the record. Both are complete objects. Nothing is
-/// ignored if there is no record.
+/// Returns `config` with its ignored parts taken from the `prior` object. Both must be complete
+/// objects. Nothing is ignored if `prior` is null.
 pub(crate) fn ignore_changes<'c>(
     shape: Shape<'_>,
     ignore: &IgnoreChanges,
@@ -37,8 +37,8 @@ pub(crate) fn ignore_changes<'c>(
     }
 }
 
-/// The ignored paths at which an object differs from its record or its body. A path ends at the
-/// first list.
+/// Returns the ignored paths at which the `current` object differs from `recorded`, which is its
+/// record or its body. A path ends at the first list.
 pub(crate) fn ignored_differences(
     shape: Shape<'_>,
     ignore: &IgnoreChanges,
@@ -67,8 +67,8 @@ pub(crate) fn ignored_differences(
     found
 }
 
-/// Copies the part at a path from the record. A field name applied to a list means that field of
-/// each element.
+/// Copies the part at `path` from `prior` into `config`. A field name applied to a list means that
+/// field of each element.
 fn restore(prior: &Value, config: &mut Value, path: &[Segment]) {
     match (path, &mut *config) {
         ([], _) => config.clone_from(prior),

@@ -14,12 +14,14 @@ pub(crate) fn check_config(shape: Shape<'_>, config: &Value) -> Vec<Problem> {
     problems
 }
 
+/// Checks that `config` is an object with exactly the attributes and blocks that `shape` allows.
 fn object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Problem>) {
     let entries = match config {
         Value::Map(entries) => entries,
         Value::Unknown => return,
         _ => return problems.push(Problem::new(path, "it must be an object")),
     };
+
     for name in entries
         .keys()
         .filter(|name| shape.attribute(name).is_none() && shape.block(name).is_none())
@@ -29,6 +31,7 @@ fn object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Prob
             format!("there is no attribute {name:?}"),
         ));
     }
+
     let mut members = config.members();
     for (name, attribute) in shape.attributes() {
         let value = members.next(name);
@@ -42,6 +45,7 @@ fn object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Prob
             );
         }
     }
+
     for (name, nested) in shape.blocks() {
         check_block(
             name,
@@ -53,6 +57,7 @@ fn object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Prob
     }
 }
 
+/// Checks that an attribute is set if it is required, may be configured, and has the right type.
 fn check_attribute(
     name: &str,
     attribute: &Attribute,
@@ -100,6 +105,7 @@ fn lenient(value: &Value, kind: &pravo_model::Type) -> bool {
     }
 }
 
+/// Checks the number of a nested block's elements, and each of those elements.
 fn check_block(
     name: &str,
     nested: &NestedBlock,
@@ -115,6 +121,7 @@ fn check_block(
         (_, Value::Map(entries)) => entries.len() as u64,
         _ => 1,
     };
+
     if count < nested.min_items {
         problems.push(Problem::new(
             path,
@@ -127,6 +134,7 @@ fn check_block(
             format!("{name} allows at most {} block(s)", nested.max_items),
         ));
     }
+
     if !value.is_null() {
         elements(
             nested.nesting,
@@ -138,6 +146,7 @@ fn check_block(
     }
 }
 
+/// Checks each object in a nested attribute or block.
 fn elements(
     nesting: Nesting,
     shape: Shape<'_>,

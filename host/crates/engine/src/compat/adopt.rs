@@ -88,6 +88,7 @@ pub async fn adopt(
     }
 }
 
+/// Describes an object as a foreign record whose only possible address is the given one.
 fn record(
     Foreign {
         name,

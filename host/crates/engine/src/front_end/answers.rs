@@ -79,6 +79,7 @@ impl Answers {
         }
     }
 
+    /// Queues the answer to a question, and remembers a secret in it for redacting messages.
     pub(crate) fn push(&mut self, question: QuestionId, answer: impl Into<MarkedAnswer>) {
         let marked = answer.into();
         // Not every front end reports its secret arguments. Objects are left out, because most of
@@ -171,8 +172,8 @@ pub(crate) fn from_record(
     })
 }
 
-/// Revises an answer from an object that was planned without its provider, which may have a default
-/// for whatever is not set.
+/// Revises an answer from an object that was planned without its provider. Null becomes unknown,
+/// because the provider may have a default for whatever is not set.
 pub(crate) fn provisional(
     MarkedAnswer { answer, marks }: MarkedAnswer,
     path: &Path,
@@ -200,6 +201,7 @@ pub(crate) fn provisional(
     MarkedAnswer { answer, marks }
 }
 
+/// Replaces every null in a value with unknown.
 fn without_nulls(value: Value) -> Value {
     match value {
         Value::Null => Value::Unknown,
@@ -214,9 +216,9 @@ fn without_nulls(value: Value) -> Value {
     }
 }
 
-/// The closest that a survey can get to the object that a plan would give a body: the configured
-/// attributes, and the others from its record. Nested ones are not taken from the body, where they
-/// lack what the provider computes.
+/// Answers with the closest that a survey can get to the object that a plan would give a body: the
+/// configured attributes, and the other attributes from its record. Nested attributes and blocks
+/// are not taken from the body, where they lack what the provider computes.
 pub(crate) fn expected_object(
     subject: &Subject,
     body: &Body,
@@ -225,6 +227,7 @@ pub(crate) fn expected_object(
     let object = record.and_then(|record| record.object.as_ref());
     let recorded = object.map_or(Value::Unknown, |object| subject.restore(object));
     let shape = subject.shape();
+
     let is_plain = |name: &str| {
         shape
             .attribute(name)
@@ -237,6 +240,7 @@ pub(crate) fn expected_object(
         _ if object.is_none() => Value::Unknown,
         _ => recorded.attribute(name).clone(),
     };
+
     let block = &subject.schema().block;
     let expected = Value::object(
         block
@@ -253,11 +257,14 @@ pub(crate) fn expected_object(
     )
 }
 
+/// Builds the answer for `value`, which is the part of an object at `path`. The answer is sensitive
+/// if the schema or the paths in `sensitive` say so. Only a whole object comes with marks.
 fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> MarkedAnswer {
     let is_set = |secret: &Path| value.get(secret).is_some_and(|secret| !secret.is_null());
     let holds_secret = path.steps().is_empty() && subject.sensitive(&value).iter().any(is_set);
     let marks = path.steps().is_empty().then(|| sensitive.to_vec());
     let sensitive = holds_secret || subject.is_sensitive(path) || marks::touch(sensitive, path);
+
     let ephemeral = subject.kind == Kind::Ephemeral;
     let answer = match value {
         Value::Unknown => Answer::Unknown {

@@ -22,17 +22,19 @@ pub(crate) const USERS: [&str; 2] = ["user", "username"];
 /// if the provider has a location.
 pub(crate) const LOGINS: [&str; 4] = ["assume_role", "auth_login", "client_id", "profile"];
 
+/// Collects the secrets in the provider configurations and bodies that a survey finds.
 #[derive(Default)]
 pub(crate) struct ConfiguredSecrets {
     schemas: HashMap<InstanceId, Arc<ProviderSchema>>,
     /// The values that the sensitive rules of schemas mark.
     by_rule: HashSet<Value>,
-    /// Those values, plus the credentials of providers and whatever schemas declare sensitive or
-    /// write-only.
+    /// The values in `by_rule`, plus the credentials of providers and whatever schemas declare
+    /// sensitive or write-only.
     all: Secrets,
     /// Credentials and write-only values, which not even a state holds.
     unstored: Secrets,
-    /// The same as plain strings, with the other settings that providers log in with.
+    /// Credentials and write-only values as plain strings, with the other settings that providers
+    /// log in with.
     pub(crate) logins: BTreeSet<String>,
 }
 
@@ -44,6 +46,7 @@ impl ConfiguredSecrets {
         }
     }
 
+    /// Collects the credentials and the login settings of a provider instance.
     pub(crate) fn add_instance(&mut self, providers: &dyn Providers, instance: &Instance) {
         let Instance {
             id,
@@ -56,12 +59,14 @@ impl ConfiguredSecrets {
                 .schema(&binding.package)
                 .map(|schema| (*id, schema)),
         );
+
         for (name, value) in config.as_map().into_iter().flatten() {
             if USERS.contains(&name.as_str()) || LOGINS.iter().any(|login| name.starts_with(login))
             {
                 self.logins.extend(texts(value));
             }
         }
+
         let paths =
             crate::providers::instances::stored::secrets(providers, &binding.package, config, &[]);
         for value in paths.iter().filter_map(|path| config.get(path)) {
@@ -73,6 +78,7 @@ impl ConfiguredSecrets {
         }
     }
 
+    /// Collects the sensitive and write-only values of a body. Its instance must have been added.
     pub(crate) fn add_body(&mut self, body: &Body) {
         let Some(schema) = self
             .schemas
@@ -81,6 +87,7 @@ impl ConfiguredSecrets {
         else {
             return;
         };
+
         let at = |paths: Vec<Path>| {
             paths
                 .into_iter()
@@ -91,6 +98,7 @@ impl ConfiguredSecrets {
             self.all.add(value);
             self.by_rule.insert(value.clone());
         }
+
         for (name, attribute) in &schema.block.attributes {
             if attribute.write_only {
                 self.logins.extend(texts(body.config.attribute(name)));
@@ -153,6 +161,7 @@ fn texts(value: &Value) -> impl Iterator<Item = String> {
     marks::texts(value).into_iter().map(str::to_owned)
 }
 
+/// Adds to `marks` the path of each outermost part of `value` for which `is_secret` is true.
 fn find(value: &Value, path: Path, is_secret: &dyn Fn(&Value) -> bool, marks: &mut Vec<Path>) {
     match value {
         _ if is_secret(value) => marks.push(path),

@@ -30,8 +30,8 @@ pub(crate) trait Participant: Send {
 
     fn on_instance(&mut self, instance: Instance);
 
-    /// An instance that stands for an earlier one. Its bodies come with that one, but records,
-    /// plans and options may name the copy.
+    /// Called for an instance that is a copy of an earlier instance. Its bodies arrive with the
+    /// original, but records, plans and options may name the copy.
     fn on_passed_instance(&mut self, _copy: Instance, _original: InstanceId) {}
 
     fn on_body(&mut self, body: Box<Body>);
@@ -69,8 +69,8 @@ pub(crate) trait Participant: Send {
     /// can be none. `done` means that no further events will come.
     async fn wait(&mut self, done: bool) -> Result<bool, Self::Error>;
 
-    /// Called when waiting is of no use. Does without what cannot come, for example by answering with
-    /// unknowns, and returns whether that was anything.
+    /// Called when waiting is of no use. The participant does without what cannot come, for example
+    /// by answering with unknowns. Returns whether that has made any progress.
     fn give_up(&mut self) -> bool {
         false
     }
@@ -121,6 +121,7 @@ pub(crate) async fn converse<P: Participant>(
         for (question, MarkedAnswer { answer, marks }) in answers {
             conversation.answer_with_marks(question, answer, &marks.unwrap_or_default());
         }
+        // Go on if anything can make progress. The cheapest and least drastic ways come first.
         let has_news = answered || more || outdated;
         outdated = answered && ahead.is_some();
         if has_news
@@ -149,6 +150,7 @@ struct Copies {
 }
 
 impl Copies {
+    /// Points a body that uses a copy at the original instance, and notes the address of the copy.
     fn resolve(&self, body: Body) -> Body {
         Body {
             instance: *self.originals.get(&body.instance).unwrap_or(&body.instance),
@@ -173,6 +175,7 @@ fn deliver<P: Participant>(
         ) {
             return Ok(Some(unexpected("relations without their body")));
         }
+
         match event {
             Event::PassedInstance { copy, original } => _ = copies.originals.insert(copy, original),
             Event::Instance(instance) => match copies.originals.get(&instance.id) {
@@ -210,6 +213,7 @@ fn deliver<P: Participant>(
             }
         }
     }
+
     participant.after_batch().map(|()| None)
 }
 
@@ -218,7 +222,7 @@ fn unexpected(what: &str) -> Diagnostic {
         .with_help("this is a bug in pravo; please report it")
 }
 
-/// The error for a body whose address an earlier one has.
+/// The error for a body that has the same address as an earlier body.
 pub(crate) fn declared_twice(body: &Body) -> Diagnostic {
     Diagnostic::error(
         "specification.address",
@@ -228,8 +232,8 @@ pub(crate) fn declared_twice(body: &Body) -> Diagnostic {
     .with_help("an address can belong to only one resource: remove or rename one of the two")
 }
 
-/// Runs `work` while the conversation, if there is one, evaluates one batch. The results do not
-/// depend on which finishes first.
+/// Runs `work` on another thread while the conversation, if there is one, evaluates one batch on
+/// this thread. Returns both results, which do not depend on which finishes first.
 pub(crate) fn overlap<'c, T: Send>(
     conversation: Option<&mut (dyn Conversation + 'c)>,
     work: impl FnOnce() -> T + Send,

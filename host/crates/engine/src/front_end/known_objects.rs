@@ -31,7 +31,8 @@ pub struct KnownObject {
 /// Objects by address.
 pub type KnownObjects = BTreeMap<Address, KnownObject>;
 
-/// The type of an object does not depend on its provider's grants.
+/// Looks up the type of an object without knowing its provider instance. The type does not depend
+/// on the provider's grants, so the binding has none.
 pub(crate) fn subject(
     pool: &Pool,
     address: &Address,
@@ -63,7 +64,7 @@ impl KnownObject {
         }
     }
 
-    /// `None` if the record has no current object.
+    /// Decodes the current object of a record. Returns `None` if the record has none.
     pub(crate) fn of_record(pool: &Pool, record: &Record) -> Result<Option<Self>, Diagnostic> {
         let Some(object) = &record.object else {
             return Ok(None);
@@ -76,6 +77,8 @@ impl KnownObject {
         )))
     }
 
+    /// Answers a question about `path` in this object. The answer is unknown if the type does not
+    /// exist.
     pub(crate) fn answer(&self, pool: &Pool, address: &Address, path: &Path) -> MarkedAnswer {
         let subject = subject(pool, address, &self.provider, self.kind, &self.type_name);
         subject.map_or(UNKNOWN.into(), |subject| {

@@ -46,7 +46,7 @@ where
     }
 }
 
-/// A purpose within the plan that was started at `planned_at`, or within its apply.
+/// Sets the time of a `purpose` to `planned_at`, the start of the plan that it belongs to.
 pub(crate) fn as_of(planned_at: Timestamp, mut purpose: Purpose) -> Purpose {
     purpose.planned_at = SystemTime::UNIX_EPOCH.checked_add(Duration::from_millis(planned_at.0));
     purpose

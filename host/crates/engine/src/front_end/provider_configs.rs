@@ -32,14 +32,14 @@ pub(crate) struct Configuring<'a> {
     pub(crate) readers: &'a [Address],
 }
 
-/// The result of such a survey.
+/// The result of [`Configuring::run`].
 pub(crate) struct Configured<T> {
     pub(crate) found: T,
     pub(crate) rules: Vec<BlockRule>,
     pub(crate) passed: PassedInstances,
     /// The data sources and ephemerals that were fetched for the configurations.
     pub(crate) inputs: HashSet<Address>,
-    /// Why some of them could not be fetched. That is an error only for work that needs their
+    /// Why some of the inputs could not be fetched. That is an error only for work that needs their
     /// provider.
     pub(crate) warnings: Vec<Diagnostic>,
 }
@@ -65,8 +65,12 @@ impl<'a> Configuring<'a> {
         self.front_end.start(&self.purpose)
     }
 
-    /// `specification` is a new conversation like the one from [`Configuring::start`]. It is
-    /// replaced if a second one is needed.
+    /// Surveys the specification, and passes each instance and body to `collect`. If providers need
+    /// data sources or ephemerals, this surveys again with those fetched, and collects from
+    /// scratch.
+    ///
+    /// `specification` must be a new conversation like the one from [`Configuring::start`]. It is
+    /// replaced if a second survey is needed.
     pub(crate) async fn run<T: Default + Send>(
         self,
         specification: &mut Box<dyn Conversation>,
@@ -131,14 +135,17 @@ pub(crate) struct Needs {
     fetchable: HashMap<Address, Fetchable>,
 }
 
+/// A data source or an ephemeral that a survey could fetch.
 struct Fetchable {
     kind: Kind,
     instance: InstanceId,
     references: Dependencies,
+    /// Whether its refresh age is `never`.
     is_pinned: bool,
 }
 
 impl Needs {
+    /// Notes what an instance, an ephemeral or, if `reads_data` is set, a data source depends on.
     pub(crate) fn note(&mut self, found: &Found, reads_data: bool) {
         match found {
             Found::Instance(instance) => {
@@ -160,6 +167,8 @@ impl Needs {
         }
     }
 
+    /// The data sources and ephemerals that the instances and the readers need, directly or
+    /// indirectly.
     fn inputs(&self) -> HashSet<Address> {
         self.with_inputs(
             self.instances
@@ -199,6 +208,7 @@ impl Needs {
         self.with_inputs(read.flat_map(Dependencies::iter).filter(is_data).collect())
     }
 
+    /// Returns the fetchable addresses among `open`, and all that are needed to fetch those.
     fn with_inputs<'n>(&'n self, mut open: Vec<&'n Address>) -> HashSet<Address> {
         let mut inputs = HashSet::new();
         let mut junctions = HashSet::new();

@@ -2,8 +2,8 @@
 //! unknown.
 //!
 //! It is used by `output`, `validate`, `drift` and `destroy`, and to resolve `--target`. Providers
-//! are started only for function calls, to upgrade records and, on request, for data sources that have
-//! no record or for the data sources and ephemerals that providers are configured from.
+//! are started only for function calls, to upgrade records and, on request, for data sources that
+//! have no record or for the data sources and ephemerals that providers are configured from.
 
 use std::collections::{HashMap, HashSet};
 use std::convert::Infallible;
@@ -51,7 +51,7 @@ pub(crate) struct Findings {
     pub(crate) actions: Vec<Body>,
     pub(crate) rules: Vec<BlockRule>,
     pub(crate) warnings: Vec<Diagnostic>,
-    /// What was fetched, and gave an answer that its record does not.
+    /// The addresses that were fetched and gave a different answer than their records.
     pub(crate) outdated: HashSet<Address>,
     pub(crate) passed: PassedInstances,
 }
@@ -173,8 +173,8 @@ impl<'a> Survey<'a> {
         }
     }
 
-    /// Has [`Self::reading`] or [`Self::fetching`] fetch these too. Where that is not possible, their
-    /// records answer.
+    /// Makes [`Self::reading`] or [`Self::fetching`] fetch these addresses too. If one cannot be
+    /// fetched, its record answers instead.
     #[must_use]
     pub(crate) fn refreshing(self, addresses: &'a HashSet<Address>) -> Self {
         Self {
@@ -221,6 +221,9 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// Answers a question about `path` in the object of `owner` from the known objects or the
+    /// records. Returns `None` if the question has to wait, because there is no record, the owner
+    /// is to be fetched, or the record has to be upgraded first.
     fn recorded(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
         let planned = self.planned.filter(|objects| objects.contains_key(owner));
         if let Some(objects) = planned.or(self.objects) {
@@ -236,6 +239,8 @@ impl<'a> Survey<'a> {
         if self.known == Known::Nothing || is_fetched {
             return None;
         }
+
+        // The record may still be at the address that the resource has moved from.
         let moved = self
             .related
             .get(owner)
@@ -251,6 +256,7 @@ impl<'a> Survey<'a> {
                 return Some(Answer::Failed.into());
             }
         };
+
         let precedes_plan = self
             .fetcher
             .as_ref()
@@ -258,15 +264,18 @@ impl<'a> Survey<'a> {
         if precedes_plan && let Some(expected) = self.expected(owner, path, Some(&record)) {
             return Some(expected);
         }
+
         let current = self.upgraded.get(owner);
         if upgraded::is_needed(self.pool, current.unwrap_or(&record), path) {
-            // The upgrade has failed. A plan tries again with a configured provider, and reports errors.
+            // The upgrade has failed. A plan tries again with a configured provider, and reports
+            // errors.
             if current.is_some() {
                 return Some(answers::UNKNOWN.into());
             }
             self.to_upgrade.insert(owner.clone(), record);
             return None;
         }
+
         match answers::from_record(self.pool, current.unwrap_or(&record), path) {
             Ok(answer) => Some(answer),
             Err(diagnostic) => {
@@ -307,7 +316,9 @@ impl<'a> Survey<'a> {
             .cloned()
     }
 
-    /// Upgrades, opens or reads whatever questions are waiting for, if its inputs are known.
+    /// Upgrades the records, opens the ephemerals and reads the data sources that questions are
+    /// waiting for, and answers those questions. A question keeps waiting if the inputs of its
+    /// owner are not known yet.
     async fn fetch_waiting(&mut self) {
         let mut left = Vec::new();
         let mut errors = Vec::new();
@@ -323,6 +334,7 @@ impl<'a> Survey<'a> {
                 self.answers.push(question, answer);
                 continue;
             }
+
             let previous = self.previous(&owner, &path);
             let Some((fetcher, body, instance)) = self
                 .bodies
@@ -332,6 +344,7 @@ impl<'a> Survey<'a> {
                 left.push((question, owner, path));
                 continue;
             };
+
             let mut diagnostics = Vec::new();
             let answer = match fetcher.fetch(body, instance, &mut diagnostics).await {
                 Ok((subject, value)) => {
@@ -358,14 +371,16 @@ impl<'a> Survey<'a> {
                 );
             }
         }
+
         if let Some(fetcher) = &mut self.fetcher {
             fetcher.errors.extend(errors);
         }
         self.waiting = left;
     }
 
-    /// The provider instance of a body, if the body can be fetched now. It cannot if it depends on
-    /// a resource that has no object.
+    /// Returns the provider instance of a body if the body can be fetched now. That needs both
+    /// configurations to be known, and for a data source, that no resource it depends on lacks an
+    /// object.
     fn ready_instance(&self, body: &Body) -> Option<&Instance> {
         let instance = self.instances.get(&body.instance)?;
         let is_made = |address: &Address| {
@@ -390,6 +405,7 @@ impl<'a> Survey<'a> {
                 .chain(instance.dependencies.iter())
                 .all(is_there),
         };
+
         let is_known = body.config.is_wholly_known() && instance.config.is_wholly_known();
         (is_known && (body.kind == Kind::Ephemeral || is_available())).then_some(instance)
     }
@@ -410,6 +426,7 @@ impl<'a> Survey<'a> {
         }
     }
 
+    /// Makes the calls to providers' functions that questions are waiting for.
     async fn call_functions(&mut self) {
         for call in self.answers.take_calls() {
             let mut diagnostics = Vec::new();
@@ -429,6 +446,7 @@ impl Fetcher<'_> {
         }
     }
 
+    /// Opens an ephemeral or reads a data source. Returns its subject and its value.
     async fn fetch(
         &self,
         body: &Body,
@@ -484,11 +502,13 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         self.on_instance(copy);
     }
 
+    /// Notes what the survey has to know about a body, and passes the body on to the caller.
     fn on_body(&mut self, mut body: Box<Body>) {
         let survey = &mut self.survey;
         if !survey.declared.insert(body.address.clone()) {
             return survey.errors.push(declared_twice(&body));
         }
+
         if body.is_read_back() || !body.relations.previous.is_empty() {
             body.meta.from = survey.unapplied_move(&body).or(body.meta.from);
             survey.related.insert(body.address.clone(), (*body).clone());
@@ -503,6 +523,7 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         {
             survey.bodies.insert(body.address.clone(), (*body).clone());
         }
+
         (self.found)(Found::Body(body));
     }
 

@@ -1,5 +1,5 @@
-//! Lets a survey read an attribute that a provider's upgrade has renamed, before an apply has stored
-//! the upgraded record.
+//! Lets a survey read an attribute that a provider's upgrade has renamed, before an apply has
+//! stored the upgraded record.
 
 use pravo_model::Path;
 use pravo_model::specification::Kind;
@@ -9,7 +9,8 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{CurrentObject, Object, Record, marks_after_read};
 
-/// Whether a record has an older schema version, and no value at a path.
+/// Whether the record of a resource has to be upgraded to answer a question about `path`: it has an
+/// older schema version, and no value there.
 pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
     if record.head.kind != Kind::Resource {
         return false;
@@ -22,7 +23,8 @@ pub(super) fn is_needed(pool: &Pool, record: &Record, path: &Path) -> bool {
     })
 }
 
-/// The object in today's schema. `None` if its provider cannot upgrade it without a configuration.
+/// Returns the record's object in today's schema, or `None` if its provider cannot upgrade it
+/// without a configuration.
 pub(super) async fn object(pool: &Pool, record: &Record) -> Option<Object> {
     let old = record.object.as_ref()?;
     let diagnostics = &mut Vec::new();

@@ -7,13 +7,13 @@ use crate::shape::Shape;
 /// The attributes that usually tell an object from others of its type, the most reliable first.
 const NAMES: [&str; 5] = ["name", "key", "bucket", "path", "filename"];
 
-/// Whether an attribute is one of those.
+/// Whether an attribute is one of the [`NAMES`].
 pub(crate) fn is_name(attribute: &str) -> bool {
     NAMES.contains(&attribute)
 }
 
-/// The name of an object by convention, in lower case. `None` if it has none, or if that is not known
-/// yet.
+/// The name of an object by convention, in lower case. `None` if the object has no name, or if the
+/// name is not known yet.
 pub fn apparent_name(object: &Value) -> Option<String> {
     let metadata = object.attribute("metadata");
     let metadata = metadata
@@ -33,8 +33,8 @@ pub fn apparent_name(object: &Value) -> Option<String> {
     })
 }
 
-/// Whether an object without an [`apparent_name`] is named in another way: by its ID, by a tag, or by
-/// an attribute such as `function_name` in a type that ends in `_function`.
+/// Whether an object without an [`apparent_name`] is named in another way: by its ID, by a tag, or
+/// by an attribute such as `function_name` in a type that ends in `_function`.
 pub(crate) fn has_other_name(type_name: &str, object: &Value) -> bool {
     let noun = type_name.rsplit('_').next().unwrap_or(type_name);
     let own = ["name", "id", "identifier"].map(|suffix| format!("{noun}_{suffix}"));
@@ -46,8 +46,8 @@ pub(crate) fn has_other_name(type_name: &str, object: &Value) -> bool {
         .any(|value| value.as_str().is_some_and(|text| !text.is_empty()))
 }
 
-/// Whether two objects of one name seem to be in different containers, like the schemas `app` of two
-/// databases.
+/// Whether two objects of one name seem to be in different containers, like the schemas `app` of
+/// two databases.
 pub(crate) fn are_in_different_places(shape: Shape<'_>, one: &Value, other: &Value) -> bool {
     let is_word =
         |text: &str| !text.is_empty() && !text.contains(char::is_whitespace) && !text.contains('{');

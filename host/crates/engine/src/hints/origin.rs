@@ -5,7 +5,7 @@ use pravo_model::Value;
 /// Attributes that the service assigns, so that a namesake in another account has other values.
 const UNIQUE: [&str; 4] = ["uid", "uuid", "accessor", "unique_id"];
 
-/// Whether [`account`] could return this.
+/// Whether a string has the form of the accounts that [`account`] returns.
 pub(crate) fn is_account(text: &str) -> bool {
     text.len() == 12 && text.bytes().all(|byte| byte.is_ascii_digit())
 }
@@ -16,7 +16,7 @@ pub(crate) fn account(object: &Value) -> Option<&str> {
     is_account(account).then_some(account)
 }
 
-/// Whether the result of a data source describes the login. Others may look into any account.
+/// Whether a type of data source describes the login. Other types may look into any account.
 pub(crate) fn describes_caller(type_name: &str) -> bool {
     type_name.ends_with("_caller_identity")
 }
@@ -33,7 +33,7 @@ pub(crate) fn distinction(object: &Value) -> Option<&str> {
     account(object).or_else(|| unique.find(|text| !text.is_empty()))
 }
 
-/// Whether a read has found another object than the recorded one.
+/// Whether a read has found a different object of the same name as the recorded object.
 pub(crate) fn is_namesake(recorded: &Value, found: &Value) -> bool {
     distinction(recorded)
         .zip(distinction(found))

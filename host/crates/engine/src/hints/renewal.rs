@@ -13,6 +13,7 @@ pub(crate) struct Renewal {
 }
 
 impl Renewal {
+    /// Looks for the attributes and blocks that control renewal in the schema of a type.
     pub(crate) fn of(block: &Block) -> Self {
         let configurable = block
             .attributes

@@ -28,8 +28,8 @@ pub struct PlanContext {
 }
 
 impl Engine<'_> {
-    /// Completes a plan from the specification and the state that it was [made from](Plan::earlier_state).
-    /// `lock` is the hash of the lock file.
+    /// Completes a plan from the specification and the state that it was [made
+    /// from](Plan::earlier_state). `lock` is the hash of the lock file.
     ///
     /// # Errors
     /// If the code has changed since, or the state cannot be read.
@@ -79,21 +79,21 @@ impl Engine<'_> {
 }
 
 impl Plan {
-    /// The addresses that it holds back or leaves to a further round.
+    /// The addresses that the plan holds back or leaves to a further round.
     #[doc(hidden)]
     pub fn postponed(&self) -> BTreeSet<&Address> {
         let waiting = self.content.remaining.iter().flat_map(|left| &left.waiting);
         waiting.chain(&self.document.held_back).collect()
     }
 
-    /// Whether its targets, if it has any, select an address.
+    /// Whether the plan's targets, if it has any, select an address.
     #[doc(hidden)]
     pub fn covers(&self, address: &Address) -> bool {
         let remaining = self.content.remaining.as_ref();
         remaining.is_none_or(|left| left.covers(address))
     }
 
-    /// `None` in the plan files of earlier versions.
+    /// When the plan was started. `None` in the plan files of earlier versions.
     #[doc(hidden)]
     pub fn planned_at(&self) -> Option<Timestamp> {
         self.content.planned_at

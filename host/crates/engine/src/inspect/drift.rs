@@ -109,6 +109,7 @@ impl Engine<'_> {
     }
 }
 
+/// Ends the transaction that has accepted the drift, and adds it to the report.
 async fn finish(
     request: &DriftRun<'_>,
     begun: Timestamp,
@@ -129,6 +130,7 @@ async fn finish(
     Ok(())
 }
 
+/// Runs [`compare_all`] with its own providers, and closes their ephemerals afterwards.
 async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), Failure> {
     request
         .engine
@@ -146,11 +148,16 @@ async fn compare(request: &DriftRun<'_>) -> Result<(DriftReport, Vec<Change>), F
     Ok((report, changes))
 }
 
+/// Reads the objects of all records. Returns the report, and the changes that would accept what was
+/// read.
 async fn compare_all(
     request: &DriftRun<'_>,
     services: &Services,
 ) -> Result<(DriftReport, Vec<Change>), Failure> {
     let pool = &services.pool;
+
+    // Evaluate the provider configurations, and keep only the bodies that affect a read or how its
+    // result is shown.
     let configuring = Configuring::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
     let collect = |(instances, bodies): &mut (Vec<_>, HashMap<Address, Body>), found| match found {
@@ -207,6 +214,7 @@ async fn compare_all(
                 read,
             ));
         }
+
         let interrupt = request.engine.interrupt.clone();
         let compared = tokio::select! {
             biased;
@@ -216,6 +224,7 @@ async fn compare_all(
             }
             compared = reads.join_next() => compared,
         };
+
         match compared {
             None => break,
             Some(Err(error)) => report.errors.push(Diagnostic::error(
@@ -306,7 +315,8 @@ fn is_doubtful(pool: &Pool, imported: &ImportedLocations, finished: &FinishedRea
         && !is_as_imported()
 }
 
-/// All the records to read.
+/// Prepares a read for each record that has an object. A record whose type or provider
+/// configuration is not known gets an error in the `report` instead.
 fn reads(
     request: &DriftRun<'_>,
     pool: &Pool,
@@ -333,6 +343,7 @@ fn reads(
         if kind == Kind::Data && body.is_none_or(|body| !body.config.is_wholly_known()) {
             continue;
         }
+
         let mut subject = match Subject::of_record(pool, &record) {
             Ok(subject) => subject.hiding_record(Some(&record)),
             Err(diagnostic) => {
@@ -343,6 +354,7 @@ fn reads(
         if let Some(provider) = instances.at(&record.instance) {
             provider.hide_secrets(pool, &mut subject);
         }
+
         let known = body
             .and_then(|body| instances.get(body.instance))
             .filter(|known| known.instance.config.is_wholly_known());
@@ -357,6 +369,7 @@ fn reads(
             let config = declared.as_ref().map_or(&Value::Null, |body| &body.config);
             subject.follow_provider(&mut record, Some(config), current);
         }
+
         match slot {
             Some(slot) => reads.push(ReadJob {
                 subject,
@@ -390,6 +403,7 @@ async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) -> Fini
     }
 }
 
+/// Reads a resource's object or a data source. Returns the recorded object and the current one.
 async fn current(
     pool: &Pool,
     observer: &dyn Observer,
@@ -406,6 +420,7 @@ async fn current(
         subject,
         diagnostics,
     };
+
     if let Some(config) = &read.config {
         observer.event(RunEvent::Reading {
             address: subject.address().clone(),
@@ -419,6 +434,7 @@ async fn current(
             },
         ));
     }
+
     let recorded = calls.upgrade(object).await?;
     observer.event(RunEvent::Refreshing {
         address: subject.address().clone(),
@@ -449,6 +465,7 @@ fn note(pool: &Pool, read: FinishedRead, report: &mut DriftReport, changes: &mut
         return;
     };
     report.read += 1;
+
     if !subject.has_drifted(&recorded, &current.value) {
         let mut head = record.head.clone();
         head.last_read = LastRead::At(Timestamp::now());
@@ -474,6 +491,7 @@ fn note(pool: &Pool, read: FinishedRead, report: &mut DriftReport, changes: &mut
         }
         return;
     }
+
     let sensitive = subject.marks_of_drift(&record, &recorded, &current.value);
     match accepted(&subject, &record, &current, &sensitive) {
         Ok(change) => changes.push(change),

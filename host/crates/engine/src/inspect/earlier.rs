@@ -10,7 +10,8 @@ use pravo_model::{Address, Dependencies};
 
 use crate::plan::Plan;
 
-/// Only the records have a history. Everything else is as it is now.
+/// A view of the state with its records as they were at an earlier transaction. Only the records
+/// have a history, so everything else is as it is now.
 pub struct EarlierState<'a> {
     now: &'a dyn StateView,
     records: BTreeMap<Address, Record>,
@@ -32,6 +33,7 @@ impl Plan {
         else {
             return Ok(None);
         };
+
         let planned = TransactionId(planned);
         let last = TransactionId(last);
         // The history of a record that has moved is under its new address.
@@ -45,6 +47,7 @@ impl Plan {
                 .into_iter()
                 .map(|(then, now)| (now, then)),
         );
+
         let mut records = BTreeMap::new();
         for record in now.records()? {
             if !changed.contains_key(&record.address) {

@@ -131,8 +131,9 @@ impl<'a> Evaluation<'a> {
         Pool::new(Arc::clone(&self.engine.providers))
     }
 
-    /// Runs a conversation that was started for [`Evaluation::purpose`]. Passes each instance and
-    /// body to `keep`.
+    /// Runs a conversation that was started for [`Evaluation::purpose`], and passes each instance
+    /// and body to `keep`. Fails if a body does not match its schema, or if the dependencies form a
+    /// cycle.
     pub(crate) async fn run(
         &self,
         specification: &mut dyn Conversation,
@@ -142,6 +143,7 @@ impl<'a> Evaluation<'a> {
         let mut instances = HashMap::new();
         let mut problems: Vec<Diagnostic> = Vec::new();
         let mut graph = Graph::default();
+
         let survey = Survey::new(self.state, pool, self.known).with_objects(self.objects);
         let findings = survey
             .run(specification, |found| match found {
@@ -167,6 +169,7 @@ impl<'a> Evaluation<'a> {
                 }
             })
             .await?;
+
         locate(&mut problems, specification.locator());
         problems.extend(cycle_through(&graph, specification.locator()));
         if problems.is_empty() {
@@ -177,6 +180,7 @@ impl<'a> Evaluation<'a> {
     }
 }
 
+/// Checks a body against the schema of its type, without starting a provider.
 fn check(
     pool: &Pool,
     binding: &Arc<pravo_model::provider::ProviderBinding>,
@@ -219,6 +223,7 @@ pub fn for_each_body(
     }
 }
 
+/// The participant that passes each body to a callback, and answers every question with unknown.
 struct Collector<F> {
     each: F,
     answers: Vec<(QuestionId, MarkedAnswer)>,

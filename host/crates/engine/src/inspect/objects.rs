@@ -31,6 +31,7 @@ impl Engine<'_> {
         for change in &changes {
             records.remove(&change.address);
         }
+
         let recorded = records.iter().filter_map(|(address, record)| {
             Some((address, KnownObject::of_record(&pool, record).transpose()?))
         });
@@ -45,6 +46,7 @@ impl Engine<'_> {
     }
 }
 
+/// The object that a planned change leads to.
 fn of_change(pool: &Pool, change: &ResourceChange) -> Result<KnownObject, Diagnostic> {
     let subject = subject(
         pool,

@@ -66,6 +66,7 @@ impl Evaluation<'_> {
         let findings = self
             .run(specification.as_mut(), &self.new_pool(), keep)
             .await?;
+
         let outputs = project_outputs(specification.as_mut()).map_err(Failure::of)?;
         let published = (self.wanted != Wanted::Nothing)
             .then(|| read_output(specification.as_mut(), Some(PUBLISH)))
@@ -112,6 +113,7 @@ impl Outline {
         if self.published != other.published {
             return Difference::At(PUBLISH.to_owned());
         }
+
         let mut difference = Difference::None;
         for address in self
             .instances
@@ -134,6 +136,7 @@ impl Outline {
     }
 }
 
+/// Collects the values that the create-time provisioners of each block refer to.
 fn operands(rules: &[BlockRule]) -> Operands {
     let mut operands = Operands::new();
     for rule in rules {
@@ -150,6 +153,7 @@ fn operands(rules: &[BlockRule]) -> Operands {
     operands
 }
 
+/// A key at which two maps differ, or `None` if they are equal.
 fn first_difference<'m, K: Ord, V: PartialEq>(
     one: &'m BTreeMap<K, V>,
     other: &'m BTreeMap<K, V>,
@@ -177,6 +181,8 @@ fn comparable(mut body: Body) -> Body {
     }
 }
 
+/// Compares the configuration that an instance had in the `plan` with the one that it has `now`. A
+/// difference counts as one in credentials only if the instance still points to the same location.
 fn compare_instances(
     planned: &Instance,
     now: &Instance,
@@ -188,6 +194,7 @@ fn compare_instances(
     if *binding != now.binding {
         return Difference::At(address.to_string());
     }
+    // The tag reaches the paths that have become ephemeral, and those whose values differ.
     let mut reached: Vec<Path> = now
         .ephemeral
         .iter()

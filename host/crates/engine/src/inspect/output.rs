@@ -50,6 +50,8 @@ impl Evaluation<'_> {
         project_outputs(specification.as_mut()).map_err(Failure::of)
     }
 
+    /// Runs the conversation, passing each instance and body to `keep`. Then reads the output at
+    /// `path`, with its secrets marked.
     async fn read(
         &self,
         specification: &mut dyn Conversation,

@@ -76,6 +76,7 @@ impl Engine<'_> {
     }
 }
 
+/// Configures the providers, lists the objects, and pairs each object with its record.
 async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failure> {
     let configuring = Configuring::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
@@ -89,6 +90,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
         warnings: mut diagnostics,
         ..
     } = configuring.run(&mut specification, collect).await?;
+
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
     let (instance, schema) = choose(request, &instances)
         .map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
@@ -100,6 +102,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
         &instance.address,
     );
     let recognition = Recognition::of(subject.map_err(|error| failure(vec![error]))?);
+
     let Ok(objects) = list(
         request,
         &services.pool,
@@ -112,6 +115,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     else {
         return Err(failure(diagnostics));
     };
+
     let managed = managed(request, &instance, &instances, &recognition)?;
     let objects = objects.into_iter().map(|object| {
         let address = managed.get(&recognition.of_listed(&object)?).cloned();
@@ -126,12 +130,13 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     })
 }
 
-/// Whether two instances reach the same objects, as one does that is passed to a module.
+/// Whether two instances reach the same objects, as an instance and its copy in a module do.
 fn are_alike(one: &Instance, other: &Instance) -> bool {
     (&one.binding, &one.config) == (&other.binding, &other.config)
 }
 
-/// The one instance that can list the type. The outermost stands for all that are alike.
+/// Chooses the instance to ask, and returns it with its schema. Fails unless exactly one instance
+/// can list the type. Of several instances that are alike, the outermost stands for all.
 fn choose(
     request: &Query<'_>,
     instances: &[Instance],
@@ -140,6 +145,7 @@ fn choose(
     let refuse = |summary: String, help: &str| {
         Err(Diagnostic::error("query.instance", summary).with_help(help))
     };
+
     let mut found: Vec<(Instance, _)> = Vec::new();
     let mut instances: Vec<_> = instances.iter().collect();
     instances.sort_by_cached_key(|one| (one.address.segments().len(), one.address.clone()));
@@ -159,6 +165,7 @@ fn choose(
             found.push((instance.clone(), schema));
         }
     }
+
     if found.len() > 1 {
         let names: Vec<&str> = found
             .iter()
@@ -182,6 +189,7 @@ fn choose(
             "pravo provider docs PACKAGE lists the types",
         );
     };
+
     if !schema.lists.contains_key(type_name) {
         let help =
             "try a newer version of the provider, or use $import if you know the object's id";
@@ -202,6 +210,8 @@ fn choose(
     Ok((instance, schema))
 }
 
+/// Checks the filter and has the provider list the objects. Each object's value is replaced with
+/// its configuration if the provider can derive one.
 async fn list(
     request: &Query<'_>,
     pool: &Pool,
@@ -226,6 +236,7 @@ async fn list(
         }));
         return Err(Failed);
     }
+
     let slot = crate::providers::instances::slot_of(pool, instance);
     let provider = pool.get(&slot, diagnostics).await?;
     let mut list = request.list.clone();
@@ -237,6 +248,7 @@ async fn list(
         provider.list(type_name, &list).await,
         diagnostics,
     )?;
+
     for object in objects.iter_mut().filter(|object| !object.value.is_null()) {
         if let Some(config) = slot
             .reporter
@@ -289,6 +301,7 @@ impl Recognition {
         }
     }
 
+    /// The identity of a listed object, to be compared with [`Self::of_record`].
     fn of_listed(&self, object: &ListedObject) -> Result<Value, Diagnostic> {
         let Self::Attributes(subject) = self else {
             return Ok(object.identity.clone());
@@ -311,6 +324,8 @@ impl Recognition {
             })
     }
 
+    /// The identity of a record's object, or `None` if it cannot be one of the objects that the
+    /// `instances` list.
     fn of_record(&self, record: &Record, instances: &HashSet<&Address>) -> Option<Value> {
         let object = record.object.as_ref()?;
         match self {

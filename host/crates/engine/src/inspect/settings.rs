@@ -35,6 +35,7 @@ impl Evaluation<'_> {
             }
         };
         survey().run(self.start()?.as_mut(), note).await?;
+
         let inputs = needs.data_sources_of(&selected);
         let mut instances = Vec::new();
         let mut errors = Vec::new();

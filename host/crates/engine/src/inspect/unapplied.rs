@@ -55,7 +55,8 @@ impl<'a> Configured<'a> {
         }
     }
 
-    /// Names the attributes among `origins` that differ. Their values may be secrets.
+    /// Returns a warning that names the attributes among `origins` which differ from their records,
+    /// or `None` if none does. It shows no values, because those may be secrets.
     pub(super) fn warning(
         &self,
         origins: &BTreeSet<(Address, Option<Name>)>,
@@ -64,6 +65,7 @@ impl<'a> Configured<'a> {
         if self.state.last_transaction()?.is_none() {
             return Ok(None);
         }
+
         let addresses: BTreeSet<&Address> = origins.iter().map(|(address, _)| address).collect();
         let mut unapplied = Vec::new();
         for body in addresses.into_iter().filter_map(|one| self.bodies.get(one)) {
@@ -99,11 +101,13 @@ impl<'a> Configured<'a> {
         Ok(Some(warning.with_detail(detail).with_help(help)))
     }
 
-    /// The attributes that a body sets to something else than its record has.
+    /// Returns the attributes that a body sets to something else than its record has. Returns
+    /// `None` if the record was applied from this very body, or if the two cannot be compared.
     fn differences(&self, body: &Body, record: Option<&Record>) -> Option<Vec<Name>> {
         let instance = self.instances.get(body.instance)?;
         let subject = instance.subject(&self.pool, body).ok()?;
         let shape = subject.shape();
+
         // A provider may record a value that was applied in another spelling.
         let key = self.state.key();
         let mut fingerprints = [&instance.instance.address]
@@ -121,6 +125,7 @@ impl<'a> Configured<'a> {
         {
             return None;
         }
+
         let recorded = subject.restore_current(record);
         let config = shape.complete(&body.config);
         let config = ignore_changes(shape, &body.meta.ignore_changes, &recorded, &config);

@@ -43,7 +43,7 @@ impl Evaluation<'_> {
         })
     }
 
-    /// Returns the warnings.
+    /// Runs the conversation and the providers' checks. Returns the warnings.
     pub(crate) async fn run_validation(
         &self,
         specification: &mut dyn Conversation,
@@ -74,6 +74,7 @@ impl Evaluation<'_> {
         for provider in originals {
             let _ = check_instance(&pool, provider, &mut diagnostics).await;
         }
+
         bodies.extend(actions.into_iter().map(|action| (Box::new(action), true)));
         bodies.retain(|(body, _)| !body.config.is_unknown());
         bodies.sort_by(|(left, _), (right, _)| left.address.cmp(&right.address));
@@ -103,6 +104,7 @@ impl Evaluation<'_> {
     }
 }
 
+/// Has an unconfigured provider validate the configuration of an instance.
 async fn check_instance(
     pool: &Pool,
     provider: &ProviderInstance,
@@ -120,6 +122,7 @@ async fn check_instance(
     if *config == Value::object::<&str>([]) {
         return Ok(());
     }
+
     let started = pool
         .get(&pool.slot(binding, None, address, &[]), diagnostics)
         .await?;
@@ -137,6 +140,8 @@ async fn check_instance(
         .map(drop)
 }
 
+/// Has an unconfigured provider validate the body of a resource, a data source, an ephemeral or an
+/// action. Returns its errors and warnings.
 async fn check_body(
     pool: &Pool,
     provider: &ProviderInstance,
@@ -152,6 +157,7 @@ async fn check_body(
         Ok(subject) => subject,
         Err(error) => return vec![error],
     };
+
     let mut diagnostics = Vec::new();
     if let Ok(started) = pool
         .get(

@@ -14,7 +14,8 @@ use crate::records::ledger::Ledger;
 
 pub(super) type Records = BTreeMap<Address, Record>;
 
-/// Holds hashes and addresses, but no attribute.
+/// What the other program's state held at the last import. It has hashes and addresses, but no
+/// attribute.
 #[derive(Debug, Default, Serialize, Deserialize)]
 pub(super) struct Baseline {
     /// The last transaction before that import.
@@ -23,6 +24,7 @@ pub(super) struct Baseline {
     pub entries: BTreeMap<String, Entry>,
 }
 
+/// One resource of the other program's state, as it was at the last import.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub(super) struct Entry {
     /// The address of its record.
@@ -48,18 +50,22 @@ impl Baseline {
         })
     }
 
-    /// The stored baseline with what has happened to its records since. There is none if an
-    /// earlier release did the import, or if the moves since have been pruned from the history.
+    /// Reads the stored baseline, and updates it with what has happened to its records since.
+    /// Returns `None` if an earlier release did the import, or if the moves since have been pruned
+    /// from the history.
     pub fn read(state: &dyn StateView, records: &Records) -> Result<Option<Self>, StateError> {
         let Some(mut baseline): Option<Self> = AnnotationKey::TerraformBaseline.read_json(state)?
         else {
             return Ok(None);
         };
+
         let import = TransactionId(baseline.transaction.saturating_add(1));
         let runs = state.transactions()?;
         if runs.first().is_none_or(|oldest| oldest.id > import.0) {
             return Ok(None);
         }
+
+        // Collect the present addresses of the objects that pravo has changed since the import.
         let now = TransactionId(runs.last().map_or(0, |last| last.id));
         let moves_after = |id| state.moves(id, now).map(HashMap::<_, _>::from_iter);
         let mut applied = HashSet::new();
@@ -73,6 +79,7 @@ impl Baseline {
                 applied.extend(written.into_iter().map(|entry| entry.address));
             }
         }
+
         let moves = moves_after(import)?;
         for entry in baseline.entries.values_mut() {
             let address = moves.get(&entry.address).unwrap_or(&entry.address);
@@ -90,6 +97,7 @@ impl Baseline {
         Ok(Some(baseline))
     }
 
+    /// Notes that `foreign` was imported as `record`, which is now at `address`.
     pub fn add(
         &mut self,
         foreign: &ForeignRecord,
@@ -108,7 +116,8 @@ impl Baseline {
         self.entries.insert(foreign.name.clone(), entry);
     }
 
-    /// The entry for a record, if the other program has not changed it since.
+    /// Returns the entry for a foreign record, if the other program has not changed that record
+    /// since.
     pub fn unchanged(&self, foreign: &ForeignRecord, provider: Option<&Address>) -> Option<Entry> {
         let mut entry = self.entries.get(&foreign.name)?.clone();
         let has_details = match entry.details.replace(details(foreign, provider)) {
@@ -127,6 +136,7 @@ impl Baseline {
     }
 }
 
+/// A digest of the current attributes, the status and the deposed keys of a foreign record.
 fn contents(foreign: &ForeignRecord) -> Digest {
     Digest::of(foreign.objects.iter().flat_map(|objects| {
         let status = if objects.tainted { "tainted" } else { "ready" };
@@ -139,6 +149,8 @@ fn contents(foreign: &ForeignRecord) -> Digest {
     }))
 }
 
+/// A digest of what [`contents`] leaves out of a foreign record, such as its provider, private
+/// bytes, marks and dependencies.
 fn details(foreign: &ForeignRecord, provider: Option<&Address>) -> Digest {
     let details = foreign.objects.as_ref().ok().map(|entry| {
         let deposed = entry.deposed.iter().map(|old| &old.object);

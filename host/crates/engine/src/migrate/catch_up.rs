@@ -1,8 +1,8 @@
-//! Imports a later version of a state that is not synced. The [`Baseline`] tells who has changed what, and the
-//! [rule](super::rule) decides.
+//! Imports a later version of a state that is not synced. The [`Baseline`] tells who has changed
+//! what, and the [rule](super::rule) decides.
 //!
-//! The two states may have been apart for long, so this also stops wherever the next plan would destroy an
-//! object that either program may have moved or forgotten.
+//! The two states may have been apart for long, so this also stops wherever the next plan would
+//! destroy an object that either program may have moved or forgotten.
 
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -32,6 +32,7 @@ struct Difference<'a> {
     after: Option<Record>,
 }
 
+/// pravo's side of a later import, and the conflicts that have been found so far.
 struct Merge<'a> {
     records: Records,
     interrupted: HashMap<Address, IntentAction>,
@@ -45,8 +46,8 @@ struct Merge<'a> {
 impl Engine<'_> {
     /// Takes what the other program has done since the last import. Writes nothing.
     ///
-    /// If the state `was_exported`, that program has seen pravo's changes, and may have let go of objects
-    /// that pravo created.
+    /// If the state `was_exported`, that program has seen pravo's changes, and may have let go of
+    /// objects that pravo created.
     #[doc(hidden)]
     pub async fn catch_up(
         &self,
@@ -58,6 +59,7 @@ impl Engine<'_> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement =
             Placement::find(self.front_end, &pool, state, foreign, Some(providers)).await?;
+
         let records = state.load_all()?.into_iter();
         let bodies = placement.bodies.values();
         let records = records.map(|one| (one.address.clone(), one)).collect();
@@ -72,6 +74,8 @@ impl Engine<'_> {
             was_exported,
             conflicts: Vec::new(),
         };
+
+        // Only the entries that differ from the baseline have to be converted.
         let baseline = baseline.unwrap_or_default();
         let mut next = Baseline::empty(state)?;
         let mut fates = vec![Fate::Unplaced; foreign.len()];
@@ -86,6 +90,8 @@ impl Engine<'_> {
                 changed.push(async move { (one, provider, fate, conversion.await) });
             }
         }
+
+        // An entry that has changed or is gone makes a difference at its earlier address.
         let mut differences = BTreeMap::<_, Difference<'_>>::new();
         for (name, entry) in &baseline.entries {
             if !next.entries.contains_key(name) {
@@ -94,6 +100,8 @@ impl Engine<'_> {
                 difference.before = Some(entry);
             }
         }
+
+        // A converted record makes a difference at its new address.
         let mut migration = Migration::default();
         let mut edges = Edges::new(&placement);
         let changed: Vec<_> = stream::iter(changed).buffered(PARALLELISM).collect().await;
@@ -130,6 +138,7 @@ impl Engine<'_> {
         if !taken.is_empty() {
             migration.locations = placement.locations(&pool, state)?;
         }
+
         let arrived = arrivals(&differences);
         let changes = &mut migration.changes;
         for (address, difference) in differences.into_iter().filter(|one| taken.contains(&one.0)) {
@@ -145,6 +154,7 @@ impl Engine<'_> {
             }
         }
         changes.extend(settled_deletions(state, &migration.forgotten)?);
+
         // Terraform records indirect dependencies too, so they outlast the resource in between.
         let forgotten: HashSet<_> = migration.forgotten.iter().collect();
         for (one, fate) in foreign.iter().zip(&fates) {
@@ -156,6 +166,7 @@ impl Engine<'_> {
                 edges.add(one, &mut head.dependencies);
             }
         }
+
         let kept = merge.records.into_values();
         changes.extend(kept.map(|one| Change::Head(one.address, unread(one.head.into()).into())));
         changes.extend(placement.changed_instances(&pool));
@@ -169,7 +180,9 @@ impl Engine<'_> {
 }
 
 impl Merge<'_> {
-    /// The addresses at which Terraform's version is taken. `theirs` are those at which it has an entry.
+    /// Returns the addresses at which Terraform's version is taken, and adds everything that the
+    /// user has to decide to the conflicts. `theirs` are the addresses at which Terraform has an
+    /// entry.
     fn decide(
         &mut self,
         differences: &BTreeMap<Address, Difference<'_>>,
@@ -181,6 +194,7 @@ impl Merge<'_> {
             .filter(|entry| !self.holds(&entry.address, &entry.object))
             .map(|entry| (entry.object.identity(), &entry.address))
             .collect();
+
         let mut taken = BTreeSet::new();
         for (address, difference) in differences {
             let name = difference.name;
@@ -219,6 +233,9 @@ impl Merge<'_> {
                 (Winner::Terraform, ..) => _ = taken.insert(address.clone()),
             }
         }
+
+        // The next plan would destroy a record that nothing declares. Refuse that if Terraform may
+        // have moved or forgotten the object.
         let arrived = arrivals(differences);
         for (address, record) in &self.records {
             let is_doubtful = |object: ObjectKey| {
@@ -248,17 +265,20 @@ impl Merge<'_> {
         taken
     }
 
+    /// Whether pravo's record at `address` has this object.
     fn holds(&self, address: &Address, object: &ObjectKey) -> bool {
         let record = self.records.get(address);
         record.is_some_and(|ours| ObjectKey::of(ours).is_same_object(object))
     }
 
+    /// Classifies what Terraform and pravo have each done at an address.
     fn compare(&self, address: &Address, difference: &Difference<'_>) -> (Theirs, Ours) {
         let contents = |one: &Record| {
             let deposed: BTreeSet<_> = one.deposed.iter().map(|old| old.key.clone()).collect();
             let attributes = ObjectKey::of(one).attributes;
             (attributes, one.head.status, deposed, one.instance.clone())
         };
+
         let record = self.records.get(address);
         let theirs = match &difference.after {
             None => Theirs::Removed,
@@ -266,6 +286,7 @@ impl Merge<'_> {
             Some(after) if self.holds(address, &ObjectKey::of(after)) => Theirs::SameObject,
             Some(_) => Theirs::OtherObject,
         };
+
         let before = difference.before;
         let ours = match before.filter(|entry| self.holds(address, &entry.object)) {
             Some(entry) if entry.has_changed_record && !self.was_exported => Ours::Updated,
@@ -281,7 +302,7 @@ impl Merge<'_> {
     }
 }
 
-/// The objects in the entries that are new or have changed.
+/// The identities of the objects in Terraform's entries that are new or have changed.
 fn arrivals(differences: &BTreeMap<Address, Difference<'_>>) -> HashSet<Digest> {
     let records = differences.values().flat_map(|one| &one.after);
     records

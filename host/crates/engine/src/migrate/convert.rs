@@ -51,7 +51,8 @@ pub(super) fn verbatim(
     }
 }
 
-/// The same, with what the specification says about its place.
+/// Like [`verbatim`], with the provider instance, the dependencies and the sensitive paths that the
+/// specification has for the record's `place`.
 pub(super) fn placed(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
     let known = place.instance;
     let provider = ((*known.binding).clone(), known.instance.address.clone());
@@ -68,6 +69,7 @@ pub(super) fn placed(place: Place<'_>, foreign: &ForeignRecord, objects: &Object
     record
 }
 
+/// Copies a foreign object, which has no location.
 fn unlocated(foreign: &state::Object) -> Object {
     Object {
         attributes: foreign.attributes.clone(),
@@ -112,6 +114,7 @@ pub(super) async fn upgraded(
     Ok(record)
 }
 
+/// Decodes a foreign object. That of a resource is upgraded by its provider.
 async fn value(
     pool: &Pool,
     known: &ProviderInstance,
@@ -146,6 +149,7 @@ async fn value(
     .await
 }
 
+/// Moves the error of a result into `diagnostics`.
 fn noted<T>(result: Result<T, Diagnostic>, diagnostics: &mut Vec<Diagnostic>) -> Result<T, Failed> {
     result.map_err(|diagnostic| {
         diagnostics.push(diagnostic);

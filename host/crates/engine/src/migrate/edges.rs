@@ -10,12 +10,13 @@ use pravo_model::dependencies::{Dependencies, JunctionId, Parts};
 use super::ForeignRecord;
 use super::placement::Placement;
 
+/// The dependencies between the resource blocks of a foreign state.
 pub(super) struct Edges<'f> {
     blocks: BTreeMap<&'f str, Block>,
     /// The strongly connected component of each node, computed from both the foreign edges and
     /// those of the specification.
     components: HashMap<NodeIndex, usize>,
-    /// By the blocks that a record depends on, which are the same for many records.
+    /// A cache, keyed by the blocks that a record depends on, which are the same for many records.
     targets: HashMap<Vec<NodeIndex>, Targets>,
 }
 
@@ -27,6 +28,8 @@ struct Targets {
 }
 
 impl Targets {
+    /// The union of these instances with `set`. Results are cached by junction, so that records
+    /// which share a junction also share its union.
     fn union(&mut self, set: &Dependencies) -> Dependencies {
         let Parts::Junction(junction) = set.parts() else {
             return self.instances.union(set);
@@ -55,7 +58,8 @@ impl<'f> Edges<'f> {
         Self::among(&placed, placement)
     }
 
-    /// `placed` are the records with their addresses. The `placement` adds the specification's edges.
+    /// Builds the graph of the blocks. `placed` are the foreign records with their addresses, and
+    /// the `placement` adds the edges of the specification.
     pub fn among(placed: &[(&'f ForeignRecord, &Address)], placement: &Placement<'_>) -> Self {
         let mut members: BTreeMap<&str, Vec<Address>> = BTreeMap::new();
         for &(foreign, address) in placed {
@@ -64,6 +68,7 @@ impl<'f> Edges<'f> {
                 .or_default()
                 .push(address.clone());
         }
+
         let mut graph = DiGraph::<(), ()>::new();
         let block = |(name, addresses): (_, Vec<Address>)| {
             (
@@ -81,6 +86,7 @@ impl<'f> Edges<'f> {
             );
         }
         add_specified(&mut graph, &blocks, placement);
+
         let components = petgraph::algo::kosaraju_scc(&graph).into_iter().enumerate();
         Self {
             blocks,
@@ -110,6 +116,7 @@ impl<'f> Edges<'f> {
     }
 }
 
+/// The edges from the block of a foreign record to each known block that it depends on.
 fn foreign_edges<'b>(
     blocks: &'b BTreeMap<&str, Block>,
     foreign: &'b ForeignRecord,
@@ -141,6 +148,9 @@ fn add_specified(
             nodes.entry(&body.address).or_insert(block.node);
         }
     }
+
+    // A junction is a set that many bodies share. It gets one node, so that its edges are added
+    // only once.
     let mut junctions = HashMap::new();
     let mut pending: Vec<(NodeIndex, &Dependencies)> = Vec::new();
     for body in placement.bodies.values() {
@@ -158,6 +168,7 @@ fn add_specified(
                 .map(|set| (node, set)),
         );
     }
+
     while let Some((from, set)) = pending.pop() {
         match set.parts() {
             Parts::Addresses(addresses) => graph.extend_with_edges(

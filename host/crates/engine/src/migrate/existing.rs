@@ -14,8 +14,8 @@ use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 pub(super) struct Existing {
-    /// For each address with a record or an open intent, its object now and as it was imported,
-    /// since an apply may have replaced it since.
+    /// For each address with a record or an open intent, its object now and as it was imported. An
+    /// apply may have replaced the object since its import.
     objects: BTreeMap<Address, Vec<ObjectKey>>,
     /// The addresses to which no foreign record is assigned, by the attributes of their objects. A
     /// record may have moved to one of them.
@@ -23,6 +23,7 @@ pub(super) struct Existing {
 }
 
 impl Existing {
+    /// Reads the objects that the state has, or has imported earlier.
     pub fn read(state: &dyn StateView, placement: &Placement<'_>) -> Result<Self, Failure> {
         let mut objects: BTreeMap<_, _> = state
             .intents()?
@@ -35,6 +36,7 @@ impl Existing {
                 .iter()
                 .map(|record| (record.address.clone(), vec![ObjectKey::of(record)])),
         );
+
         for transaction in state
             .transactions()?
             .iter()
@@ -49,6 +51,7 @@ impl Existing {
                     .and_modify(|keys| keys.extend(entry.record.as_ref().map(ObjectKey::of)));
             }
         }
+
         let claimed: HashSet<&Address> = placement
             .placed()
             .flat_map(|(_, place)| record_addresses(placement, place))
@@ -65,7 +68,8 @@ impl Existing {
         Ok(Self { objects, elsewhere })
     }
 
-    /// The reason not to write a new record, if there is one.
+    /// Returns the fate of a foreign record that must not be written: its object is already
+    /// recorded, or another object has its address. Returns `None` if `record` can be written.
     pub fn fate(
         &self,
         placement: &Placement<'_>,
@@ -84,6 +88,7 @@ impl Existing {
         if let Some(address) = here.or_else(|| self.elsewhere.get(&key.attributes)) {
             return Some(Fate::Present(address.clone()));
         }
+
         let refusal = refusal(
             "state.address",
             foreign,
@@ -100,7 +105,8 @@ impl Existing {
     }
 }
 
-/// Where the record for a place may be: there, or at either end of a move.
+/// The addresses at which the record for a place may be: that of the place, and both ends of any
+/// move.
 fn record_addresses<'p>(
     placement: &'p Placement<'_>,
     place: Place<'p>,

@@ -81,6 +81,7 @@ impl Engine<'_> {
         let moves: HashMap<Address, Address> = waiting
             .filter_map(|body| Some((body.meta.from.as_ref()?.from.clone(), body.address.clone())))
             .collect();
+
         let export = |record: records::Record| {
             let mut body = bodies
                 .remove(&record.address)
@@ -95,7 +96,8 @@ impl Engine<'_> {
     }
 }
 
-/// The marks of recorded values that `ignore_changes` puts in the place of the body's.
+/// The sensitive paths of the recorded values that `ignore_changes` puts in place of the body's
+/// values.
 fn ignored_marks(pool: &Pool, body: &bodies::Body, record: &records::Record) -> Vec<Path> {
     let mut kept = records::recorded_marks(Some(record)).to_vec();
     if !kept.is_empty()

@@ -1,7 +1,7 @@
 //! Turns foreign records into records without the specification and without providers.
 //!
-//! The result depends on nothing but the other program's state, so it is the same in every run. The records
-//! have no fingerprints, so the next plan has their providers upgrade and compare them.
+//! The result depends on nothing but the other program's state, so it is the same in every run. The
+//! records have no fingerprints, so the next plan has their providers upgrade and compare them.
 
 use pravo_model::provider::ProviderBinding;
 use pravo_model::{Address, Dependencies, state};

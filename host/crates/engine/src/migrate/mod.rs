@@ -161,6 +161,7 @@ impl Engine<'_> {
             sources: placement.sources.clone(),
             ..Migration::default()
         };
+
         let conversions: Vec<_> = foreign
             .iter()
             .map(|one| convert(&pool, &placement, one))
@@ -168,6 +169,7 @@ impl Engine<'_> {
         let mut conversions = futures::stream::iter(conversions)
             .buffered(PARALLELISM)
             .zip(futures::stream::iter(foreign));
+
         let mut baseline = Baseline::empty(state)?;
         while let Some((converted, one)) = conversions.next().await {
             let fate = match converted {
@@ -195,6 +197,7 @@ impl Engine<'_> {
             };
             migration.fates.push(fate);
         }
+
         if !migration.changes.is_empty() {
             migration.changes.extend(placement.changed_instances(&pool));
             migration.locations = placement.locations(&pool, state)?;
@@ -204,7 +207,8 @@ impl Engine<'_> {
     }
 }
 
-/// The record that a foreign one would become, with its place and its provider's warnings.
+/// Converts a foreign record. Returns its place, the new record and its provider's warnings, or the
+/// fate of a record that cannot be imported.
 async fn convert<'p>(
     pool: &Pool,
     placement: &'p Placement<'_>,
@@ -216,6 +220,7 @@ async fn convert<'p>(
         Fate::Refused(refusal("tfstate.malformed", foreign, reason).with_help(help))
     })?;
     let place = placement.of(foreign)?;
+
     let mut diagnostics = Vec::new();
     match convert::upgraded(
         pool,

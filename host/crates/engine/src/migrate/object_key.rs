@@ -31,6 +31,7 @@ pub(super) struct ObjectKey {
 }
 
 impl ObjectKey {
+    /// Computes the key of a record's current object, or else of its first deposed object.
     pub fn of(record: &Record) -> Self {
         #[derive(Deserialize)]
         struct Identified {

@@ -20,6 +20,7 @@ use crate::records::Record;
 use crate::records::imported::ImportedLocations;
 use crate::run::failure::Failure;
 
+/// The resources and provider instances of the specification, matched with the foreign records.
 #[derive(Default)]
 pub(super) struct Placement<'f> {
     pub bodies: BTreeMap<Address, Body>,
@@ -44,6 +45,9 @@ pub(super) struct Place<'p> {
 }
 
 impl<'f> Placement<'f> {
+    /// Matches the foreign records with the specification. If there are `providers`, each record
+    /// keeps its own address.
+    ///
     /// Which resources exist may depend on the attributes of others. So the specification is
     /// evaluated again, with the records that have been placed so far, until no more can be placed.
     pub async fn find(
@@ -97,6 +101,7 @@ impl<'f> Placement<'f> {
             .run(specification.as_mut(), |found| placement.add(found))
             .await;
         let outcome = outcome.map(drop);
+
         let mut moved: HashMap<Address, Vec<Address>> = HashMap::new();
         for body in placement.bodies.values() {
             let earlier: BTreeSet<_> = placement.earlier_addresses(body).collect();
@@ -178,13 +183,15 @@ impl<'f> Placement<'f> {
         }
     }
 
-    /// The resource for a foreign record, if each matches only the other.
+    /// Places a foreign record at the resource that matches it, provided that each matches only the
+    /// other.
     fn with_resource(&self, foreign: &ForeignRecord) -> Result<Place<'_>, Fate> {
         let candidates = self.candidates(foreign);
         let body = candidates
             .first()
             .and_then(|address| self.bodies.get(address))
             .ok_or(Fate::Unplaced)?;
+
         let ambiguous = |reason: String, help: String| {
             Fate::Refused(
                 refusal("tfstate.ambiguous", foreign, &reason)
@@ -210,6 +217,7 @@ impl<'f> Placement<'f> {
                 help.unwrap_or_default(),
             ));
         }
+
         Ok(Place {
             address: &body.address,
             body: Some(body),
@@ -217,7 +225,8 @@ impl<'f> Placement<'f> {
         })
     }
 
-    /// Moves and deletions are left to the next plan, as they would be in the other program.
+    /// Places a foreign record at its own address, whether or not a resource is there. Moves and
+    /// deletions are left to the next plan, as they would be in the other program.
     fn at_own_address<'a>(
         &'a self,
         foreign: &'a ForeignRecord,
@@ -234,10 +243,12 @@ impl<'f> Placement<'f> {
                 error.with_help("rename one of them with terraform state mv"),
             ));
         }
+
         let body = self.resources_for(foreign, address).last();
         if body.is_none() && foreign.kind != Kind::Resource {
             return Err(Fate::Unplaced);
         }
+
         // The code may be older or newer than the entry, which says where the object is.
         let recorded = providers.get(&foreign.name).and_then(|provider| {
             let known = self.instances.at(&provider.instance);
@@ -265,6 +276,7 @@ impl<'f> Placement<'f> {
         })
     }
 
+    /// Another foreign record that claims the same address.
     fn rival(&self, foreign: &ForeignRecord, address: &Address) -> Option<&'f ForeignRecord> {
         self.claims
             .get(address)?

@@ -1,7 +1,8 @@
 //! The rule for taking over Terraform's changes, with or without syncing.
 //!
-//! An entry that only Terraform has changed is taken whole, and a record that only pravo has changed is kept.
-//! Where both have changed something, the user decides, unless one version includes the other.
+//! An entry that only Terraform has changed is taken whole, and a record that only pravo has
+//! changed is kept. Where both have changed something, the user decides, unless one version
+//! includes the other.
 
 use std::collections::HashMap;
 
@@ -36,12 +37,14 @@ pub enum Winner {
     Conflict,
 }
 
-/// Decides one address.
+/// Decides whose version stays at one address. `interrupted` is the change of pravo's at that
+/// address whose outcome is not known, if there is one.
 pub fn winner(theirs: Theirs, ours: Ours, interrupted: Option<IntentAction>) -> Winner {
     match (theirs, ours, interrupted) {
         (_, Ours::Unchanged, None) | (Theirs::Equivalent, ..) => Winner::Terraform,
         (Theirs::Removed, _, Some(IntentAction::Delete)) => Winner::Terraform,
-        // Removing the record is how a conflict is resolved. If the object is gone, the next plan finds out.
+        // Removing the record is how a conflict is resolved. If the object is gone, the next plan
+        // finds out.
         (_, Ours::Removed, None) | (Theirs::Removed, Ours::Removed, _) => Winner::Terraform,
         (Theirs::Removed, Ours::NewObject, _) => Winner::Pravo,
         // Terraform knows the object that pravo has created, so its version is the later one.
@@ -73,8 +76,8 @@ pub fn settled_deletions(
         .collect())
 }
 
-/// A run of Terraform may affect objects whose entries stay the same. With this head, plans read the object
-/// until an apply has stored that read.
+/// Returns a head that makes plans read the object until an apply has stored that read. A run of
+/// Terraform may affect even the objects whose entries stay the same.
 pub fn unread(head: state::Head) -> state::Head {
     let mut head = Head::from(head);
     if !head.is_marked() {

@@ -116,7 +116,7 @@ impl<Q: Clone + EncodedSize, A> Batcher<Q, A> {
     }
 }
 
-/// Splits a batch into calls.
+/// Splits a batch into calls of about [`CALL_BYTES`] each.
 fn split<Q: EncodedSize, A>(list: Requests<Q, A>) -> Vec<Requests<Q, A>> {
     let mut parts = Vec::new();
     let mut part = Vec::new();
@@ -215,7 +215,7 @@ fn failure(kind: FailureKind, message: String) -> ProviderFailure {
     }
 }
 
-/// A provider that has `bulk` types.
+/// Wraps a provider that has `bulk` types, and batches the reads and plans of those types.
 pub(crate) struct Bulk {
     provider: Arc<dyn Provider>,
     batches: Arc<Batches>,

@@ -125,6 +125,7 @@ struct Planned {
 }
 
 impl Calls<'_> {
+    /// The provider for a call about this subject.
     fn callee(&self) -> Arc<dyn Provider> {
         self.provider.at(self.subject.address())
     }
@@ -134,6 +135,7 @@ impl Calls<'_> {
         Failed
     }
 
+    /// Fails because the provider has violated the protocol.
     fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
         self.fail(
             self.subject
@@ -144,7 +146,8 @@ impl Calls<'_> {
 
     /// Checks that an object lives where the provider points.
     pub(crate) fn admit(&mut self, handle: &Handle) -> Result<Admitted, Failed> {
-        // A record from Terraform's state may have an identity that this provider knows nothing about.
+        // A record from Terraform's state may have an identity that this provider knows nothing
+        // about.
         let is_foreign =
             !self.subject.behaviour().reads_stored_identity && handle.identity().is_some();
         let handle = if is_foreign {
@@ -159,7 +162,9 @@ impl Calls<'_> {
         })
     }
 
-    /// Extracts the result of a call, which must have one unless the provider defers it.
+    /// Extracts the result of a call. Fails if the provider has reported an error, has deferred the
+    /// call, or has returned nothing. `what` describes the call in the past tense, for the last of
+    /// these errors.
     pub(crate) fn result<T>(
         &mut self,
         phase: Phase,
@@ -205,6 +210,7 @@ impl Calls<'_> {
             stored,
             private: admitted.private.clone(),
         };
+
         let called = self
             .callee()
             .move_state(&self.subject.type_name, &source)
@@ -221,6 +227,7 @@ impl Calls<'_> {
         Ok(admitted.object(moved))
     }
 
+    /// Has the provider validate the configuration of an action.
     pub(crate) async fn validate_action(&mut self, config: &Value) -> Result<(), Failed> {
         let called = self
             .provider
@@ -263,12 +270,14 @@ impl Calls<'_> {
             );
             return Err(Failed);
         }
+
         if object.schema_version == current
             && self.subject.features().skips_upgrade
             && let Ok(value) = json::decode_bytes(&object.attributes, self.subject.value_type())
         {
             return Ok(value);
         }
+
         let stored = StoredObject {
             type_name: self.subject.type_name.to_string(),
             version: object.schema_version,
@@ -284,6 +293,8 @@ impl Calls<'_> {
         Ok(value)
     }
 
+    /// Checks that an object from the provider matches the schema, is wholly known and has no
+    /// write-only value. `what` says what the provider has done otherwise.
     fn check_known(&mut self, value: &Value, what: &str) -> Result<(), Failed> {
         let mut problems = Vec::new();
         if !conforms(value, self.subject.value_type()) {
@@ -329,7 +340,8 @@ impl Calls<'_> {
         Ok(admitted.object(read))
     }
 
-    /// Reads a stored object. Returns it as it was recorded, and as it is.
+    /// Reads a stored object. Returns its recorded value in the current schema, and the current
+    /// object.
     pub(crate) async fn refresh(
         &mut self,
         object: &Object,
@@ -358,6 +370,7 @@ impl Calls<'_> {
                     .await,
             ),
         };
+
         let found = self.result(Phase::Import, "imported an object", called)?;
         let found = self.admit(Handle::NONE)?.object(found);
         let read = if found.value.is_null() {
@@ -365,6 +378,7 @@ impl Calls<'_> {
         } else {
             self.read(found).await?
         };
+
         if read.value.is_null() {
             let address = self.subject.address();
             let text = format!(
@@ -396,6 +410,7 @@ impl Calls<'_> {
             );
             return Err(Failed);
         }
+
         let complete = self.subject.shape().complete(config);
         let validation = Validation::of(self.subject, &complete);
         if self.provider.repeats.has_passed(&validation) {
@@ -415,9 +430,11 @@ impl Calls<'_> {
         Ok(complete)
     }
 
-    /// Plans a resource.
+    /// Plans a resource, and decides whether it is created, updated, replaced or left alone. For a
+    /// replacement, the result describes the new object.
     pub(crate) async fn plan(&mut self, input: &PlanInput<'_>) -> Result<ResourcePlan, Failed> {
         let shape = self.subject.shape();
+
         // A dry run of the update is skipped, because the service rejecting it may be the very
         // reason for `--replace`.
         let is_dry_run = !input.prior.is_null() && self.subject.behaviour().plans_by_dry_run;
@@ -437,6 +454,7 @@ impl Calls<'_> {
                 replace_paths: Vec::new(),
             });
         }
+
         let config = ignore_changes(shape, input.ignore, input.prior, input.config);
         let mut first = self.plan_once(input.prior, &config, input.handle).await?;
         if self.provider.has_legacy_types(&self.subject.type_name) {
@@ -454,6 +472,7 @@ impl Calls<'_> {
                 ));
             }
         }
+
         let replace_paths =
             requires_replace(shape, input.prior, &first.planned, &first.requires_replace).map_err(
                 |path| {
@@ -478,6 +497,7 @@ impl Calls<'_> {
                 replace_paths,
             });
         }
+
         // The second pass plans the new object. Nothing is carried over from the old one, and
         // nothing is ignored.
         let second = self
@@ -492,6 +512,7 @@ impl Calls<'_> {
         })
     }
 
+    /// Asks the provider for one plan, and checks that the planned object matches the schema.
     async fn plan_once(
         &mut self,
         prior: &Value,
@@ -501,6 +522,7 @@ impl Calls<'_> {
         let shape = self.subject.shape();
         let proposed = proposed_new(shape, prior, config);
         let planned = self.planned(prior, config, proposed, handle).await?;
+
         let mut problems = Vec::new();
         if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
             problems.push(Problem::new(
@@ -524,6 +546,8 @@ impl Calls<'_> {
         }
     }
 
+    /// Sends one plan request to the provider, unless the reply to an equal request can be reused.
+    /// The reply is not checked against the schema.
     async fn planned(
         &mut self,
         prior: &Value,
@@ -538,6 +562,7 @@ impl Calls<'_> {
             proposed,
             private: admitted.private.clone(),
         };
+
         let repeats = &self.provider.repeats;
         let subject = self.subject;
         let ObservedPlan {
@@ -564,7 +589,8 @@ impl Calls<'_> {
                 planned
             }
         };
-        // The paths are stored in plain text.
+
+        // The paths are stored in plain text, so they are not listed if one contains a secret.
         let files = files.map(|files| {
             let mut paths = files.queries.iter().map(|query| query.path());
             if paths.any(|path| subject.reporter.redact(path) != path) {

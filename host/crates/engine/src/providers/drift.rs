@@ -45,8 +45,9 @@ impl Subject {
         )
     }
 
-    /// Whether the result of a read requires a plan. Only the provider knows whether the difference
-    /// between null and empty matters.
+    /// Whether an object differs from its record in anything but volatile attributes, so that its
+    /// provider has to plan it. Only the provider knows whether the difference between null and
+    /// empty matters.
     pub(crate) fn needs_plan(&self, recorded: &Value, current: &Value) -> bool {
         match (recorded.as_map(), &self.schema().volatile[..]) {
             (Some(attributes), volatile @ [_, ..]) if !current.is_null() => attributes
@@ -56,8 +57,8 @@ impl Subject {
         }
     }
 
-    /// The real differences between a record and its object. A path is hidden if it is sensitive on
-    /// either side.
+    /// Describes the real differences between the `recorded` object and the one `after` a read. A
+    /// path is hidden if it is sensitive on either side.
     pub(crate) fn drift(
         &self,
         recorded: Value,
@@ -96,9 +97,12 @@ impl Subject {
         )
     }
 
-    /// A provider with `default_tags` reads an object's tags into the computed `tags_all`, and reports
-    /// those that are not defaults as `tags`. So an edit of the defaults changes `tags`, although the
-    /// object is the same. This returns the recorded object with such entries as they are now.
+    /// Returns the recorded object without the differences in `tags` that only come from changed
+    /// default tags.
+    ///
+    /// A provider with `default_tags` reads an object's tags into the computed `tags_all`, and
+    /// reports those that are not defaults as `tags`. So an edit of the defaults changes `tags`,
+    /// although the object is the same.
     fn with_current_defaults<'v>(&self, recorded: &'v Value, current: &Value) -> Cow<'v, Value> {
         let mut result = Cow::Borrowed(recorded);
         let old = recorded.attribute("tags");
@@ -111,6 +115,7 @@ impl Subject {
         {
             return result;
         }
+
         let is_unchanged = |key: &str| {
             let [old, new] =
                 [recorded, current].map(|object| object.attribute("tags_all").attribute(key));
@@ -127,6 +132,8 @@ impl Subject {
         result
     }
 
+    /// Builds the comparison for a recorded object. It ignores the provider's bookkeeping
+    /// attributes, and the attributes that were added after the record was written.
     fn comparison(&self, recorded: &Value) -> Comparison {
         let declared = attributes::of(self.shape());
         let is_bookkeeping = |path: &str| {

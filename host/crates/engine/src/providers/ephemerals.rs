@@ -65,6 +65,7 @@ impl Ephemerals {
         {
             return Ok(open.value.clone());
         }
+
         let provider = pool.get(slot, diagnostics).await?;
         let mut calls = Calls {
             provider: &provider,
@@ -77,6 +78,7 @@ impl Ephemerals {
             .open(&subject.type_name, &complete)
             .await;
         let open = calls.result(Phase::Ephemeral, "opened an ephemeral", called)?;
+
         let subject = subject
             .clone()
             .hiding_value(&open.value, &[pravo_model::Path::root()]);
@@ -92,6 +94,9 @@ impl Ephemerals {
                 after,
             ))
         });
+
+        // Even an invalid ephemeral has to be closed, so it is remembered before the error is
+        // returned.
         let checked = check(&subject, &complete, &open, diagnostics);
         self.opened.lock().await.push(Opened {
             config: config.clone(),
@@ -117,6 +122,7 @@ impl Ephemerals {
     }
 }
 
+/// Checks that an opened ephemeral matches its schema and its configuration.
 fn check(
     subject: &Subject,
     config: &Value,
@@ -159,6 +165,8 @@ async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>
     }
 }
 
+/// Stops renewing an ephemeral and closes it. All problems, including those of its renewals, are
+/// added as warnings.
 async fn close(opened: Opened, diagnostics: &mut Vec<Diagnostic>) {
     if let Some(renewal) = opened.renewal {
         renewal.abort();

@@ -75,7 +75,7 @@ enum State {
     Done(Option<Value>),
 }
 
-/// All calls of a run.
+/// The function calls of a run, with their results.
 pub(crate) struct Functions {
     key: [u8; 32],
     calls: HashMap<Call, State>,
@@ -85,7 +85,8 @@ pub(crate) struct Functions {
 }
 
 impl Functions {
-    /// `expected` is empty in a plan.
+    /// Starts with no calls. `expected` has the digests of the calls and results in the plan that
+    /// is being applied, and is empty while planning.
     pub(crate) fn new(key: [u8; 32], expected: &[([u8; 16], [u8; 16])]) -> Self {
         Self {
             key,
@@ -149,6 +150,7 @@ impl Functions {
             }
             self.digests.push((made, gave));
         }
+
         let answers = match self.calls.insert(call.clone(), State::Done(result.clone())) {
             Some(State::Called(questions)) => questions
                 .into_iter()
@@ -178,7 +180,8 @@ fn answer(result: Option<&Value>) -> Answer {
     }
 }
 
-/// Calls a function.
+/// Calls a provider's function. Returns `None` and adds an error if the call fails or its result
+/// has the wrong type.
 pub(crate) async fn call(
     pool: &Pool,
     call: &Call,
@@ -207,6 +210,7 @@ pub(crate) async fn call(
         ));
         return None;
     };
+
     let place = |diagnostic, about: &Path| call.locate(diagnostic, &function.parameters, about);
     for ((parameter, argument), index) in function.parameters.iter().zip(&call.arguments).zip(0..) {
         if argument.is_null() && !parameter.allow_null {
@@ -218,6 +222,7 @@ pub(crate) async fn call(
             return None;
         }
     }
+
     let provider = pool.for_functions(&call.binding, diagnostics).await.ok()?;
     let reply = match provider
         .call_function(&call.function, &call.arguments)
@@ -235,6 +240,7 @@ pub(crate) async fn call(
             return None;
         }
     };
+
     let failed = reply.has_errors();
     for reported in reply.diagnostics {
         let text = format!("the function {name}: {}", reported.summary);
@@ -245,6 +251,7 @@ pub(crate) async fn call(
         };
         diagnostics.push(place(diagnostic, &reported.path));
     }
+
     let fits = |value: &Value| conforms(value, &function.result) && value.is_wholly_known();
     match reply.value {
         _ if failed => None,

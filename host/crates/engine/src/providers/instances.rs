@@ -80,6 +80,7 @@ impl ProviderInstance {
         })
     }
 
+    /// Whether this instance belongs to the package of `binding`, and its configuration is known.
     fn can_serve(&self, binding: &ProviderBinding) -> bool {
         self.binding.package == binding.package && self.instance.config.is_wholly_known()
     }
@@ -150,6 +151,8 @@ impl ProviderInstance {
         self.fingerprints_with((earlier, None), instance, pool, key, shape, body)
     }
 
+    /// Computes the fingerprints of a body, given what its provider's settings and login
+    /// contribute.
     fn fingerprints_with(
         &self,
         (provider, login): (&[u8], Option<LoginDigest>),
@@ -203,7 +206,7 @@ impl ProviderInstance {
     }
 }
 
-/// All instances.
+/// The provider instances of the specification, and the last configurations that the state has.
 #[derive(Default)]
 pub(crate) struct Instances {
     by_id: HashMap<InstanceId, Arc<ProviderInstance>>,
@@ -334,6 +337,7 @@ impl Instances {
                 .current_slot(pool, address, binding)
                 .or_else(|| self.stored_slot(pool, address, binding));
         }
+
         let mut candidates = self
             .by_id
             .values()
@@ -348,8 +352,8 @@ impl Instances {
         (is_same && only.can_serve(binding)).then(|| slot(pool, only))
     }
 
-    /// Whether Terraform would give an instance an empty configuration: it is a default one, and nothing
-    /// configures its provider any longer.
+    /// Whether Terraform would give an instance an empty configuration: it is a default one, and
+    /// nothing configures its provider any longer.
     pub(crate) fn is_implied(&self, address: &Address, package: &str) -> bool {
         self.is_synced
             && is_default(address)
@@ -429,7 +433,8 @@ impl Instances {
     }
 }
 
-/// Whether an instance of a Terraform project is in the root module and has no alias: `$provider.aws`.
+/// Whether an instance of a Terraform project is in the root module and has no alias:
+/// `$provider.aws`.
 fn is_default(instance: &Address) -> bool {
     instance.segments().len() == 2
 }

@@ -1,6 +1,7 @@
 //! What a plan knew of a body, so that its apply can tell early whether the body has changed.
 //!
-//! The planned object cannot serve for that, because providers fill in defaults and normalise values.
+//! The planned object cannot serve for that, because providers fill in defaults and normalise
+//! values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -24,7 +25,8 @@ pub(crate) struct KnownConfig {
 }
 
 impl KnownConfig {
-    /// `key` is the plan's, because a state that does not exist yet has another one at the apply.
+    /// Notes what is known of a body. `key` must be the plan's key, because a state that does not
+    /// exist yet has another key at the apply.
     pub(crate) fn new(key: &[u8; 32], subject: &Subject, body: &Body) -> Self {
         let config = comparable(subject.shape(), body);
         let mut left_out = body.ephemeral.clone();
@@ -63,6 +65,7 @@ impl KnownConfig {
     }
 }
 
+/// The complete configuration of a body, without its write-only and ignored values.
 fn comparable(shape: Shape<'_>, body: &Body) -> Value {
     let config = without_write_only(shape, &shape.complete(&body.config));
     match &body.meta.ignore_changes {
@@ -84,8 +87,10 @@ fn blank(value: &Value) -> Value {
     }
 }
 
-/// A set with an unknown part counts as unknown, because its elements have no positions yet. So does a
-/// list with an unknown element, which may stand for any number of blocks.
+/// Adds the paths of the unknown parts of a value to `found`.
+///
+/// A set with an unknown part counts as unknown, because its elements have no positions yet. So
+/// does a list with an unknown element, which may stand for any number of blocks.
 fn find_unknown(kind: &Type, value: &Value, path: &Path, found: &mut Vec<Path>) {
     let part_type = |name: &str| match kind {
         Type::Object(kinds) => kinds.get(name).unwrap_or(&Type::Dynamic),
@@ -120,6 +125,7 @@ fn find_unknown(kind: &Type, value: &Value, path: &Path, found: &mut Vec<Path>) 
     }
 }
 
+/// The attributes of a configuration that are not empty once the paths in `left_out` are cleared.
 fn attributes(mut config: Value, left_out: &[Path]) -> Entries {
     for path in left_out {
         clear(&mut config, path.steps());
@@ -130,7 +136,8 @@ fn attributes(mut config: Value, left_out: &[Path]) -> Entries {
     }
 }
 
-/// Terraform's old SDK may return an empty value for a planned null, and its readers accept either.
+/// Turns empty values into null, and drops null from maps and from the ends of lists. Terraform's
+/// old SDK may return an empty value for a planned null, and its readers accept either.
 fn without_empty(value: Value) -> Value {
     let value = match value {
         Value::List(elements) => {

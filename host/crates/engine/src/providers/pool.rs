@@ -36,7 +36,7 @@ use crate::run::interrupt::Interrupt;
 use crate::shape::Shape;
 
 /// Identifies a provider: its package and grants, and its complete configuration. An instance with
-/// confirmed addresses is named too, because those hold for no other.
+/// confirmed addresses is named too, because those addresses hold for no other instance.
 type Key = (ProviderBinding, Option<Value>, Option<Address>);
 type Started = Result<Arc<Running>, Vec<Diagnostic>>;
 
@@ -183,6 +183,8 @@ impl Pool {
         self.interrupt.get_or_init(|| interrupt.clone());
     }
 
+    /// Waits until a provider's start has to be given up, which is a short while after an
+    /// interrupt.
     async fn start_cancelled(&self) {
         /// Leaves a login the time to fail with its service's reason.
         const GRACE: Duration = Duration::from_secs(5);
@@ -201,7 +203,8 @@ impl Pool {
         Ok(())
     }
 
-    /// A run that checks locations or computes fingerprints does this before it asks for a slot.
+    /// Sets the addresses that the user has confirmed. A run that checks locations or computes
+    /// fingerprints must do this before it asks for a slot.
     pub(crate) fn set_addresses(&self, addresses: ConfirmedAddresses) {
         self.addresses.get_or_init(|| addresses);
     }
@@ -233,6 +236,7 @@ impl Pool {
         if let Some(found) = types.get(&key) {
             return Some(Arc::clone(found));
         }
+
         let block = &schema.get(kind, type_name)?.block;
         let behaviour = Behaviour::of(schema, kind, type_name)?;
         let storage = self.providers.storage(package, type_name);
@@ -249,7 +253,9 @@ impl Pool {
         Some(made)
     }
 
-    /// The slot for a configuration. This does not start anything.
+    /// Returns the slot for a provider configuration, and adds it if there is none yet. This does
+    /// not start anything. `address` is that of the instance, and `sensitive` are the secret parts
+    /// of `config`.
     pub(crate) fn slot(
         &self,
         binding: &ProviderBinding,
@@ -265,6 +271,7 @@ impl Pool {
         let server = self.server(address);
         let owner = server.map(|_| address.clone());
         let key = (binding.clone(), config.as_ref().map(complete), owner);
+
         let mut slots = self.slots.lock().unwrap_or_else(PoisonError::into_inner);
         let slot = slots.entry(key).or_insert_with(|| {
             let mut reporter = Reporter::new(address);
@@ -290,6 +297,7 @@ impl Pool {
                 is_used: AtomicBool::new(false),
             })
         });
+
         slot.instances
             .lock()
             .unwrap_or_else(PoisonError::into_inner)
@@ -341,7 +349,8 @@ impl Pool {
             })
     }
 
-    /// How the provider's location differs from `location`, if it does.
+    /// Returns how the provider's location differs from `location`, if it does. The provider is
+    /// started only if its account decides that.
     pub(crate) async fn mismatch(
         &self,
         slot: &Slot,
@@ -389,7 +398,8 @@ impl Pool {
         })
     }
 
-    /// Reads the object of a record. Returns it as it was recorded, and as it is.
+    /// Reads the object of a record. Returns its recorded value in the current schema, and the
+    /// current object.
     pub(crate) async fn refresh(
         &self,
         slot: &Slot,
@@ -407,8 +417,8 @@ impl Pool {
         calls.refresh(record.object.as_ref().ok_or(Failed)?).await
     }
 
-    /// A provider for function calls, which need no configuration. It is any running one, or else a
-    /// new unconfigured one.
+    /// Returns a provider for function calls, which need no configuration: any running provider of
+    /// this binding, or else a new unconfigured provider.
     pub(crate) async fn for_functions(
         &self,
         binding: &ProviderBinding,
@@ -431,6 +441,8 @@ impl Pool {
         self.get(&slot, diagnostics).await
     }
 
+    /// Starts the provider of a slot, unless an interrupt comes first. The errors are returned, so
+    /// that every user of the slot gets them. The warnings go only to this caller.
     async fn start(&self, slot: &Slot, warnings: &mut Vec<Diagnostic>) -> Started {
         let mut diagnostics = Vec::new();
         let started = tokio::select! {
@@ -447,6 +459,8 @@ impl Pool {
         }
     }
 
+    /// Starts the provider of a slot. If the slot has a configuration, this also validates it,
+    /// configures the provider, and asks which account it has logged in to.
     async fn start_configured(
         &self,
         slot: &Slot,
@@ -467,6 +481,7 @@ impl Pool {
             .start(&slot.binding)
             .await
             .map_err(|failure| failed(failure, diagnostics))?;
+
         let serial = || {
             provider
                 .applies_serially()
@@ -483,6 +498,7 @@ impl Pool {
         let Some(config) = &slot.config else {
             return Ok(running(Site::default()));
         };
+
         provider.set_instances(Arc::clone(&slot.instances));
         let shape = Shape::from(&schema.provider);
         let problems = check_config(shape, config);
@@ -494,6 +510,7 @@ impl Pool {
             );
             return Err(Failed);
         }
+
         let config = shape.complete(config);
         provider.mark_sensitive(&config, &slot.hidden);
         reporter.optional(
@@ -506,6 +523,7 @@ impl Pool {
             provider.configure(&config).await,
             diagnostics,
         )?;
+
         let site = self.site(slot);
         if site.location().is_none() {
             return Ok(running(Site::default()));

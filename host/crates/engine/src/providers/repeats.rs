@@ -40,6 +40,7 @@ impl Repeats {
         locked(&self.valid).insert(validation.0);
     }
 
+    /// The provider's earlier reply to an equal request, if that may be reused.
     pub(crate) fn preview(
         &self,
         subject: &Subject,
@@ -53,6 +54,7 @@ impl Repeats {
         (*config == request.config).then(|| planned.clone())
     }
 
+    /// Remembers the reply to a request, if that may be reused.
     pub(crate) fn add_preview(
         &self,
         subject: &Subject,
@@ -66,8 +68,9 @@ impl Repeats {
     }
 }
 
-/// Whether a plan is only shown. The apply plans a new object with unknown values again, from
-/// scratch, so private bytes that are meant for one object are never used for another.
+/// Whether the reply to a request is only shown, and never applied. The apply plans a new object
+/// with unknown values again from scratch, so private bytes that are meant for one object are never
+/// used for another.
 fn is_preview(subject: &Subject, request: &PlanRequest) -> bool {
     request.prior.is_null()
         && request.private.is_empty()

@@ -92,6 +92,7 @@ impl Subject {
                 .with_path(address.to_string())
                 .with_help(help));
         };
+
         Ok(Self {
             reporter,
             kind,
@@ -148,6 +149,7 @@ impl Subject {
                 ),
             ));
         };
+
         let type_name = Arc::clone(&body.type_name);
         let body_type = Arc::new(BodyType::new(
             &action.block,
@@ -372,15 +374,16 @@ impl Subject {
         self.kind == Kind::Resource && self.storage() == Storage::LocalFile
     }
 
-    /// Whether the code can restore all of an object. That is not so for a random value or a key.
+    /// Whether the code can restore all of an object, which is not the case for a random value or a
+    /// key.
     pub(crate) fn is_disposable(&self) -> bool {
         self.is_local_file()
             || (self.storage() == Storage::State
                 && ["terraform_data", "null_resource"].contains(&&*self.type_name))
     }
 
-    /// Whether nothing is known about what its provider does besides the planned change. This looks at
-    /// all types of the provider.
+    /// Whether nothing is known about what its provider does besides the planned change. This looks
+    /// at all types of the provider.
     pub(crate) fn has_unknown_effects(&self, providers: &dyn Providers) -> bool {
         let mut types = self.schema.type_names(Kind::Resource).into_iter();
         self.behaviour().relies_on_full_refresh

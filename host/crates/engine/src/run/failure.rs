@@ -22,7 +22,7 @@ pub struct Failure {
 }
 
 impl Failure {
-    /// Builds one from diagnostics, keeping their order and dropping duplicates.
+    /// Builds a failure from diagnostics, keeping their order and dropping duplicates.
     pub fn new(mut diagnostics: Vec<Diagnostic>, sources: SourceMap) -> Self {
         drop_repetitions(&mut diagnostics);
         Self {
@@ -32,7 +32,7 @@ impl Failure {
         }
     }
 
-    /// Builds one from a single diagnostic that has no source position.
+    /// Builds a failure from a single diagnostic that has no source position.
     pub fn of(diagnostic: Diagnostic) -> Self {
         Self::new(vec![diagnostic], SourceMap::new())
     }
@@ -55,7 +55,8 @@ pub(crate) fn drop_repetitions(diagnostics: &mut Vec<Diagnostic>) {
     merge_denials(diagnostics);
 }
 
-/// A request that the gateway refuses fails all calls in its process. They share one error.
+/// Merges the errors that have the same denied request as their reason into the first of them. A
+/// request that the gateway refuses fails all calls in its process.
 fn merge_denials(diagnostics: &mut Vec<Diagnostic>) {
     let reason = |error: &Diagnostic| {
         if error.code == DENIED {

@@ -43,7 +43,7 @@ pub enum Provisioning {
 }
 
 impl Provisioning {
-    /// The shell that has admitted a provisioner, or `None` if that is skipped.
+    /// Returns the shell that has admitted a provisioner, or `None` if provisioners are skipped.
     pub(crate) fn shell_for(
         &self,
         provisioner: &Provisioner,

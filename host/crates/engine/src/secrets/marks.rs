@@ -36,7 +36,7 @@ pub(crate) fn retained(marks: &[Path], before: &Value, after: &Value) -> Vec<Pat
         .collect()
 }
 
-/// The paths into a value that equal `path`, apart from their indexes.
+/// Returns the paths into `value` that equal `path` apart from their indexes.
 pub(crate) fn at_any_index(path: &Path, value: &Value) -> Vec<Path> {
     let below = |place: &Path, step: &PathStep| match (step, value.get(place)) {
         (PathStep::Index(_), Some(Value::List(elements))) => (0..elements.len() as u64)

@@ -10,7 +10,8 @@ use crate::records::Record;
 use crate::records::ledger::Extent;
 use crate::shape::{Shape, each};
 
-/// Returns the body and the object, or the reason why there is no such body.
+/// Returns the body that would create the object of the record `old`, and that object without its
+/// volatile attributes. The error says why there is no such body.
 pub(super) fn of_record(
     pool: &Pool,
     instances: &[Instance],
@@ -32,6 +33,7 @@ pub(super) fn of_record(
         .filter(|object| object.schema_version == subject.schema().version);
     let object =
         object.ok_or("it was recorded with a different version of its provider's schema")?;
+
     let mut value = subject.restore(object);
     let body = Body {
         address: old.address.clone(),
@@ -57,8 +59,9 @@ pub(super) fn of_record(
     Ok((body, value))
 }
 
-/// What the undo leaves as it finds it, since somebody else may have set it: the attributes that
-/// the transactions have not changed, and what the specification ignores unless they have.
+/// Returns what the undo ignores in an object, since somebody else may have set it: the attributes
+/// outside of the `extent` of the undone changes, and those that the specification ignores and the
+/// changes have not touched.
 pub(super) fn untouched(
     subject: &Subject,
     extent: &Extent,
@@ -75,6 +78,7 @@ pub(super) fn untouched(
             .collect(),
         _ => Vec::new(),
     };
+
     let block = &subject.schema().block;
     let configurable = block.attributes.iter().filter(|(name, attribute)| {
         (!attribute.computed || attribute.optional && *name != "id") && !attribute.write_only
@@ -96,9 +100,11 @@ pub(super) fn untouched(
     }
 }
 
-/// No record has the write-only attributes, so they come from the `written` configuration. If one
-/// is not known or is of another version, the `…_version` that providers require together with it
-/// is left as it is. Returns the attributes whose change is therefore not undone.
+/// Copies the write-only attributes from the `written` configuration into `body`, since no record
+/// has them. Returns the attributes whose change is not undone.
+///
+/// If a value is not known or is of another version, the `…_version` that providers require
+/// together with it is left as it is.
 pub(super) fn add_write_only(
     subject: &Subject,
     body: &mut Body,
@@ -125,6 +131,7 @@ pub(super) fn add_write_only(
                 config.insert(version.as_str().into(), number.clone());
             }
         }
+
         if earlier.is_some_and(|earlier| !is_known || earlier != *written.attribute(&version)) {
             if extent.covers(&version) {
                 unrestored.push(name.clone());
@@ -171,10 +178,10 @@ pub(super) fn set(body: &mut Body, object: &mut Value, name: &Name, value: &Valu
     }
 }
 
-/// The attributes that can be configured. A record does not say which ones were, so this leaves out
-/// those that providers fill in themselves and reject as input: a computed `id`, deprecated
-/// duplicates, dynamic results such as the `object` of a manifest, and the empty strings that
-/// old SDKs store for "not set".
+/// Derives a configuration from an object. A record does not say which attributes were configured,
+/// so this leaves out those that providers fill in themselves and reject as input: a computed `id`,
+/// deprecated duplicates, dynamic results such as the `object` of a manifest, and the empty strings
+/// that old SDKs store for "not set".
 fn configuration(shape: Shape<'_>, object: &Value) -> Value {
     if object.is_null() {
         return Value::Null;

@@ -39,6 +39,8 @@ pub(super) fn since(
     Ok(all)
 }
 
+/// Returns the changes that one transaction has made to existing objects. They come from its
+/// ledger, or are guessed from the history if the ledger does not list them.
 fn of_transaction(
     state: &dyn StateView,
     run: &TransactionRecord,
@@ -49,6 +51,7 @@ fn of_transaction(
     let moved = moves::since(state, id, &ledger)?;
     let present = |then: &Address| moved.get(then).unwrap_or(then).clone();
     let earlier = |address: &Address| state.load_at(address, previous).map(living);
+
     let mut alterations = Vec::new();
     let Some(mut changed) = ledger.changed else {
         if may_have_changed_objects(run) {
@@ -66,6 +69,7 @@ fn of_transaction(
         }
         return Ok(alterations);
     };
+
     // A deletion that has failed has changed no attribute.
     for (then, extent) in changed
         .iter_mut()
@@ -75,6 +79,7 @@ fn of_transaction(
             *extent = Extent::Attributes(Default::default());
         }
     }
+
     // An address that had a record has lost its object, and got a new one.
     let mut recreated = BTreeSet::new();
     for then in ledger.created {
@@ -87,6 +92,7 @@ fn of_transaction(
             recreated.insert(then);
         }
     }
+
     for (then, extent) in changed {
         // For an object that the same transaction has imported, only the extent matters.
         let address = present(&then);
@@ -108,6 +114,7 @@ fn of_transaction(
     Ok(alterations)
 }
 
+/// Whether a transaction may have changed objects, judging by its command and its counts.
 fn may_have_changed_objects(run: &TransactionRecord) -> bool {
     match StateCommand::of(run) {
         Some(command) => command == StateCommand::Recover,
@@ -117,7 +124,8 @@ fn may_have_changed_objects(run: &TransactionRecord) -> bool {
     }
 }
 
-/// Earlier releases did not list their changes, so every difference has to count as one.
+/// Returns an alteration of the whole object if the attributes of two records differ. Earlier
+/// releases did not list their changes, so every difference has to count as one.
 fn guess(before: Record, after: Option<&Record>) -> Option<Alteration> {
     let attributes = |record: &Record| Some(record.object.as_ref()?.attributes.clone());
     (attributes(&before) != after.and_then(attributes)).then_some(Alteration {
@@ -127,8 +135,9 @@ fn guess(before: Record, after: Option<&Record>) -> Option<Alteration> {
     })
 }
 
-/// The record with the alterations taken back, and how much of it they cover. Everything else stays
-/// as it is in `current`, which may have been refreshed since.
+/// Returns the record with the alterations taken back, and how much of its object they cover, or
+/// `None` if there are no alterations. Everything else stays as it is in `current`, which may have
+/// been refreshed since.
 pub(super) fn revert(
     alterations: Vec<Alteration>,
     current: Option<&Record>,
@@ -155,7 +164,8 @@ pub(super) fn revert(
     Some((reverted?, total))
 }
 
-/// The later object with some attributes from the earlier one. `None` if their schemas differ.
+/// Returns the later object with the attributes in `extent` taken from the earlier object. Returns
+/// `None` if their schemas differ.
 fn combine(earlier: &Record, later: &Record, extent: &Extent) -> Option<Object> {
     let (old, new) = earlier.object.as_ref().zip(later.object.as_ref())?;
     if earlier.type_name != later.type_name || old.schema_version != new.schema_version {

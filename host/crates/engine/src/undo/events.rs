@@ -37,6 +37,7 @@ struct Turnover {
 }
 
 impl Turnover {
+    /// Compares the records that a transaction has written with those before it.
     fn read(state: &dyn StateView, transaction: TransactionId) -> Result<Self, StateError> {
         let before = TransactionId(transaction.0.saturating_sub(1));
         let mut turnover = Self::default();
@@ -65,6 +66,7 @@ impl Turnover {
             }
             Some(StateCommand::MoveState) | None => {}
         }
+
         let [gained, lost, changed] =
             [&self.gained, &self.lost, &self.changed].map(|addresses| addresses.len() as u64);
         // A replacement counts as one addition and one destruction, and a failed create may leave
@@ -75,6 +77,7 @@ impl Turnover {
             .saturating_add(run.failed);
         let most_replaced =
             most_gained.saturating_sub(gained).min(changed) + run.imported.min(run.added);
+
         let gain = match (run.imported, run.added.saturating_add(run.failed)) {
             (0, _) if gained <= most_gained && run.destroyed <= lost + changed + self.deposed => {
                 Event::Created
@@ -93,7 +96,8 @@ impl Turnover {
     }
 }
 
-/// The events of all transactions after one, in order, by the current address of each record.
+/// Returns how each address has gained and lost objects in the transactions `after` the given one.
+/// The events are in order, and are listed under the current address of each record.
 pub(super) fn since(
     state: &dyn StateView,
     after: TransactionId,
@@ -102,6 +106,7 @@ pub(super) fn since(
     // Creates that have no result in their own transaction. If that transaction was interrupted, a
     // later one records the object.
     let mut unfinished: HashSet<Address> = HashSet::new();
+
     for run in state
         .transactions()?
         .into_iter()
@@ -120,6 +125,8 @@ pub(super) fn since(
                 earlier.push(event);
             }
         };
+
+        // Without a ledger, only the command and the counts of the transaction give the reasons.
         let Some(ledger) = ledger else {
             let (gain, loss) = turnover.reasons(&run);
             let only_records_results =
@@ -133,6 +140,7 @@ pub(super) fn since(
             }
             continue;
         };
+
         let moved = moves::since(state, id, &ledger)?;
         let [created, imported, forgotten] = [ledger.created, ledger.imported, ledger.forgotten]
             .map(|addresses| {
@@ -142,6 +150,7 @@ pub(super) fn since(
                     .collect::<HashSet<_>>()
             });
         unfinished.extend(created);
+
         for address in turnover.changed {
             unfinished.remove(&address);
             if imported.contains(&address) {

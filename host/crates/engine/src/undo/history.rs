@@ -22,6 +22,11 @@ use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 impl Undo {
+    /// Decides what the undo does about each address that has changed since the transaction `then`:
+    /// restore, destroy, forget or leave it, with a warning wherever a change cannot be undone.
+    ///
+    /// Every record starts out in `departures.keep`, and leaves it only once the plan is to deal
+    /// with it.
     pub(super) fn read_history(
         &mut self,
         state: &dyn StateView,
@@ -46,6 +51,7 @@ impl Undo {
         self.add_stored_instances(state, then)?;
         self.departures.is_undo = true;
         self.departures.keep = edges.keys().cloned().collect();
+
         let written = state
             .history(then, NOW)?
             .into_iter()
@@ -63,6 +69,7 @@ impl Undo {
                     .with_help("pravo state diff shows the addresses that have changed"),
             ));
         }
+
         let needed = self.needed_by_excluded(&edges);
         let mut forgotten = OtherRecords::default();
         let mut recreated = Vec::new();
@@ -94,6 +101,7 @@ impl Undo {
                 );
                 continue;
             }
+
             let new = living(new);
             let events = events.get(&address).map_or(&[][..], Vec::as_slice);
             let alterations = alterations.remove(&address).unwrap_or_default();
@@ -103,6 +111,9 @@ impl Undo {
             if old.is_some() && new.is_some() && events.is_empty() && earlier.is_none() {
                 continue;
             }
+
+            // A record that is its own object, or was only forgotten, comes back without a
+            // provider.
             if let Some(old) = &old {
                 let course = Course {
                     old,
@@ -115,6 +126,7 @@ impl Undo {
                     continue;
                 }
             }
+
             let imported = imports
                 .take(state, &address)?
                 .filter(|imported| is_restorable(&self.services.pool, imported));
@@ -128,6 +140,7 @@ impl Undo {
             {
                 continue;
             }
+
             let (remedy, warning) = remedy::choose(
                 &address,
                 old.is_some(),
@@ -146,6 +159,7 @@ impl Undo {
                     "a new object has taken the place of the one that it had",
                 ));
             }
+
             let outcome = match remedy {
                 Remedy::Leave => continue,
                 Remedy::Destroy if needed.contains(&address) => {
@@ -189,6 +203,7 @@ impl Undo {
             };
             self.settle(&address, outcome);
         }
+
         self.recreate(state, recreated)?;
         self.restore_forgotten(state, candidates)?;
         self.drop_unused_instances();
@@ -234,6 +249,7 @@ impl Undo {
                 staying.add(&self.services.pool, &record);
             }
         }
+
         for earlier in deleted {
             let outcome = match staying.owner_of(&self.services.pool, &earlier) {
                 Some(owner) => Err(format!("creating it would overwrite the object of {owner}")),
@@ -244,7 +260,8 @@ impl Undo {
         Ok(())
     }
 
-    /// Hands an address to the plan, or says why it stays as it is.
+    /// Leaves an address to the plan if the `outcome` is a success. Otherwise its record stays as
+    /// it is, and the reason becomes a warning.
     fn settle(&mut self, address: &Address, outcome: Result<(), String>) {
         match outcome {
             Ok(()) => _ = self.departures.keep.remove(address),
@@ -293,6 +310,7 @@ impl Undo {
             self.warnings
                 .push(irreversible(&earlier.address, &why).with_help("apply the earlier value"));
         }
+
         if subject
             .features()
             .conflicts
@@ -306,6 +324,7 @@ impl Undo {
                     "check the fields that the plan removes; --exclude leaves the object as it is",
                 ));
         }
+
         if subject.has_drifted(
             &subject.restore_current(Some(earlier)),
             &subject.restore_current(current),
@@ -316,6 +335,7 @@ impl Undo {
         Ok(())
     }
 
+    /// The addresses that the excluded records depend on, directly or indirectly.
     fn needed_by_excluded(&self, edges: &HashMap<Address, Dependencies>) -> HashSet<Address> {
         let mut open: Vec<_> = edges
             .keys()
@@ -333,7 +353,9 @@ impl Undo {
         needed
     }
 
-    /// The plan recovers from the other interrupted changes, and deletes what they have created.
+    /// Keeps the plan away from the interrupted changes that are not part of the undo, or that the
+    /// undo cannot safely take back. The plan recovers from the other interrupted changes, and
+    /// deletes what they have created.
     fn keep_interrupted(
         &mut self,
         state: &dyn StateView,
@@ -378,6 +400,8 @@ fn unfinished(record: &Record) -> Option<Diagnostic> {
     Some(irreversible(&record.address, why).with_help("pravo apply finishes it"))
 }
 
+/// The warning about imports that are undone without restoring their objects, or `None` if there
+/// are none.
 fn unrestored_warning(addresses: &[Address]) -> Option<Diagnostic> {
     if addresses.is_empty() {
         return None;

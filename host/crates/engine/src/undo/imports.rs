@@ -27,7 +27,8 @@ struct Import {
 }
 
 impl Imports {
-    /// Leaves out the imports by an apply of an earlier version, which did not keep the objects.
+    /// Collects the imports of the transactions `after` the given one. Leaves out the imports by an
+    /// apply of an earlier version, which did not keep the objects.
     pub(super) fn since(state: &dyn StateView, after: TransactionId) -> Result<Self, StateError> {
         let mut found = HashMap::new();
         for run in state
@@ -42,6 +43,7 @@ impl Imports {
             if imported.is_empty() {
                 continue;
             }
+
             let only_imported = run.ended.is_some()
                 && [run.added, run.changed, run.destroyed, run.failed] == [0; 4];
             let moved: HashMap<Address, Address> =
@@ -51,6 +53,7 @@ impl Imports {
                 state.load_written(TransactionId(run.id.saturating_sub(1)), transaction)?;
             let written: HashSet<Address> =
                 written.into_iter().map(|entry| entry.address).collect();
+
             for then in imported {
                 let object = imports::read(state, &then, transaction)?;
                 let address = moved.get(&then).cloned().unwrap_or(then);
@@ -97,8 +100,9 @@ impl Imports {
 }
 
 impl Undo {
-    /// Forgets an object, after restoring it if it is gone or its configuration has changed since
-    /// its import. `None` if it cannot be restored.
+    /// Arranges for an `imported` object to be forgotten, after restoring it if it is gone or its
+    /// configuration has `changed` since the import. Returns `None` if the object cannot be
+    /// restored.
     pub(super) fn undo_import(
         &mut self,
         imported: &Record,
@@ -108,6 +112,7 @@ impl Undo {
         let subject = Subject::of_record(&self.services.pool, imported).ok()?;
         let before = subject.restore_current(Some(imported));
         let (mut body, mut object) = self.earlier_body(imported, current).ok()?;
+
         if let Some(current) = current {
             let config = self.earlier_body(current, Some(current)).ok()?.0.config;
             if changed.is_none() || body.config == config {
@@ -124,6 +129,7 @@ impl Undo {
                 super::body::set(&mut body, &mut object, configured, &restored);
             }
         }
+
         self.forgets_last.push(ResourceChange {
             address: body.address.clone(),
             previous: None,

@@ -12,7 +12,8 @@ use crate::records::ledger::{Ledger, input_files};
 use crate::records::{Load, Record};
 
 impl Undo {
-    /// An error if the record from the time `then` cannot be restored from the present files.
+    /// Returns an error if the `earlier` record, from the time `then`, cannot be restored from the
+    /// present files.
     pub(super) fn check_input_files(
         &self,
         state: &dyn StateView,
@@ -27,6 +28,7 @@ impl Undo {
         let Some(present) = present else {
             return Ok(None);
         };
+
         let (why, help) = match last_written_from(state, then, &earlier.address)? {
             Some(files) if files == present => return Ok(None),
             Some(_) => (
@@ -48,8 +50,9 @@ impl Undo {
     }
 }
 
-/// The files of the last create or update up to `then`. `None` if that has not recorded any, because
-/// it was killed or an earlier release made it.
+/// Returns the ledger's note about the files that the last create or update of `address` up to
+/// `then` has read. Returns `None` if that run has noted none, because it was killed or an earlier
+/// release made it.
 fn last_written_from(
     state: &dyn StateView,
     mut then: TransactionId,

@@ -12,7 +12,8 @@ use crate::providers::instances::stored;
 use crate::records::ledger::Ledger;
 
 impl Undo {
-    /// Adds those that were removed after `then`, or that the state still has.
+    /// Adds the provider instances that the specification lacks, but that the state still has or
+    /// that were removed after `then`.
     pub(super) fn add_stored_instances(
         &mut self,
         state: &dyn StateView,
@@ -56,7 +57,7 @@ impl Undo {
         Ok(())
     }
 
-    /// Keeps only those that get a record back.
+    /// Removes the stored instances again that neither a body nor a restored record uses.
     pub(super) fn drop_unused_instances(&mut self) {
         let of_bodies: HashSet<_> = self
             .replay

@@ -15,7 +15,8 @@ use crate::run::failure::Failure;
 use crate::secrets::marks;
 
 impl Undo {
-    /// It must be known which records remain.
+    /// Plans the moves that take records back to the addresses they had at `then`, and warns about
+    /// those that cannot go back. Call this only once it is known which records remain.
     pub(super) fn plan_moves(
         &mut self,
         state: &dyn StateView,
@@ -32,6 +33,7 @@ impl Undo {
                 || self.restored.contains_key(address))
                 && !forgotten.contains(address)
         };
+
         let all = state
             .moves(then, NOW)?
             .into_iter()
@@ -39,6 +41,7 @@ impl Undo {
         let all: BTreeMap<_, _> = all
             .filter(|(present, _)| remains(present) && !self.excluded.cover(present))
             .collect();
+
         let mut possible = BTreeMap::new();
         let mut changes = BTreeMap::new();
         for (present, earlier) in &all {
@@ -52,6 +55,7 @@ impl Undo {
             }) else {
                 continue;
             };
+
             let record = current.unwrap_or(old);
             let subject = Subject::of_record(&self.services.pool, &record).map_err(Failure::of)?;
             let value = subject.restore_current(Some(&record));
@@ -76,6 +80,7 @@ impl Undo {
             possible.insert(present.clone(), earlier.clone());
             changes.insert(present.clone(), change);
         }
+
         drop_blocked_moves(&mut possible, remains);
         changes.retain(|present, _| possible.contains_key(present));
         for (present, earlier) in all
@@ -115,8 +120,8 @@ pub(super) fn since(
     Ok(moved)
 }
 
-/// The present addresses at which an undo after `then` has put one record in the place of another.
-/// The history is kept by address, so theirs mixes two objects.
+/// Returns the present addresses at which an undo after `then` has put one record in the place of
+/// another. The history is kept by address, so the history of such an address mixes two objects.
 pub(super) fn reused(
     state: &dyn StateView,
     then: TransactionId,

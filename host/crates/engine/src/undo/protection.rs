@@ -23,6 +23,7 @@ use crate::records::{Load, Record};
 /// A provider instance with the [`names::qualifiers`] of an object.
 type ObjectName = (Address, Vec<(String, String)>);
 
+/// The resources and records that an undo must not delete, or only with certain settings.
 #[derive(Default)]
 pub(super) struct Protection {
     /// The address and the package of each provider instance.
@@ -34,11 +35,13 @@ pub(super) struct Protection {
     preexisting: HashSet<Address>,
     /// The deletion settings of the resources that have any.
     settings: HashMap<Address, Vec<(Name, Value)>>,
-    /// The resources with either, by the name of their object if their type identifies that.
+    /// The resources with `prevent_destroy` or deletion settings, by the name of their object if
+    /// their type identifies its objects.
     named: HashMap<ObjectName, Address>,
 }
 
 impl Protection {
+    /// Notes a provider instance, or what a body says about deleting its object.
     pub(super) fn add(&mut self, providers: &dyn Providers, found: &Found) {
         match found {
             Found::Instance(instance) => {
@@ -60,6 +63,7 @@ impl Protection {
                             .cloned(),
                     );
                 }
+
                 let Some((instance, package)) = self.instances.get(&body.instance) else {
                     return;
                 };
@@ -84,8 +88,9 @@ impl Protection {
         }
     }
 
-    /// Extends the protection of resources to their records at other addresses. The next apply would
-    /// move those without a `$from`, because of their identity or because an undo has moved them back.
+    /// Extends the protection of resources to their records at other addresses. The next apply
+    /// would move those records without a `$from`, because of their identity or because an undo has
+    /// moved them back.
     pub(super) fn follow_records(
         &mut self,
         pool: &Pool,
@@ -95,6 +100,7 @@ impl Protection {
         if self.protected.is_empty() && self.settings.is_empty() {
             return Ok(());
         }
+
         for transaction in state.transactions()? {
             for (record, resource) in Ledger::read(state, TransactionId(transaction.id))?
                 .unwrap_or_default()
@@ -105,6 +111,7 @@ impl Protection {
                 }
             }
         }
+
         if self.named.is_empty() {
             return Ok(());
         }
@@ -122,6 +129,7 @@ impl Protection {
         Ok(())
     }
 
+    /// Gives the record at another address the protection and the deletion settings of a resource.
     fn extend(&mut self, resource: &Address, record: Address) {
         if let Some(settings) = self.settings.get(resource).cloned() {
             self.settings.entry(record.clone()).or_insert(settings);
@@ -131,8 +139,8 @@ impl Protection {
         }
     }
 
-    /// Protects the object of a current record if its create only found it. Returns whether that is
-    /// so.
+    /// Protects the object of a current record if it existed before its create, which only took it
+    /// over. Returns whether it did.
     pub(super) fn add_record(&mut self, pool: &Pool, current: &Record) -> bool {
         let flag = Subject::of_record(pool, current).ok().and_then(|subject| {
             let path = Path::attribute(subject.features().preexisting.clone()?);

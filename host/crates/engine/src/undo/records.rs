@@ -32,15 +32,16 @@ pub(super) struct Candidates {
     interrupted: HashMap<Address, Intent>,
     /// The earlier addresses of the records that have moved.
     origins: HashMap<Address, Address>,
-    /// The transaction that last removed each record, unless that only followed Terraform, which may
-    /// have destroyed the object.
+    /// The transaction that last removed each record, unless that only followed Terraform, which
+    /// may have destroyed the object.
     removals: HashMap<Address, Option<TransactionId>>,
-    /// The forgotten records that return unless another one has their object, and whether that object was
-    /// changed before.
+    /// The forgotten records that return unless another record has their object. Each comes with
+    /// whether its object was changed before it was forgotten.
     forgotten: Vec<(Record, bool)>,
 }
 
 impl Candidates {
+    /// Reads the interrupted changes, and the moves and removals of records after `then`.
     pub(super) fn since(state: &dyn StateView, then: TransactionId) -> Result<Self, StateError> {
         let mut imports = state.transactions()?;
         imports.retain(|run| StateCommand::of(run) == Some(StateCommand::ImportTfstate));
@@ -74,7 +75,8 @@ impl Candidates {
 }
 
 impl Undo {
-    /// Returns whether the address is taken care of.
+    /// Arranges for the old record of an address to be written back without a provider, if it is
+    /// its own object or was only forgotten. Returns whether that takes care of the address.
     pub(super) fn restore_record(
         &mut self,
         state: &dyn StateView,
@@ -91,6 +93,7 @@ impl Undo {
         let Ok(subject) = Subject::of_record(&self.services.pool, old) else {
             return Ok(false);
         };
+
         let is_declared = std::iter::once(address)
             .chain(candidates.origins.get(address))
             .any(|address| self.declared.get(address) == Some(&subject.type_name));
@@ -135,11 +138,14 @@ impl Undo {
         Ok(is_generated && self.restore_generated(&subject, course))
     }
 
+    /// Whether the object of a record exists only in the state, as a random password does.
     fn is_own_object(&self, record: &Record) -> bool {
         Subject::of_record(&self.services.pool, record)
             .is_ok_and(|subject| subject.storage() == Storage::State)
     }
 
+    /// Brings back a record that is its own object. Returns `false` if the current record at its
+    /// address has a real object, which a provider has to deal with.
     fn restore_generated(&mut self, subject: &Subject, course: &Course<'_>) -> bool {
         let record = Record {
             deposed: Vec::new(),
@@ -156,6 +162,7 @@ impl Undo {
         if current.object == record.object {
             return true;
         }
+
         // The plan of a replacement does not know the new ID, so the ledger lists that as changed.
         let is_replaced = course.was_lost
             || !course.events.is_empty()
@@ -218,7 +225,8 @@ impl Undo {
         Ok(())
     }
 
-    /// Without an action, the record returns like an import.
+    /// Arranges for `record` to be written back in place of `current`, and builds the change that
+    /// the plan shows for that. With `Action::NoOp`, it is shown as an import.
     fn write_back(
         &mut self,
         subject: &Subject,
@@ -235,6 +243,7 @@ impl Undo {
             subject.restore_current(current)
         };
         let id = subject.clone().hiding_record(Some(&record)).id(&after);
+
         if record.head.status == Status::Tainted {
             self.warnings.push(
                 irreversible(&address, "it was tainted, so the next apply replaces it").with_help(
@@ -242,6 +251,7 @@ impl Undo {
                 ),
             );
         }
+
         let change = ResourceChange {
             address: address.clone(),
             previous: None,

@@ -16,7 +16,11 @@ pub(super) enum Remedy {
     Leave,
 }
 
-/// `existed` and `exists` say whether the address had an object before the events, and has one now.
+/// Decides what the undo does about an address, given the `events` since the earlier state. Also
+/// returns a warning if that does not fully undo them.
+///
+/// `existed` says whether the address had an object before the events, and `exists` whether it has
+/// one now.
 pub(super) fn choose(
     address: &Address,
     existed: bool,
@@ -54,6 +58,7 @@ pub(super) fn choose(
             "pravo state diff shows what changed",
         );
     }
+
     match (existed, exists) {
         _ if has(Event::Transferred) => leave(
             "its record has moved between roots",

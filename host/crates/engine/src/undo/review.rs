@@ -41,6 +41,7 @@ impl Undo {
             .iter()
             .try_for_each(|(address, loss)| self.protection.check_loss(address, loss))
             .map_err(Failure::of)?;
+
         if let Some((address, loss)) = plan
             .losses
             .iter()
@@ -84,6 +85,9 @@ impl Undo {
                 .iter()
                 .filter_map(|drift| conflict(drift, changes.get(&drift.address)?)),
         );
+
+        // An object that is created again gets a new ID, but its dependents get their earlier
+        // values.
         let renewed: Vec<_> = document
             .changes
             .iter()
@@ -139,6 +143,7 @@ impl Undo {
             .changes
             .sort_by(|one, other| one.address.cmp(&other.address));
         plan.blocked.extend(self.refused.iter().cloned());
+
         let last = &mut plan.content.last;
         last.restores = self
             .restored
@@ -158,6 +163,7 @@ impl Undo {
     }
 }
 
+/// Whether a change creates an object, on its own or as a replacement.
 fn is_new(change: &ResourceChange) -> bool {
     change.action == Action::Create || change.action.is_replace()
 }
@@ -220,11 +226,13 @@ fn shortfall(
             && (!is_read_only || name == "id")
             && change.after.attribute(name).is_wholly_known()
     };
+
     let wanted = subject.aligned(wanted, &change.after);
     let lost = wanted.as_map()?.iter().filter(|(name, value)| {
         change.after.attribute(name) != *value && (is_new || is_restored(name))
     });
     let lost: Vec<_> = lost.map(|(name, _)| name.as_str()).collect();
+
     let why = if is_new {
         "it is created as a new object, without the data of the old one"
     } else {

@@ -13,6 +13,7 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::Record;
 
+/// Records whose types declare how to recognise their objects.
 #[derive(Default)]
 pub(super) struct OtherRecords(Index);
 
@@ -44,8 +45,8 @@ fn describe(pool: &Pool, record: &Record) -> Option<Description> {
     ))
 }
 
-/// The records that may have the object of a forgotten one. No provider is asked before that returns,
-/// so this covers all types.
+/// The records that may have the object of a forgotten record. No provider is asked before a
+/// forgotten record returns, so this covers all types.
 #[derive(Default)]
 pub(super) struct Owners {
     objects: Index,
@@ -64,6 +65,7 @@ impl Owners {
         }
     }
 
+    /// The address of a record that has the same object as `record`.
     pub(super) fn of(&self, subject: &Subject, record: &Record) -> Option<Address> {
         if let Some(key) = local_key(subject, record) {
             return self.local.get(&key).cloned();
@@ -80,6 +82,7 @@ impl Owners {
     }
 }
 
+/// The type and the identity of a local file. `None` for any other object.
 fn local_key(subject: &Subject, record: &Record) -> Option<(String, Vec<Value>)> {
     let file = subject
         .is_local_file()

@@ -18,8 +18,11 @@ use crate::providers::subject::Subject;
 use crate::records::Record;
 use crate::shape::clear;
 
+/// Removes from `body` the attributes that the specification does not set, and that are empty or
+/// computed. An attribute that the undo changes is kept.
+///
 /// `earlier` is the object to restore, `written` the configuration that the specification has now,
-/// and `current` its record. An attribute that the undo changes is kept.
+/// and `current` the present record.
 pub(super) fn leave_out(
     pool: &Pool,
     body: &mut Body,
@@ -35,6 +38,7 @@ pub(super) fn leave_out(
     };
     let current = subject.restore(object);
     let ty = subject.schema().block.value_type();
+
     let restored = members(&body.config, &ty).filter_map(|(name, value, ty)| {
         let is_unchanged = current.attribute(name) == earlier.attribute(name);
         let written = part(written, name);
@@ -42,6 +46,7 @@ pub(super) fn leave_out(
             .shape()
             .attribute(name)
             .is_some_and(|attribute| attribute.computed);
+
         let is_unset = is_unchanged && written.is_null() && (is_computed || value.is_zero());
         if is_unset {
             return None;
@@ -55,8 +60,9 @@ pub(super) fn leave_out(
     body.config = Value::object(restored);
 }
 
-/// For what the specification no longer shows, the provider is asked: an empty value that it
-/// rejects cannot have been written. The plan reports any other error.
+/// Removes the empty values that a provider rejects from the replay's bodies. Such a value cannot
+/// have been written, even if the specification no longer shows that. The plan reports any other
+/// error.
 pub(super) async fn leave_out_rejected(
     pool: &Pool,
     replay: &mut Replay,
@@ -77,6 +83,7 @@ pub(super) async fn leave_out_rejected(
         let Ok(provider) = pool.get(&slot_of(pool, instance), &mut Vec::new()).await else {
             continue;
         };
+
         // Each turn removes a value, or is the last.
         while let Ok(reply) = provider
             .validate(
@@ -97,6 +104,7 @@ pub(super) async fn leave_out_rejected(
                     clear(&mut body.config, error.path.steps());
                 }
             }
+
             // Old providers name no attribute, and none can name one inside a set.
             for drops_zeros in [false, true] {
                 if reply.has_errors() && body.config == rejected {
@@ -116,9 +124,9 @@ pub(super) async fn leave_out_rejected(
     }
 }
 
-/// Leaves out the empty attributes of the objects in a value, unless one of the `written` values
-/// has them. In a value that changes, only an empty string counts as not set. `block` is their
-/// schema, if they are blocks.
+/// Returns `value` with null for the empty attributes of its objects, unless one of the `written`
+/// values has them. Unless the value `is_unchanged`, only an empty string counts as not set.
+/// `block` is the schema of the objects, if they are blocks.
 fn nested(
     value: &Value,
     ty: &Type,
@@ -178,10 +186,12 @@ fn nested(
     }
 }
 
+/// The schema of the nested block `name`.
 fn inner<'a>(block: Option<&'a Block>, name: &str) -> Option<&'a Block> {
     Some(&block?.blocks.get(name)?.block)
 }
 
+/// The attributes of an object that are not null, with their types.
 fn members<'a>(
     object: &'a Value,
     ty: &'a Type,
@@ -198,6 +208,7 @@ fn members<'a>(
         .filter(|(_, value, _)| !value.is_null())
 }
 
+/// An attribute of an object, which is unknown if the whole object is.
 fn part<'a>(object: &'a Value, name: &str) -> &'a Value {
     if object.is_unknown() {
         object

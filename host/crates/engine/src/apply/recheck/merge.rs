@@ -4,8 +4,8 @@ use std::collections::HashSet;
 
 use pravo_model::{Type, Value};
 
-/// `recorded` with the changes from `before` to `after`. A value that had already drifted stays as
-/// recorded, so it is still reported.
+/// Returns `recorded` with the changes from `before` to `after`. A value that had already drifted
+/// stays as recorded, so that it is still reported as drift.
 pub(in crate::apply) fn merge(
     kind: &Type,
     recorded: &Value,

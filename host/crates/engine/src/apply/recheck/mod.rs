@@ -1,8 +1,8 @@
 //! The objects that an apply reads once its steps have ended, to see what those did to them.
 //!
 //! `selection` chooses them before the first step, and their records are marked as unverified. Only
-//! a read clears the mark, so after a kill the next plan makes up for the check. `run/recheck` reads
-//! them, and goes further only from an object that has changed unexpectedly.
+//! a read clears the mark, so after a kill the next plan makes up for the check. `run/recheck`
+//! reads them, and goes further only from an object that has changed unexpectedly.
 //!
 //! Terraform's providers often show one thing in two resources: attaching a policy alters the role.
 //! Such an object is also read before the first of those steps. Only the difference between the two
@@ -32,7 +32,7 @@ pub(super) struct Recheck {
     pub(super) due: BTreeMap<Address, Reasons>,
     /// See [`crate::plan::Content::suspects`].
     pub(super) suspects: BTreeSet<Address>,
-    /// By the address whose steps alter them.
+    /// The objects that steps alter, by the address of the altering step.
     altered: HashMap<Address, Vec<Arc<Altered>>>,
 }
 
@@ -41,18 +41,19 @@ pub(super) struct Recheck {
 pub(super) struct Reasons {
     pub(super) deletion: bool,
     pub(super) update: bool,
-    /// A create may overwrite it, or overlaps with it.
+    /// A create may overwrite the object, or overlaps with it.
     pub(super) creation: bool,
     pub(super) alteration: Option<Arc<Altered>>,
 }
 
 /// An object that steps are declared to alter.
 pub(super) struct Altered {
-    /// Its record before the mark, or `None` if the round creates the object.
+    /// The record before it was marked as unverified, or `None` if the round creates the object.
     record: Option<Record>,
-    /// It is set before the first of those steps starts.
+    /// Set before the first of the altering steps starts.
     baseline: OnceCell<Baseline>,
-    /// The configurations of those steps that have secrets, which they may have copied to the object.
+    /// The configurations of the altering steps that have secrets, which those steps may have
+    /// copied to the object.
     secrets: Mutex<Vec<Arc<SecretConfig>>>,
 }
 
@@ -64,7 +65,7 @@ struct SecretConfig {
 
 /// An object before the steps that alter it.
 pub(super) enum Baseline {
-    /// The apply has created it, so its record shows that.
+    /// The apply has created the object, so its record is the baseline.
     AsRecorded,
     Read(Value),
     Unreadable,
@@ -132,7 +133,10 @@ impl Altered {
         })
     }
 
-    /// A failure does not concern the step. The next refresh reports it, or the difference.
+    /// Reads the object with the provider of `job`, the first step that alters it.
+    ///
+    /// A failure is not an error of that step. The next refresh reports the failure, or the
+    /// difference.
     async fn read(&self, context: &StepContext, job: &StepJob) -> Baseline {
         let Some(record) = &self.record else {
             return Baseline::AsRecorded;
@@ -152,16 +156,17 @@ impl Altered {
         }
     }
 
-    /// `None` if none of the steps has started.
+    /// The object before the altering steps, or `None` if none of those steps has started.
     pub(super) fn baseline(&self) -> Option<&Baseline> {
         self.baseline.get()
     }
 
-    /// What the record said before it was marked.
+    /// When the object was last read, according to its record before that was marked as unverified.
     pub(super) fn last_read(&self) -> Option<LastRead> {
         Some(self.record.as_ref()?.head.last_read)
     }
 
+    /// Keeps the secrets of the altering steps out of the messages about `subject`.
     pub(super) fn hide_secrets(&self, subject: &mut Subject) {
         for secrets in &*self.secrets.lock().unwrap_or_else(PoisonError::into_inner) {
             subject.reporter.hide(&secrets.config, &secrets.paths);

@@ -52,6 +52,7 @@ pub(in crate::apply) fn select(
     for address in after_updates {
         recheck.due.entry(address).or_default().update = true;
     }
+
     let mut after_deletions = referrers.of_deletions;
     after_deletions.extend(touched_by_deletions(&index, &changes.deleted));
     after_deletions.extend(changes.created_too_early(content));
@@ -65,6 +66,7 @@ pub(in crate::apply) fn select(
     for address in after_deletions {
         recheck.due.entry(address).or_default().deletion = true;
     }
+
     for address in changes.hit_by_creates(&index) {
         recheck.due.entry(address).or_default().creation = true;
     }
@@ -94,7 +96,8 @@ pub(in crate::apply) fn select(
     Ok((recheck, marks))
 }
 
-/// The objects that may be affected in turn, after a read has found these ones changed or gone.
+/// Returns the objects that may be affected in turn, after a read has found that the objects at
+/// other addresses have `changed` or are `gone`.
 pub(in crate::apply) fn further(
     state: &dyn StateView,
     pool: &Pool,
@@ -112,6 +115,7 @@ pub(in crate::apply) fn further(
             objects.extend(stored.filter(|object| object.side == Side::Prior));
         }
     }
+
     let index = changes.index(state, pool, false)?;
     let mut found = touched_by_deletions(&index, &changes.deleted);
     found.extend(
@@ -125,7 +129,8 @@ pub(in crate::apply) fn further(
     Ok(found)
 }
 
-/// The changes that mark the records of these objects.
+/// Returns the changes that set `last_read` to `mark` in the records at `addresses`. Leaves out the
+/// records that are already unverified, or that have no object outside of the state.
 pub(in crate::apply) fn marks<'a>(
     state: &dyn StateView,
     pool: &Pool,
@@ -152,7 +157,7 @@ pub(in crate::apply) fn marks<'a>(
 /// What a round does to objects in services, and to local files.
 #[derive(Default)]
 struct Changes<'c> {
-    /// Each as it is, and as it is planned.
+    /// Each updated object twice: as it is, and as it is planned.
     updated: Vec<Description>,
     deleted: Vec<Description>,
     /// The creates and updates.
@@ -160,6 +165,7 @@ struct Changes<'c> {
 }
 
 impl<'c> Changes<'c> {
+    /// Collects the objects that the steps of a plan update, delete and create.
     fn of(content: &'c Content, state: &dyn StateView, pool: &Pool) -> Result<Self, StateError> {
         let mut changes = Self::default();
         for target in &content.targets {
@@ -179,6 +185,7 @@ impl<'c> Changes<'c> {
                 };
                 list.extend(objects.filter(|object| object.side == side));
             }
+
             let is_written = is_update || creates(target);
             if is_written && let Some(subject) = target.subject(pool).filter(is_real) {
                 if is_update {
@@ -190,8 +197,9 @@ impl<'c> Changes<'c> {
         Ok(changes)
     }
 
-    /// The existing and planned objects that these changes can have a relation with. If there can be
-    /// none, no record is loaded.
+    /// Indexes the existing and planned objects that may be related to these changes. If no object
+    /// can be related, the index is empty and no record is loaded. `reads_all` is set if `verify`
+    /// asks for all nearby objects.
     fn index(
         &self,
         state: &dyn StateView,
@@ -212,6 +220,7 @@ impl<'c> Changes<'c> {
         if !is_needed {
             return Ok(index);
         }
+
         let wants_all = reads_all
             || self
                 .deleted
@@ -226,6 +235,7 @@ impl<'c> Changes<'c> {
                         || subject.has_declarations()
                         || deleted_types.contains(&*subject.type_name))
         };
+
         for record in state.load_all()? {
             if let Some(subject) = Subject::of_record(pool, &record).ok().filter(is_wanted) {
                 Description::all_stored(&subject, &record).for_each(|object| index.add(object));
@@ -248,8 +258,8 @@ impl<'c> Changes<'c> {
             .collect()
     }
 
-    /// The objects that may turn out to be one that is deleted after they were created. Unless its
-    /// type declares an identity, nothing shows that in advance.
+    /// Returns the new objects that may turn out to be the same as an old object that is deleted
+    /// after their creation. Unless their type declares an identity, nothing shows that in advance.
     fn created_too_early(&self, content: &Content) -> Vec<Address> {
         let deleted_types = self.deleted_types();
         let is_replaced = |target: &StepTarget| {
@@ -260,6 +270,7 @@ impl<'c> Changes<'c> {
         };
         let kept = content.targets.iter().filter(|target| is_replaced(target));
         let kept = kept.filter(|target| deleted_types.contains(target.type_name.as_str()));
+
         let unidentified = self.written.iter().filter(|(target, subject)| {
             target.action == Action::Create
                 && deleted_types.contains(&*subject.type_name)
@@ -274,7 +285,7 @@ impl<'c> Changes<'c> {
             .collect()
     }
 
-    /// The objects that a new one is declared to be, or to overlap with.
+    /// Returns the objects that a new object is declared to be the same as, or to overlap with.
     fn hit_by_creates(&self, index: &Index) -> Vec<Address> {
         let mut found = Vec::new();
         let deleted: HashSet<_> = self.deleted.iter().map(|old| &old.address).collect();
@@ -300,8 +311,8 @@ impl<'c> Changes<'c> {
         found
     }
 
-    /// All objects in the places of those that are updated or deleted, apart from a single one of
-    /// those.
+    /// Returns all objects that may share a service with an updated or deleted object. If only one
+    /// object is updated or deleted, that object itself is left out.
     fn everything_nearby(&self, index: &Index) -> Vec<Address> {
         let sources = || {
             self.updated
@@ -315,6 +326,7 @@ impl<'c> Changes<'c> {
                 places.push(&source.place);
             }
         }
+
         let addresses: HashSet<_> = sources().map(|source| &source.address).collect();
         index
             .all(Side::Prior)
@@ -329,6 +341,8 @@ impl<'c> Changes<'c> {
             .collect()
     }
 
+    /// Adds to `recheck` the objects that these changes are declared to alter, and notes which
+    /// steps have to read them first.
     fn add_alterations(
         &self,
         recheck: &mut Recheck,
@@ -345,6 +359,7 @@ impl<'c> Changes<'c> {
         let deleted = self.deleted.iter().filter(|old| old.side == Side::Prior);
         let deleted: HashSet<_> = deleted.map(|old| &old.address).collect();
 
+        // For each altered object, collect the addresses whose steps alter it.
         let mut pairs = BTreeMap::<&Address, BTreeSet<&Address>>::new();
         let planned = index.all(Side::Planned);
         for source in self.updated.iter().chain(&self.deleted).chain(planned) {
@@ -366,6 +381,7 @@ impl<'c> Changes<'c> {
                     .insert(&source.address);
             }
         }
+
         for (address, sources) in pairs {
             let record = if is_created(address) {
                 None
@@ -390,6 +406,7 @@ impl<'c> Changes<'c> {
     }
 }
 
+/// Whether an interrupted create may have left an object.
 fn has_uncertain_record(state: &dyn StateView) -> Result<bool, StateError> {
     let heads = state.load_heads()?;
     Ok(heads
@@ -397,16 +414,17 @@ fn has_uncertain_record(state: &dyn StateView) -> Result<bool, StateError> {
         .any(|(_, head)| head.status == Status::Uncertain))
 }
 
-/// Whether its object exists outside of its record.
+/// Whether the subject's object exists outside of its record.
 fn is_real(subject: &Subject) -> bool {
     subject.is_in_service() || subject.is_local_file()
 }
 
+/// Whether a step creates an object, on its own or as a replacement.
 fn creates(target: &StepTarget) -> bool {
     target.action == Action::Create || target.action.is_replace()
 }
 
-/// The objects of a record, unless they exist only there.
+/// Describes the objects of a record. Returns nothing if they exist only in the state.
 fn describe(pool: &Pool, record: &Record) -> Vec<Description> {
     let subject = Subject::of_record(pool, record).ok().filter(is_real);
     subject.map_or_else(Vec::new, |subject| {
@@ -414,6 +432,7 @@ fn describe(pool: &Pool, record: &Record) -> Vec<Description> {
     })
 }
 
+/// Returns the addresses of the records that directly depend on any of the `objects`.
 fn dependents(
     state: &dyn StateView,
     objects: &[Description],
@@ -432,8 +451,8 @@ fn dependents(
         .collect())
 }
 
-/// If the key of an altered object is not known yet, it comes from one of the step's dependencies
-/// that has keys of that kind.
+/// Returns the planned objects that `source` may alter through a key that is not known yet. Such a
+/// key comes from one of the step's dependencies that has keys of the same kind.
 fn possibly_altered<'i>(
     index: &'i Index,
     source: &Description,

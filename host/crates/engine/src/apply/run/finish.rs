@@ -48,6 +48,8 @@ impl Applier<'_> {
             Some(finished) = self.jobs.join_next() => self.take(finished),
             () = wait_for_preparations(), if awaits_only_preparations => self.stop_providers().await,
         }
+
+        // Also handle everything else that is ready, so that the next steps start together.
         while let Some(Some(written)) = next_commit(&mut self.uncommitted).now_or_never() {
             self.confirm(written);
         }
@@ -79,6 +81,7 @@ impl Applier<'_> {
         let Err(error) = written else {
             return self.count(outcome);
         };
+
         // The failed commit has ended the run, so no dependent has called its provider.
         let mut errors = vec![state_diagnostic(&error)];
         errors.extend(queued.object.map(|object| object.error(&address)));
@@ -90,6 +93,7 @@ impl Applier<'_> {
         self.fail(step);
     }
 
+    /// Adds a step whose result is durable to the counts of the transaction.
     fn count(&mut self, outcome: StepOutcome) {
         let counts = &mut self.applied.transaction;
         match outcome {
@@ -100,6 +104,8 @@ impl Applier<'_> {
         }
     }
 
+    /// Handles a job that has ended. A job that has panicked keeps all further calls from
+    /// beginning.
     pub(super) fn take(&mut self, finished: Result<FinishedStep, JoinError>) {
         match finished {
             Ok(FinishedStep::Step(result)) => self.finish_step(*result),
@@ -124,6 +130,7 @@ impl Applier<'_> {
         }
     }
 
+    /// Keeps the errors for the result of the apply, and reports the warnings at once.
     fn diagnostics(&mut self, diagnostics: Vec<Diagnostic>) {
         for diagnostic in diagnostics {
             if diagnostic.is_error() {
@@ -136,6 +143,8 @@ impl Applier<'_> {
         }
     }
 
+    /// Takes over the result of a step: updates the current records, answers the questions about
+    /// its object, and releases or skips the steps that depend on it.
     fn finish_step(&mut self, finished: StepResult) {
         let StepResult {
             step,
@@ -152,6 +161,7 @@ impl Applier<'_> {
         self.busy.remove(&address);
         self.schedule.wake(&address);
         self.diagnostics(diagnostics);
+
         if let Some(record) = record {
             let was_listed = || self.listed_files.get(&address).is_some();
             if (record.is_none() || produced.is_some()) && (files.is_some() || was_listed()) {
@@ -178,6 +188,7 @@ impl Applier<'_> {
             // The step has tainted other records.
             self.overlay.reopen();
         }
+
         match (result, queued) {
             (Err(Failed), _) => return self.fail(step),
             (Ok(StepOutcome::NotStarted), _) => return self.schedule.set(step, StepState::Queued),
@@ -196,6 +207,7 @@ impl Applier<'_> {
                 });
             }
         }
+
         if let Some(produced) = produced {
             if deposed.is_some() {
                 self.replacing.insert(
@@ -211,6 +223,7 @@ impl Applier<'_> {
             .extend(self.unopened.remove(&step).unwrap_or_default());
     }
 
+    /// Counts a step as failed, and skips the steps that wait for it.
     pub(super) fn fail(&mut self, step: StepId) {
         self.applied.transaction.failed += 1;
         self.applied
@@ -233,7 +246,8 @@ impl Applier<'_> {
         }
     }
 
-    /// Ends a step and skips those that wait for it. Returns them all.
+    /// Ends a step in `state`, and skips the steps that wait for it. The skipped addresses are
+    /// reported with `cause` as the reason. Returns the step followed by the skipped steps.
     pub(super) fn abort_because(
         &mut self,
         step: StepId,
@@ -272,6 +286,8 @@ impl Applier<'_> {
         );
         self.applied.skipped = self.skipped.drain().collect();
         self.applied.skipped.sort();
+
+        // Without an error or an interrupt, every step should have got its body.
         if !self.applied.skipped.is_empty()
             && self.applied.errors.is_empty()
             && !self.applied.interrupted

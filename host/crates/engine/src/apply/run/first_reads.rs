@@ -44,6 +44,8 @@ enum Finding {
 }
 
 impl Applier<'_> {
+    /// Reads the objects whose records were only taken from Terraform's state, if the plan asks for
+    /// that. Confirms the records that are right, and warns about the others.
     pub(super) async fn read_for_first_time(&mut self) -> Result<(), Diagnostic> {
         let request = self.request;
         let never_read = &request.plan.content.never_read;
@@ -98,6 +100,8 @@ impl Applier<'_> {
         self.record_first_reads(findings).await
     }
 
+    /// Commits what the first reads have found, and warns about the objects that differ from their
+    /// records or could not be read.
     async fn record_first_reads(&mut self, findings: Vec<Finding>) -> Result<(), Diagnostic> {
         let mut changes = Vec::new();
         let mut differing = Vec::new();
@@ -212,7 +216,8 @@ impl FirstRead<'_> {
         Ok(Some(confirmed))
     }
 
-    /// An error counts as a change, so that the next plan reports it.
+    /// Whether the provider plans no change for the `current` object. An error or a missing body
+    /// counts as a change, so that the next plan looks at the object.
     async fn plans_no_change(&self, calls: &mut Calls<'_>, current: &CurrentObject) -> bool {
         let Some(body) = self.body else {
             return false;
@@ -241,6 +246,8 @@ fn outdated_warning(addresses: &[Address]) -> Diagnostic {
         .with_help("plan again to see what has to be repaired")
 }
 
+/// The warning about objects whose first read has failed. Without a `first_error`, no read was
+/// possible because the provider's configuration is not known.
 fn unreadable_warning(addresses: &[Address], first_error: Option<Diagnostic>) -> Diagnostic {
     let summary = format!(
         "pravo could not read {} for the first time",

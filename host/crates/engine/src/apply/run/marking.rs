@@ -14,11 +14,14 @@ use crate::providers::subject::Subject;
 use crate::records::Record;
 
 impl Applier<'_> {
+    /// Has providers mark the imported objects that no step has written, for the types that ask for
+    /// it. A failure to mark an object is only a warning.
     pub(super) async fn mark_imports(&mut self) -> Result<(), Diagnostic> {
         let imports = &self.request.plan.content.imports;
         if imports.is_empty() || self.context.turns.is_ending() {
             return Ok(());
         }
+
         self.overlay.reopen();
         let pool = &*self.context.pool;
         let mut calls = Vec::new();
@@ -53,6 +56,8 @@ impl Applier<'_> {
     }
 }
 
+/// Has the provider mark the object of a record as this root's. Returns the record with the new
+/// handle.
 async fn mark(
     pool: &Pool,
     slot: &Slot,
@@ -71,7 +76,8 @@ async fn mark(
     Ok(record)
 }
 
-/// This is not an error, because permission to read an object is enough to import it.
+/// The warning about an object that could not be marked. It is not an error, because permission to
+/// read an object is enough to import it.
 fn unmarked(address: &Address, reported: &[Diagnostic]) -> Diagnostic {
     let reasons: Vec<&str> = reported
         .iter()

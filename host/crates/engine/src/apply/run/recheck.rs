@@ -24,10 +24,12 @@ use crate::run::failure::state_diagnostic;
 /// What the reads have dealt with, so that no further round has to.
 #[derive(Default)]
 pub(in crate::apply) struct Verified {
+    /// The unverified records that the apply has taken up, whether or not it could read them.
     pub(in crate::apply) attempted: HashSet<Address>,
-    /// Those that were read. The ones that keep their marks have been reported.
+    /// The records that were read. Those that keep their marks have been reported.
     pub(in crate::apply) read: HashSet<Address>,
-    /// The marks of the runs that came after the plan. Its code may not know their objects.
+    /// The records that runs after the plan have marked. The plan's code may not know their
+    /// objects.
     pub(in crate::apply) foreign: HashSet<Address>,
 }
 
@@ -37,7 +39,8 @@ enum Finding {
     Unchanged(Record),
     /// The object has changed, but still is what its body asks for.
     Harmless(Record),
-    /// The record keeps its values and its mark, so the difference stays visible until it is repaired.
+    /// The record keeps its values and its mark, so the difference stays visible until it is
+    /// repaired.
     Changed,
     Gone,
 }
@@ -50,6 +53,8 @@ struct Surprises {
 }
 
 impl Applier<'_> {
+    /// Reads the objects that the steps may have affected, then those that any unexpected change
+    /// may have affected in turn, and so on. Warns about the unexpected changes.
     pub(super) async fn recheck(&mut self) -> Result<(), Diagnostic> {
         let mut due = self.context.recheck.due.clone();
         let mut surprises = Surprises::default();
@@ -64,8 +69,8 @@ impl Applier<'_> {
         Ok(())
     }
 
-    /// Whether the next round reads an object instead. It can create it again, and some providers
-    /// notice only while planning that an object is gone.
+    /// Whether the object at `address` is left for the next round to read. That round can create
+    /// the object again, and some providers notice only while planning that an object is gone.
     fn is_left_to_next_round(&self, address: &Address) -> bool {
         let content = &self.request.plan.content;
         let reasons = self.context.recheck.due.get(address);
@@ -78,7 +83,8 @@ impl Applier<'_> {
                 .is_some_and(|round| round.covers(address))
     }
 
-    /// A record that cannot be read has no finding, and keeps its mark.
+    /// Reads the objects that are `due` and still marked as unverified. A record that cannot be
+    /// read has no finding, and keeps its mark. After an interrupt there are no findings at all.
     async fn read_all(
         &mut self,
         due: &BTreeMap<Address, Reasons>,
@@ -87,6 +93,7 @@ impl Applier<'_> {
         let intents = self.request.store.view().and_then(|view| view.intents());
         let intents = intents.map_err(|error| state_diagnostic(&error))?;
         let interrupted: HashSet<_> = intents.iter().map(|intent| &intent.address).collect();
+
         let mut records = Vec::new();
         for (address, reasons) in due {
             if !self.is_left_to_next_round(address)
@@ -105,6 +112,7 @@ impl Applier<'_> {
             }
         }
         self.overlay.reopen();
+
         let pool = &*self.context.pool;
         let mut reads = Vec::new();
         for (record, reasons) in records {
@@ -129,6 +137,7 @@ impl Applier<'_> {
                 Some((record.address.clone(), reading.read(record).await?))
             });
         }
+
         let findings: Vec<_> = tokio::select! {
             biased;
             findings = stream::iter(reads).buffered(self.context.parallelism).collect() => findings,
@@ -137,7 +146,8 @@ impl Applier<'_> {
         Ok(findings.into_iter().flatten().collect())
     }
 
-    /// Returns what has to be read because of these findings.
+    /// Commits the findings, and adds the objects that have changed or are gone to `all`. Returns
+    /// the further objects that have to be read because of those.
     async fn record_findings(
         &mut self,
         findings: Vec<(Address, Finding)>,
@@ -162,6 +172,7 @@ impl Applier<'_> {
                 Finding::Gone => surprises.gone.push(address),
             }
         }
+
         let pool = &self.context.pool;
         let writer = &self.context.writer;
         let view = self.request.store.view()?;
@@ -181,6 +192,7 @@ impl Applier<'_> {
             annotations.push(Ledger::amend(&*view, writer.transaction(), amend)?);
         }
         drop(view);
+
         all.changed.extend(surprises.changed);
         all.gone.extend(surprises.gone);
         ledger::commit(&**writer, changes, annotations).await?;
@@ -205,6 +217,7 @@ struct Reading<'a> {
 }
 
 impl Reading<'_> {
+    /// Reads the object of `record` and compares the two. Returns `None` if the read fails.
     async fn read(&self, mut record: Record) -> Option<Finding> {
         let Self {
             subject, reasons, ..
@@ -216,6 +229,7 @@ impl Reading<'_> {
             let altered = self.with_alterations(&record, altered.baseline()).await;
             return Some(altered.map_or(Finding::Unchanged(record), Finding::Harmless));
         }
+
         let (recorded, current) = self.refresh(&record).await?;
         if current.value.is_null() {
             // A service may take a moment to show a new object. So the record keeps its mark, and
@@ -233,6 +247,8 @@ impl Reading<'_> {
         Some(harmless.map_or(Finding::Changed, Finding::Harmless))
     }
 
+    /// Returns the recorded and the current object, or `None` if the read fails. Errors are
+    /// dropped.
     async fn refresh(&self, record: &Record) -> Option<(Value, CurrentObject)> {
         let diagnostics = &mut Vec::new();
         self.pool
@@ -241,9 +257,11 @@ impl Reading<'_> {
             .ok()
     }
 
-    /// The record with what the steps have done to the object, if that is anything. An effect that
-    /// contradicts the object's own body is left out: two resources then manage the same thing,
-    /// which has to stay visible as drift.
+    /// Returns the record with what the altering steps have done to the object since the
+    /// `baseline`, or `None` if they have done nothing or that cannot be determined.
+    ///
+    /// An effect that contradicts the object's own body is left out. Two resources then manage the
+    /// same thing, which has to stay visible as drift.
     async fn with_alterations(
         &self,
         record: &Record,
@@ -256,6 +274,7 @@ impl Reading<'_> {
             Baseline::Read(value) => Some(value),
             Baseline::Unreadable => return None,
         };
+
         let (recorded, current) = self.refresh(record).await?;
         let before = baseline.unwrap_or(&recorded);
         if current.value.is_null() || !subject.has_drifted(before, &current.value) {
@@ -267,7 +286,8 @@ impl Reading<'_> {
             .await
     }
 
-    /// The record with another object, if its provider would plan no change for that.
+    /// Returns `record` with `object` in place of the `recorded` value, if the provider would plan
+    /// no change for `object`. Returns `None` otherwise, or if there is no body to plan with.
     async fn if_as_configured(
         &self,
         record: &Record,
@@ -295,6 +315,7 @@ impl Reading<'_> {
         if plan.verdict == Verdict::Replace || subject.has_drifted(value, &plan.planned) {
             return None;
         }
+
         let inherited = marks_after_read(Some(record), recorded, value);
         let mut sensitive = subject.marks_of_object(body, value, &inherited);
         // A step cannot have copied its secret to an attribute that has not changed.
@@ -307,6 +328,7 @@ impl Reading<'_> {
 }
 
 impl Surprises {
+    /// The warning about the objects that have changed or are gone, or `None` if there are none.
     fn warning(&self) -> Option<Diagnostic> {
         let lists = [("missing", &self.gone), ("changed", &self.changed)]
             .into_iter()

@@ -20,7 +20,8 @@ use crate::run::failure::state_diagnostic;
 const HELP: &str = "pravo has stopped before destroying what it could not create again";
 
 impl Applier<'_> {
-    /// Fails if the service would refuse the new object of a step.
+    /// Fails if `step` replaces an object and the service would refuse the new object. Asks the
+    /// provider only if the plan could not make a dry run.
     pub(super) async fn rehearse(&self, step: StepId, body: &Body) -> Result<(), Diagnostic> {
         let pool = &self.context.pool;
         if !self.schedule.is_recreation(step) {
@@ -37,6 +38,7 @@ impl Applier<'_> {
         if !has_unknown_conflicts(&subject, &target.after) {
             return Ok(());
         }
+
         let record = self
             .request
             .store
@@ -48,6 +50,8 @@ impl Applier<'_> {
         let Some(object) = record.and_then(|record| record.object) else {
             return Ok(());
         };
+
+        // Plan the replacement again, now with the login of the apply.
         let slot = instances::slot(pool, instance);
         let mut diagnostics = Vec::new();
         let planned = async {
@@ -64,13 +68,15 @@ impl Applier<'_> {
                 handle: &object.handle,
                 config: &config,
                 ignore: &body.meta.ignore_changes,
-                // That the service refuses an update may be the reason for the other ones.
+                // A replacement with any other reason may have been chosen because the service
+                // refuses an update.
                 replace: !matches!(target.reason, Reason::Configuration | Reason::Drift),
                 tainted: false,
             };
             calls.plan(&input).await
         };
         let planned = planned.await;
+
         let error = match planned {
             Ok(plan) if has_unknown_conflicts(&subject, &plan.planned) => {
                 let summary = format!(

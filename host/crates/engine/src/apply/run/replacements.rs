@@ -1,9 +1,9 @@
 //! Keeps a replacement from destroying an object that it could not create again.
 //!
-//! No step starts until the evaluation has gone as far as it can without any. Then the bodies of the
-//! replacements, and of the changes that they wait for, are compared with what the plan knew. A body
-//! that needs the result of a step may need the destruction too, so it is not awaited. A survey
-//! evaluates it with the planned objects instead.
+//! No step starts until the evaluation has gone as far as it can without any. Then the bodies of
+//! the replacements, and of the changes that they wait for, are compared with what the plan knew. A
+//! body that needs the result of a step may need the destruction too, so it is not awaited. A
+//! survey evaluates it with the planned objects instead.
 //!
 //! For this, a plan keeps digests of the values that it knew.
 
@@ -34,7 +34,9 @@ pub(super) fn steps_to_check(schedule: &Schedule<'_>) -> BTreeSet<StepId> {
 }
 
 impl Applier<'_> {
-    /// Compares the bodies before the first step. `is_evaluated` means that no further one will come.
+    /// Before the first step, compares the bodies that replacements need with what the plan knew,
+    /// and fails the steps that could not succeed. `is_evaluated` means that no further body will
+    /// come.
     pub(super) async fn check_replacements(&mut self, is_evaluated: bool) {
         let steps = std::mem::take(&mut self.unchecked);
         let awaited: HashSet<&Address> = steps
@@ -44,7 +46,8 @@ impl Applier<'_> {
             .collect();
         let mut previews = HashMap::new();
         if !awaited.is_empty() && !is_evaluated {
-            // A survey opens no ephemerals and reads no data, so it may fail where the apply will not.
+            // A survey opens no ephemerals and reads no data, so it may fail where the apply will
+            // not.
             if let Err(failure) = self.preview(&awaited, &mut previews).await {
                 tracing::debug!(
                     errors = failure.diagnostics.len(),
@@ -52,6 +55,7 @@ impl Applier<'_> {
                 );
             }
         }
+
         for &step in &steps {
             if !self.schedule.state(step).is_pending() {
                 continue;
@@ -72,6 +76,7 @@ impl Applier<'_> {
                 self.refuse(step, error);
             }
         }
+
         self.skip_needless_deletions(steps);
     }
 
@@ -110,12 +115,15 @@ impl Applier<'_> {
         self.skip_needless_deletions(self.schedule.find(is_aborted));
     }
 
+    /// Whether a step may still start, but its body has not arrived.
     fn lacks_body(&self, step: StepId) -> bool {
         let address = self.schedule.address(step);
         self.schedule.state(step).is_pending()
             && address.is_some_and(|address| !self.bodies.contains_key(address))
     }
 
+    /// Evaluates the specification with the planned objects, and adds the `wanted` bodies to
+    /// `bodies`. After a failure, `bodies` has those that were found until then.
     async fn preview(
         &self,
         wanted: &HashSet<&Address>,
@@ -137,6 +145,7 @@ impl Applier<'_> {
                 Some((target.address.clone(), object))
             })
             .collect();
+
         let mut purpose = request.plan.apply_purpose();
         purpose.is_apply = false;
         let state = request.store.view()?;
@@ -153,6 +162,7 @@ impl Applier<'_> {
             .map(drop)
     }
 
+    /// Returns an error if `body` differs from what the plan knew about the body of `step`.
     fn difference(&self, step: StepId, body: &Body) -> Option<Diagnostic> {
         let (_, target) = self.schedule.task(step)?;
         let known = target.known_config.as_ref()?;
@@ -166,7 +176,8 @@ impl Applier<'_> {
         })
     }
 
-    /// Fails a step that has not started. Returns it and the steps that are skipped because of it.
+    /// Fails a step that has not started. Returns that step and the steps that are skipped because
+    /// of it.
     fn refuse(&mut self, step: StepId, error: Diagnostic) -> Vec<StepId> {
         let Some(address) = self.schedule.address(step) else {
             return Vec::new();
@@ -181,8 +192,9 @@ impl Applier<'_> {
         self.abort_because(step, StepState::Failed, address)
     }
 
-    /// Skips the deletions that make way for those of these steps that will not run. That may skip
-    /// other replacements, whose deletions are then skipped too.
+    /// For each of the `steps` that would recreate an object but will not run, skips the deletions
+    /// that make way for it. That may skip other replacements, whose deletions are then skipped
+    /// too.
     fn skip_needless_deletions(&mut self, steps: impl IntoIterator<Item = StepId>) {
         let mut aborted: VecDeque<_> = steps.into_iter().collect();
         let mut seen = HashSet::new();
@@ -206,6 +218,7 @@ impl Applier<'_> {
                 }
             }
         }
+
         for address in &self.applied.failed {
             self.skipped.remove(address);
         }
@@ -216,6 +229,7 @@ fn is_aborted(state: StepState) -> bool {
     matches!(state, StepState::Failed | StepState::Skipped)
 }
 
+/// The error for a body that differs from the planned one.
 fn changed(address: &Address, detail: String) -> Diagnostic {
     Diagnostic::error(
         "apply.changed",

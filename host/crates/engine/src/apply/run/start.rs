@@ -40,10 +40,13 @@ impl From<Diagnostic> for NotStarted {
 }
 
 impl Applier<'_> {
+    /// Starts all jobs that are ready. No step starts before the replacements have been checked, or
+    /// once the run is ending.
     pub(super) fn start(&mut self) {
         self.notice_interrupt();
         if self.context.turns.is_ending() {
-            // Functions change nothing, and outputs may apply them to the results that still arrive.
+            // Functions change nothing, and outputs may apply them to the results that still
+            // arrive.
             if self.applied.interrupted && !self.context.operations.are_cancelled() {
                 self.start_calls();
             }
@@ -57,6 +60,7 @@ impl Applier<'_> {
         }
     }
 
+    /// Starts a job for each call of a provider's function that the front end has asked for.
     fn start_calls(&mut self) {
         for call in self.results.answers.take_calls() {
             let context = Arc::clone(&self.context);
@@ -68,6 +72,8 @@ impl Applier<'_> {
         }
     }
 
+    /// Opens each queued ephemeral whose steps are all done. An ephemeral has no value if one of
+    /// its steps has failed, and otherwise waits for the last unfinished step.
     fn start_ephemerals(&mut self) {
         for (body, mut steps) in std::mem::take(&mut self.opening) {
             while steps
@@ -84,6 +90,7 @@ impl Applier<'_> {
         }
     }
 
+    /// Starts the job that opens an ephemeral.
     fn open(&mut self, body: Box<Body>) {
         let Some(provider) = self.instances.get(body.instance).cloned() else {
             return self.results.resolve(&body.address, None);
@@ -135,6 +142,8 @@ impl Applier<'_> {
                 })
     }
 
+    /// Takes the next step to start from the schedule. Steps without a dry run are postponed until
+    /// the other steps have had their chance.
     fn next_step(&mut self) -> Option<StepId> {
         while let Some(step) = self.schedule.pop() {
             if !self
@@ -146,6 +155,7 @@ impl Applier<'_> {
             }
             self.schedule.postpone(step);
         }
+
         // Jobs take their turns in no fixed order, so there must be a turn for each.
         if (self.schedule.is_caught_up() && self.jobs.len() < self.context.parallelism)
             || self.jobs.is_empty()
@@ -156,6 +166,8 @@ impl Applier<'_> {
         }
     }
 
+    /// Starts queued steps until enough jobs are running. A step that still lacks something is
+    /// parked until the address that it awaits is woken.
     fn start_steps(&mut self) {
         while self.jobs.len() < self.context.parallelism.saturating_mul(AHEAD)
             && let Some(step) = self.next_step()
@@ -163,6 +175,7 @@ impl Applier<'_> {
             let Some((work, target)) = self.schedule.task(step) else {
                 continue;
             };
+
             let job = match work {
                 _ if self.busy.contains(&target.address) => {
                     Err(NotStarted::Awaits(target.address.clone()))
@@ -179,6 +192,7 @@ impl Applier<'_> {
                     self.job_with_body(step, work, target)
                 }
             };
+
             match job {
                 Ok(job) => {
                     self.busy.insert(target.address.clone());
@@ -203,6 +217,7 @@ impl Applier<'_> {
         }
     }
 
+    /// Builds the job for a create, an update, a read or an action, once its body has arrived.
     fn job_with_body(
         &mut self,
         step: StepId,
@@ -220,6 +235,7 @@ impl Applier<'_> {
         else {
             return Err(NotStarted::Awaits(target.address.clone()));
         };
+
         if !provider.instance.config.is_wholly_known() {
             let text = format!(
                 "{}: the configuration of its provider {} is still not known",
@@ -231,6 +247,7 @@ impl Applier<'_> {
                 .with_help(help)
                 .into());
         }
+
         let taints = taints(&mut self.overlay, target)?;
         let pool = &self.context.pool;
         let record = self.overlay.get(&target.address)?;
@@ -242,6 +259,7 @@ impl Applier<'_> {
         };
         let slot = instances::slot(pool, provider);
         let fingerprints = provider.fingerprints(pool, &self.key, subject.shape(), &body);
+
         Ok(StepJob {
             step,
             work: work.clone(),
@@ -262,7 +280,8 @@ impl Applier<'_> {
         })
     }
 
-    /// The provisioners that the plan has chosen for a deletion.
+    /// Returns the provisioners that the plan has chosen for a deletion. Makes the step wait if the
+    /// front end has not sent the rule with those provisioners yet.
     fn before_destroy(&mut self, target: &StepTarget) -> Result<Vec<Provisioner>, NotStarted> {
         if target.before_destroy.is_empty() {
             return Ok(Vec::new());
@@ -277,7 +296,8 @@ impl Applier<'_> {
         Err(NotStarted::Awaits(target.address.clone()))
     }
 
-    /// The type and instance come from the record, since those of a new object may differ.
+    /// Builds the job for a deletion. The type and the provider instance come from the record,
+    /// since those of a replacing object may differ.
     fn deletion(
         &mut self,
         step: StepId,
@@ -296,6 +316,7 @@ impl Applier<'_> {
         else {
             return Err(NotStarted::Awaits(instance.clone()));
         };
+
         let subject = match &record {
             Some(record) => Subject::of_record(&self.context.pool, record),
             None => Subject::new(
@@ -308,6 +329,7 @@ impl Applier<'_> {
         }?;
         let subject = subject.hiding_record(record.as_ref());
         let replacing = self.replacing.get(&target.address).cloned();
+
         Ok(StepJob {
             step,
             work: work.clone(),
@@ -326,8 +348,9 @@ impl Applier<'_> {
     }
 }
 
-/// Taints the resources that a change replaces through `replace_triggered_by`. Once the change is
-/// recorded, no later plan could detect the trigger.
+/// Returns the changes that taint the resources which `target` replaces through
+/// `replace_triggered_by`. Once the target's own change is recorded, no later plan could detect the
+/// trigger.
 fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
     let mut taints = Vec::new();
     for address in &target.replaces {

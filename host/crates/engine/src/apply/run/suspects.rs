@@ -1,7 +1,7 @@
 //! Reads the objects that the steps may have affected although nothing declares that.
 //!
-//! A service may take a while to show a change, so a difference proves nothing. A record that matches its
-//! object loses its mark. Any other stays as it is, and is left to the next plan.
+//! A service may take a while to show a change, so a difference proves nothing. A record that
+//! matches its object loses its mark. Any other stays as it is, and is left to the next plan.
 
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -14,11 +14,14 @@ use super::Applier;
 use crate::records::LastRead;
 
 impl Applier<'_> {
+    /// Reads the objects of the suspect records, and clears the mark of each record that matches
+    /// its object.
     pub(super) async fn read_suspects(&mut self) -> Result<(), Diagnostic> {
         let context = Arc::clone(&self.context);
         if context.recheck.suspects.is_empty() || context.turns.is_ending() {
             return Ok(());
         }
+
         self.overlay.reopen();
         let failed: HashSet<_> = self.applied.failed.iter().cloned().collect();
         let pool = &*context.pool;
@@ -40,6 +43,7 @@ impl Applier<'_> {
             }
         }
         self.overlay.reopen();
+
         let confirmed: Vec<_> = stream::iter(reads)
             .buffered(context.parallelism)
             .take_until(self.request.engine.interrupt.reached(1))

@@ -9,13 +9,14 @@ use crate::plan::{Need, parent, stale};
 #[derive(Debug)]
 pub(super) enum Verdict {
     Valid,
-    /// It can be applied, but the result may not be what the merged code asks for.
+    /// The plan can be applied, but the result may not be what the merged code asks for.
     ValidAfterOtherCode,
-    /// Only the [`Bodies`] can still make it stale.
+    /// Only the [`Bodies`] can still make the plan stale.
     NeedsEvaluation,
     Stale(Reason),
 }
 
+/// Why a plan is stale. In the messages, "it" is the plan.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum Reason {
     #[error("{}", .0.summary)]
@@ -58,10 +59,12 @@ pub(super) enum Reason {
     ValueChanged(Address),
 }
 
+/// Decides whether a plan is stale. If several rules apply, the first gives the reason.
 pub(super) fn decide(facts: &Facts) -> Verdict {
     if let Some(mismatch) = &facts.mismatch {
         return Verdict::Stale(Reason::Mismatch(Box::new(mismatch.clone())));
     }
+
     let in_any_run = |rule: fn(&Changes, &Run) -> Option<Reason>| {
         facts.runs.iter().find_map(|run| rule(&facts.changes, run))
     };
@@ -94,12 +97,14 @@ fn applies_other_code(run: &Run) -> bool {
     run.source == Source::OtherCode && !run.is_empty
 }
 
-/// Terraform's rule.
+/// With `strict_plans`, any later run that has changed something makes the plan stale, as in
+/// Terraform.
 fn any_change(facts: &Facts) -> Option<Reason> {
     let run = facts.runs.iter().find(|run| !run.is_empty)?;
     facts.is_strict.then_some(Reason::Strict(run.id))
 }
 
+/// A plan is stale if a record that it has loaded no longer provides what the plan needs from it.
 fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<Reason> {
     let Some(now) = now else {
         let is_needed = !matches!(need, Need::Values | Need::Nothing);
@@ -116,7 +121,8 @@ fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<Reas
     (!is_met).then(|| Reason::RecordChanged(address.clone()))
 }
 
-/// An interrupted change may have left any object behind, so it concerns every plan.
+/// A plan is stale if a change has been interrupted since, or an interrupted change has been
+/// resolved. Such a change may have left any object behind, so it concerns every plan.
 fn interruption(facts: &Facts) -> Option<Reason> {
     let [then, now] = &facts.interrupted;
     let only_in = |one: &[(Address, u64)], other: &[(Address, u64)]| {
@@ -128,8 +134,11 @@ fn interruption(facts: &Facts) -> Option<Reason> {
         .or_else(|| only_in(now, then).map(Reason::Interrupted))
 }
 
-/// A dependent may have altered the object, which an update from older values would revert. It may
-/// also have to follow the change, which the plan does not provide for.
+/// A plan is stale if `run` has applied or changed a dependent of an object that the plan updates
+/// or destroys.
+///
+/// The dependent may have altered the object, which an update from older values would revert. The
+/// dependent may also have to follow the change, which the plan does not provide for.
 fn newer_dependent(changes: &Changes, run: &Run) -> Option<Reason> {
     for (used, dependent) in &run.used {
         if changes.destroyed.contains(used) {
@@ -144,7 +153,8 @@ fn newer_dependent(changes: &Changes, run: &Run) -> Option<Reason> {
     (run.source != Source::Command).then(|| Reason::ReferrerChanged(referrer.clone()))
 }
 
-/// The records cannot tell whether the merged code keeps an object.
+/// A plan is stale if it destroys an object that `run` has protected, or if it loses data and `run`
+/// has applied other code. The records cannot tell whether the merged code keeps an object.
 fn destruction(changes: &Changes, run: &Run) -> Option<Reason> {
     let mut going = changes.destroyed.iter().chain(&changes.at_risk);
     if let Some(protected) = going.find(|address| run.protected.contains(*address)) {
@@ -155,6 +165,7 @@ fn destruction(changes: &Changes, run: &Run) -> Option<Reason> {
     applies_other_code(run).then(|| Reason::DestroysAfterOtherCode(lost.clone(), run.id))
 }
 
+/// A plan is stale if `run` has changed a dependency of a data source whose result the plan uses.
 fn outdated_read(changes: &Changes, run: &Run) -> Option<Reason> {
     let readers = &changes.read_dependencies;
     run.changed.iter().find_map(|changed| {
@@ -165,7 +176,8 @@ fn outdated_read(changes: &Changes, run: &Run) -> Option<Reason> {
     })
 }
 
-/// The other code may have changed what all instances share, such as a right that they lose.
+/// A plan is stale if it adds an instance to a block or a loop in which other code has changed an
+/// instance. That code may have changed what all instances share, such as a right that they lose.
 fn changed_sibling(changes: &Changes, run: &Run) -> Option<Reason> {
     if !applies_other_code(run) {
         return None;

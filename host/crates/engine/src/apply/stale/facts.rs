@@ -9,15 +9,15 @@ use crate::plan::Need;
 
 #[derive(Default)]
 pub(super) struct Facts {
-    /// Set if the plan is for other code or another version of the state, or has already been applied.
-    /// Nothing else is looked at then.
+    /// Set if the plan is for other code or another version of the state, or has already been
+    /// applied. Nothing else is looked at then.
     pub(super) mismatch: Option<Diagnostic>,
     /// `$settings.strict_plans`.
     pub(super) is_strict: bool,
     pub(super) changes: Changes,
     /// The transactions since the plan, oldest first.
     pub(super) runs: Vec<Run>,
-    /// Whether some of those are no longer in the history.
+    /// Whether some of the later transactions are no longer in the history.
     pub(super) is_pruned: bool,
     /// The records that the plan has loaded.
     pub(super) records: Vec<LoadedRecord>,
@@ -31,15 +31,15 @@ pub(super) struct Facts {
 #[derive(Default)]
 pub(super) struct Changes {
     pub(super) updated: BTreeSet<Address>,
-    /// These are deleted or replaced.
+    /// The objects that are deleted or replaced.
     pub(super) destroyed: BTreeSet<Address>,
-    /// Those of them whose replacement loses nothing.
+    /// The destroyed objects whose replacement loses nothing.
     pub(super) disposable: BTreeSet<Address>,
-    /// These lose an object that an earlier replacement has left behind.
+    /// The records that lose an object which an earlier replacement has left behind.
     pub(super) retired: BTreeSet<Address>,
-    /// These go with a destroyed object.
+    /// The objects that disappear together with a destroyed object.
     pub(super) at_risk: BTreeSet<Address>,
-    /// These refer to an updated object in the plan's own code.
+    /// The resources that refer to an updated object in the plan's own code.
     pub(super) referrers: BTreeSet<Address>,
     /// See [`crate::plan::Basis::read_dependencies`].
     pub(super) read_dependencies: BTreeMap<Address, Address>,
@@ -52,11 +52,11 @@ pub(super) struct Changes {
 pub(super) struct Run {
     pub(super) id: u64,
     pub(super) source: Source,
-    /// Whether it has changed no object, address or output.
+    /// Whether the run has changed no object, address or output.
     pub(super) is_empty: bool,
-    /// The objects that it has created, updated, deleted, imported, moved or forgotten.
+    /// The objects that the run has created, updated, deleted, imported, moved or forgotten.
     pub(super) changed: BTreeSet<Address>,
-    /// What those depend on, each with one of its dependents.
+    /// What the changed objects depend on, each with one of its dependents.
     pub(super) used: BTreeMap<Address, Address>,
     /// The resources with `prevent_destroy` in its code.
     pub(super) protected: BTreeSet<Address>,
@@ -67,13 +67,15 @@ pub(super) struct Run {
 pub(super) enum Source {
     /// The plan's own code and variables, perhaps with other credentials.
     SameCode,
-    /// This includes code that cannot be identified, because Terraform or an older pravo applied it.
+    /// This includes code that cannot be identified, because Terraform or an older pravo applied
+    /// it.
     #[default]
     OtherCode,
     /// A command such as `state rm`.
     Command,
 }
 
+/// A record that the plan has loaded, and what has become of it.
 pub(super) struct LoadedRecord {
     pub(super) address: Address,
     pub(super) need: Need,

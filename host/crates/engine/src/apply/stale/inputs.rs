@@ -10,14 +10,16 @@ use crate::apply::ApplyRun;
 use crate::plan::{Content, stale};
 use crate::records::input_files::CurrentFiles;
 
-/// The reason why the plan must not be applied whatever the records are, if there is one.
+/// Returns an error if the plan must not be applied whatever the records are: because it is for
+/// another state or was already applied, or because its code, variables or files have changed.
 pub(super) fn check(
     request: &ApplyRun<'_>,
     specification: &dyn Conversation,
     state: &dyn StateView,
 ) -> Result<Option<Diagnostic>, StateError> {
     let content = &request.plan.content;
-    // All rounds see the files as the first one has found them, whatever its steps have written since.
+    // All rounds see the files as the first one has found them, whatever its steps have written
+    // since.
     let inputs = if content.follows {
         content.inputs.clone()
     } else {
@@ -38,6 +40,8 @@ pub(crate) fn check_code(content: &Content, lock: &str, inputs: &[Input]) -> Opt
     if content.lock != lock {
         return Some(stale("the lock file changed"));
     }
+
+    // A variable that the plan has withheld must be passed again.
     let mut tags = content
         .inputs
         .iter()
@@ -62,6 +66,8 @@ pub(crate) fn check_code(content: &Content, lock: &str, inputs: &[Input]) -> Opt
             "pass the same value as for the plan, with -t, --tag-file or PRAVO_TAG_{tag}"
         )));
     }
+
+    // Credentials may differ between the plan and its apply.
     let counts = |input: &&Input| !content.credential_inputs.contains(&input.name);
     let [planned, inputs] = [content.inputs.as_slice(), inputs]
         .map(|inputs| inputs.iter().filter(counts).cloned().collect::<Vec<_>>());
@@ -103,7 +109,8 @@ fn check_input_files(content: &Content, providers: &dyn Providers) -> Option<Dia
     )
 }
 
-/// Plans from pravo 0.1.0 identify files outside their root by absolute paths.
+/// Whether an input has the same name and contents as in the plan. Plans from pravo 0.1.0 identify
+/// files outside their root by absolute paths.
 fn is_same_input(planned: &Input, now: &Input) -> bool {
     let is_absolute_name = || {
         planned.name.starts_with('/')
@@ -112,6 +119,7 @@ fn is_same_input(planned: &Input, now: &Input) -> bool {
     planned.hash == now.hash && (planned.name == now.name || is_absolute_name())
 }
 
+/// Describes the first difference between the planned inputs and the current inputs.
 fn changed_input(planned: &[Input], now: &[Input]) -> String {
     let differs = |one: &&Input, others: &[Input]| !others.contains(one);
     let changed = planned

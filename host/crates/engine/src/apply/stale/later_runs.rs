@@ -11,18 +11,19 @@ use crate::plan::Content;
 use crate::records::ledger::Ledger;
 use crate::records::{Load, Record};
 
+/// The runs that came after a plan, and the records as those runs have left them.
 pub(super) struct LaterRuns {
     /// The last transaction that the plan has seen all of.
     planned: TransactionId,
     pub(super) runs: Vec<Run>,
-    /// Whether the history lacks some of what they have done.
+    /// Whether the history lacks some of what the runs have done.
     pub(super) is_pruned: bool,
-    /// All records, as they have left them.
+    /// All records in the current state.
     pub(super) records: Vec<Record>,
 }
 
 impl LaterRuns {
-    /// `None` if there are none.
+    /// Reads the transactions that came after the plan. Returns `None` if there are none.
     pub(super) fn read(
         content: &Content,
         state: &dyn StateView,
@@ -42,6 +43,7 @@ impl LaterRuns {
         {
             return Ok(None);
         }
+
         let mut runs = state.transactions()?;
         // A transaction that has ended since was still writing when the plan was made.
         if basis.was_open
@@ -55,6 +57,7 @@ impl LaterRuns {
         let Some(first) = runs.first() else {
             return Ok(None);
         };
+
         let mut later = Self {
             planned: TransactionId(planned),
             runs: Vec::new(),
@@ -68,7 +71,7 @@ impl LaterRuns {
         Ok(Some(later))
     }
 
-    /// `code` is the digest of the plan's code.
+    /// Adds what one transaction has done to `self.runs`. `code` is the digest of the plan's code.
     fn add(
         &mut self,
         transaction: &TransactionRecord,
@@ -85,6 +88,7 @@ impl LaterRuns {
             None => self.without_ledger(transaction, state)?,
         };
         run.id = transaction.id;
+
         if let Some(applied) = applied {
             let protected = applied.protected.resolve(state)?;
             self.is_pruned |= protected.is_none();
@@ -105,7 +109,8 @@ impl LaterRuns {
         Ok(())
     }
 
-    /// Without a ledger, every resource whose record was written counts as changed.
+    /// Finds out what a transaction has changed if it has no ledger. Every resource whose record it
+    /// has written counts as changed.
     fn without_ledger(
         &self,
         transaction: &TransactionRecord,
@@ -128,13 +133,14 @@ impl LaterRuns {
         {
             run.source = Source::Command;
         }
+
         let mut written = self
             .records
             .iter()
             .filter(|record| record.transaction.0 == id)
             .peekable();
-        // Only the history has the records that are gone. A remote store has to fetch that, which an
-        // empty apply is not worth.
+        // Only the history has the records that are gone. A remote store has to fetch that, which
+        // an empty apply is not worth.
         let may_have_written = has_steps
             || command.is_some()
             || transaction.ended.is_none()
@@ -155,7 +161,8 @@ impl LaterRuns {
         Ok(run)
     }
 
-    /// What some records depend on, directly or through data sources, each with one of those records.
+    /// Returns what the records at `addresses` depend on, directly or through data sources. Each
+    /// dependency comes with one of the addresses that depend on it.
     fn stored_dependencies(&self, addresses: &BTreeSet<Address>) -> BTreeMap<Address, Address> {
         let heads: HashMap<_, _> = self
             .records
@@ -177,7 +184,8 @@ impl LaterRuns {
         used
     }
 
-    /// Whether the code of one of them has changed an object.
+    /// Whether a later apply has changed the object at `address`. Commands such as `state rm` do
+    /// not count.
     pub(super) fn have_applied(&self, address: &Address) -> bool {
         let mut applies = self.runs.iter().filter(|run| run.source != Source::Command);
         applies.any(|run| run.changed.contains(address))
@@ -187,7 +195,7 @@ impl LaterRuns {
         record.transaction > self.planned
     }
 
-    /// Whether they have written a record, but have left its object alone.
+    /// Whether the later runs have written a record, but have left its object alone.
     pub(super) fn have_only_refreshed(&self, record: &Record) -> bool {
         self.have_written(record)
             && self

@@ -16,6 +16,8 @@ use crate::providers::pool::Pool;
 use crate::providers::subject::Subject;
 use crate::records::{Load, Record};
 
+/// Finds a record that was written after the plan, and that is in the way of one of the plan's
+/// deletions, creates or imports.
 pub(super) fn collision(
     content: &Content,
     state: &dyn StateView,
@@ -29,6 +31,7 @@ pub(super) fn collision(
             && !compared.current.contains(&record.address)
     };
     let newer: Vec<_> = records.iter().filter(is_newer).collect();
+
     let is_whole_destroy = content.destroy && !content.partial && content.saved().is_some();
     let mut resources = newer
         .iter()
@@ -39,6 +42,7 @@ pub(super) fn collision(
     if let Some(collision) = new_edge(&content.basis, state, later)? {
         return Ok(Some(collision));
     }
+
     if newer.is_empty() {
         return Ok(None);
     }
@@ -54,8 +58,9 @@ pub(super) fn collision(
     Ok(at_risk(content, &index, &newer).or_else(|| recorded_twice(content, &index, &newer, pool)))
 }
 
-/// A resource whose object is unchanged, but whose record has gained an edge to one that is to be
-/// destroyed. The later runs tell more precisely what their own changes depend on.
+/// Finds a resource whose object is unchanged, but whose record has come to depend on an object
+/// that the plan destroys. Resources that a later run has applied are skipped, because that run
+/// tells more precisely what they depend on.
 fn new_edge(
     basis: &Basis,
     state: &dyn StateView,
@@ -64,6 +69,7 @@ fn new_edge(
     if basis.destroyed.is_empty() {
         return Ok(None);
     }
+
     let planned: HashMap<&Address, &Dependencies> = basis
         .dependents
         .iter()
@@ -85,7 +91,8 @@ fn new_edge(
     Ok(None)
 }
 
-/// A newer record whose object goes with a deletion, although the plan did not say so.
+/// Finds a `newer` record whose object would disappear with one of the plan's deletions, although
+/// the plan did not say so.
 fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Option<Collision> {
     let destroyed: HashSet<_> = content.basis.destroyed.iter().collect();
     let retiring = content
@@ -97,6 +104,7 @@ fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Optio
         Side::Deposed => retiring.contains(&object.address),
         _ => destroyed.contains(&object.address),
     };
+
     let objects = index.all(Side::Prior).chain(index.all(Side::Deposed));
     let deleted = objects.filter(|object| is_deleted(object));
     let (address, loss) = losses::find(index, deleted, |object| !is_deleted(object))
@@ -105,7 +113,8 @@ fn at_risk(content: &Content, index: &Index, newer: &HashSet<&Address>) -> Optio
     Some(Collision::Inside(address, loss.cause))
 }
 
-/// An object that the plan creates or imports, and that has got a record at another address.
+/// Finds an object that the plan creates or imports, and that has since got a record at another
+/// address.
 fn recorded_twice(
     content: &Content,
     index: &Index,
@@ -131,6 +140,7 @@ fn recorded_twice(
             record.object.as_ref()?,
         ))
     });
+
     created.chain(imported).find_map(|object| {
         let mut declared = index.same(&object).into_iter().map(|(other, _)| other);
         let is_newer_owner =

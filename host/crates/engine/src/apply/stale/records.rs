@@ -15,15 +15,18 @@ use crate::records::{LastRead, Load, Record};
 #[derive(Default)]
 pub(super) struct Compared<'c> {
     pub(super) loaded: Vec<LoadedRecord>,
-    /// Their objects are as the plan has seen them.
+    /// The records whose objects are as the plan has seen them.
     pub(super) current: HashSet<&'c Address>,
-    /// They are gone or have other values, which a change may have used.
+    /// The records that are gone or have other values, which a change may have used.
     pub(super) changed: Vec<Address>,
-    /// The plan's findings about them are older than what the state has.
+    /// The records about which the plan's findings are older than what the state has.
     pub(super) superseded: HashSet<&'c Address>,
 }
 
-/// `puts` are the records as the plan has refreshed them. `later` is `None` if no run came after it.
+/// Compares each record that the plan has loaded with the record that is in the state now.
+///
+/// `puts` are the records as the plan has refreshed them. `later` is `None` if no run came after
+/// the plan.
 pub(super) fn compare<'c>(
     content: &'c Content,
     puts: &[Record],
@@ -51,6 +54,9 @@ pub(super) fn compare<'c>(
             }
             continue;
         };
+
+        // The values count as the same if they match either what the plan has loaded or what it has
+        // read.
         let written_in = basis.written_in.get(index);
         let was_rewritten = written_in.is_some_and(|written_in| *written_in != now.transaction);
         let has_stamp = now.stamp() == *stamp;
@@ -99,7 +105,7 @@ pub(super) fn compare<'c>(
     Ok(compared)
 }
 
-/// An address at which the plan would write its record over one that it has not seen.
+/// Finds an address at which the plan would write its record over a record that it has not seen.
 pub(super) fn occupied(
     content: &Content,
     state: &dyn StateView,

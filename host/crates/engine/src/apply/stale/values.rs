@@ -1,8 +1,8 @@
 //! Finds out whether the records that other runs have changed matter to a plan.
 //!
 //! Terraform's code asks for whole objects, so the questions do not show which attributes it has
-//! used. Instead, the specification is evaluated once more, as in the plan but with the new records.
-//! If every change gets the same body, the plan has used nothing that differs.
+//! used. Instead, the specification is evaluated once more, as in the plan but with the new
+//! records. If every change gets the same body, the plan has used nothing that differs.
 
 use std::collections::HashMap;
 
@@ -45,6 +45,8 @@ pub(super) async fn evaluate(
     }))
 }
 
+/// Evaluates the specification as the plan did, but with the current records. Returns a digest of
+/// each body and action.
 async fn body_digests(
     engine: &Engine<'_>,
     plan: &Plan,
@@ -56,6 +58,7 @@ async fn body_digests(
     let mut specification = engine.front_end.start(&purpose)?;
     let objects = planned_objects(plan, state, pool)?;
     let key = state.key();
+
     let mut instances = Instances::default();
     let mut digests = HashMap::new();
     let mut add = |instances: &Instances, body: &Body| {
@@ -77,7 +80,8 @@ async fn body_digests(
     Ok(digests)
 }
 
-/// What the plan would be told about each address now.
+/// Returns the objects from which the plan would answer questions now: the planned object where
+/// there is a change, and the recorded object elsewhere.
 fn planned_objects(
     plan: &Plan,
     state: &dyn StateView,

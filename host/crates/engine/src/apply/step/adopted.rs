@@ -11,7 +11,8 @@ use crate::providers::pool::Running;
 use crate::records::Object;
 
 impl RunningStep<'_> {
-    /// Reads the object if its type says where the mark of an owner is.
+    /// Fails if the object now has the mark of another owner than its record says. Reads the object
+    /// only if its type declares where that mark is.
     pub(super) async fn check_not_adopted(
         &mut self,
         provider: &Running,
@@ -21,6 +22,7 @@ impl RunningStep<'_> {
         if !subject.declares(Relation::Owner) {
             return Ok(());
         }
+
         let mut calls = Calls {
             provider,
             subject,
@@ -31,6 +33,7 @@ impl RunningStep<'_> {
         if current == OwnerMark::Absent || current == OwnerMark::of(subject, &recorded) {
             return Ok(());
         }
+
         let summary = format!(
             "{} was left alone: another root has adopted its object",
             subject.address()

@@ -37,8 +37,7 @@ pub(super) enum ChangeOutcome {
 }
 
 impl RunningStep<'_> {
-    /// Checks that an object lives where the provider points. This
-    /// comes before the intent.
+    /// Checks that an object lives where the provider points. Call this before writing the intent.
     pub(super) fn admit(
         &mut self,
         provider: &Running,
@@ -52,8 +51,9 @@ impl RunningStep<'_> {
         .admit(handle)
     }
 
-    /// Calls the provider, and reports every ten seconds that the call is still running. The
-    /// request has the private bytes of `admitted`.
+    /// Has the provider apply a change, and adds its messages to the step's diagnostics. Reports
+    /// every ten seconds that the call is still running. The request must have the private bytes of
+    /// `admitted`.
     pub(super) async fn call(
         &mut self,
         provider: &Running,
@@ -76,6 +76,7 @@ impl RunningStep<'_> {
                 })
             })
         };
+
         let callee = provider.at(&address);
         let call = callee.apply_observed(&self.job.subject.type_name, request, progress);
         tokio::pin!(call);
@@ -93,6 +94,7 @@ impl RunningStep<'_> {
                 _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
             }
         };
+
         self.has_unplanned_files = has_input_files && self.done.files.is_none();
         let outcome = if reply.has_errors() || crash.is_some() {
             ChangeOutcome::Failed
@@ -102,6 +104,7 @@ impl RunningStep<'_> {
             ChangeOutcome::Succeeded
         };
         let object = reply.value.filter(|object| !object.value.is_null());
+
         // A partial result may hold a secret that the provider has just generated.
         let subject = match &object {
             Some(object)
@@ -125,6 +128,7 @@ impl RunningStep<'_> {
         self.done
             .diagnostics
             .extend(doubt.into_iter().chain(crash).chain(reported));
+
         Ok(ChangeReply {
             object: object.map(|object| admitted.object(object)),
             outcome,
@@ -132,8 +136,11 @@ impl RunningStep<'_> {
         })
     }
 
-    /// Interprets the response to `apply`. Returns the object, if any, and whether the call failed.
-    /// A call without a response is an error, and leaves its intent open.
+    /// Checks the reply to a create or an update against the schema and the `planned` object.
+    /// Returns the resulting object, if there is a usable one, and whether the change has failed.
+    ///
+    /// Returns an error if the call has ended without a reply, so that the outcome is unknown. The
+    /// caller must then leave the intent open.
     pub(super) fn answer(
         &mut self,
         provider: &Running,
@@ -157,6 +164,7 @@ impl RunningStep<'_> {
                 return Err(Failed);
             }
         };
+
         let mut failed = reply.outcome != ChangeOutcome::Succeeded;
         let Some(mut object) = reply.object else {
             if !failed {
@@ -171,6 +179,8 @@ impl RunningStep<'_> {
             );
             return Ok((None, true));
         }
+
+        // An object that breaks the rules still exists, so it is repaired enough to be recorded.
         let mut problems = Vec::new();
         if let Some(name) = write_only_set(subject.shape(), &object.value) {
             problems.push(Problem::new(
@@ -212,7 +222,7 @@ impl RunningStep<'_> {
         Ok((Some(object), failed))
     }
 
-    /// The current object, upgraded to the current schema.
+    /// Decodes a stored object, upgraded to the provider's current schema.
     pub(super) async fn prior(
         &mut self,
         provider: &Running,

@@ -1,7 +1,8 @@
 //! A create has failed after its provider was told to stop.
 //!
 //! The service may have created the object, while the provider has only stopped waiting for the
-//! answer. So the intent stays open, as after a kill, and the next plan looks for the object or asks.
+//! answer. So the intent stays open, as after a kill, and the next plan looks for the object or
+//! asks.
 
 use pravo_diag::Diagnostic;
 use pravo_model::Value;

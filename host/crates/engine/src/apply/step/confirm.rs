@@ -1,8 +1,8 @@
 //! A result from Terraform's old SDK may contradict its plan. That is tolerated, but it leaves open
 //! whether the body has been applied.
 //!
-//! Planning the result settles that. It also finds the input files of a component that looks at them
-//! only once its object exists.
+//! Planning the result settles that. It also finds the input files of a component that looks at
+//! them only once its object exists.
 
 use pravo_model::Value;
 use pravo_model::provider::ApplyRequest;
@@ -18,8 +18,9 @@ use crate::records::{Head, Record};
 use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
-    /// Records the result of a create or an update. One that deviates from its plan gets its
-    /// fingerprint only once it is confirmed.
+    /// Records the `result` of a create or an update in the record `base`. A result that deviates
+    /// from its plan, or that has read unplanned files, gets its fingerprint only once a further
+    /// plan has confirmed it.
     pub(super) async fn record_applied(
         &mut self,
         provider: &Running,
@@ -52,6 +53,7 @@ impl RunningStep<'_> {
         else {
             return Ok(());
         };
+
         let subject = &self.job.subject;
         let handle = record
             .object
@@ -75,6 +77,7 @@ impl RunningStep<'_> {
         let Some(plan) = plan.ok().filter(|plan| plan.verdict == Verdict::NoOp) else {
             return Ok(());
         };
+
         self.done.files = plan.files;
         let fingerprint = self.fingerprint(input.ignores_something(subject.shape()));
         let head = Head {

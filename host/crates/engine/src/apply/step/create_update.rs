@@ -26,7 +26,8 @@ use crate::secrets::marks;
 use crate::shape::known_part;
 
 impl RunningStep<'_> {
-    /// The fingerprint of the body and the files that were last planned.
+    /// The fingerprint of the step's body and of the files that were last planned. `ignored` says
+    /// whether `ignore_changes` has hidden a difference.
     pub(super) fn fingerprint(&self, ignored: bool) -> Option<Fingerprint> {
         let fingerprints = self.job.fingerprints?.with_files(self.done.files.as_ref());
         Some(fingerprints.select(ignored))
@@ -46,6 +47,7 @@ impl RunningStep<'_> {
             let former = target.former_dependencies.iter().cloned().collect();
             dependencies = dependencies.union(&former);
         }
+
         Record {
             address: target.address.clone(),
             type_name: target.type_name.clone(),
@@ -87,8 +89,8 @@ impl RunningStep<'_> {
         }
     }
 
-    /// The marks of the new object: the planned ones, and those of the old object whose values are
-    /// unchanged.
+    /// Returns the sensitive paths of the new `object`: the planned paths, and those of the old
+    /// object whose values are unchanged.
     pub(super) fn marks(&self, object: &Value) -> Vec<Path> {
         let job = self.job;
         let retained = match recorded_marks(job.record.as_ref()) {
@@ -111,8 +113,8 @@ impl RunningStep<'_> {
             .unwrap_or_default()
     }
 
-    /// The known part of an object that is about to be created, if that is enough for a read to
-    /// find it.
+    /// Returns the known part of an object that is about to be created, to be stored in its intent.
+    /// Returns `None` if that part is not enough for a read to find the object.
     fn identity(&self, planned: &Value, admitted: &Admitted) -> Option<Object> {
         if !self.job.subject.schema().findable {
             self.job.subject.identity(planned)?;
@@ -176,6 +178,8 @@ impl RunningStep<'_> {
         })
     }
 
+    /// Creates the step's object: plans it again, writes the intent, calls the provider and records
+    /// the result.
     pub(super) async fn create(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let provider = self
@@ -200,11 +204,15 @@ impl RunningStep<'_> {
         let admitted = self.admit(&provider, &plan.handle)?;
         self.check_ownership(&provider, &Value::Null, &plan.planned)
             .await?;
+
         let mut base = self.new_record(body);
         // However the run ends, the object is tainted until its provisioners have succeeded.
         if !job.provisioners.is_empty() {
             base.head.status = Status::Tainted;
         }
+
+        // A replacement that creates first deposes the current object, in the same commit as its
+        // intent.
         let mut changes = Vec::new();
         let mut deposed = None;
         let creates_first = job.target.action == Action::CreateThenDelete;
@@ -233,6 +241,7 @@ impl RunningStep<'_> {
             changes.push(Change::Put(waiting.clone().into()));
             deposed = Some((key, waiting));
         }
+
         let intended = Record {
             object: self.identity(&plan.planned, &admitted),
             head: Head {
@@ -252,6 +261,7 @@ impl RunningStep<'_> {
             self.done.deposed = Some(key);
             self.done.record = Some(Some(waiting));
         }
+
         let operation = if creates_first {
             Operation::CreateReplacement
         } else {
@@ -266,6 +276,7 @@ impl RunningStep<'_> {
         let called = self
             .call(&provider, operation, None, &request, &admitted)
             .await;
+
         // The host's doubt may be about a request of another call, so it is no reason to replace
         // this object. The next plan reads it.
         let is_only_doubted = called
@@ -275,6 +286,9 @@ impl RunningStep<'_> {
             .as_ref()
             .is_ok_and(|reply| reply.has_configured_identity);
         let (object, failed) = self.answer(&provider, called, &request.planned)?;
+
+        // What a failure leaves in the state depends on whether an object may exist, and whose it
+        // is.
         if failed && self.may_have_lost_object(object.as_ref(), &request.planned) {
             return Err(self.leave_cancelled());
         }
@@ -314,8 +328,11 @@ impl RunningStep<'_> {
         changes
     }
 
-    /// Records the resulting object, even if it is a partial result. `is_last` means that the step
-    /// does nothing more.
+    /// Stores `object` in the record `base`, closes the intent, and runs the provisioners of a
+    /// create.
+    ///
+    /// If the change has `failed`, the partial object is recorded and the step fails. `is_last`
+    /// means that the step does nothing more, so it need not wait for the commit.
     pub(super) async fn record_object(
         &mut self,
         base: Record,
@@ -373,6 +390,7 @@ impl RunningStep<'_> {
             self.provision_created(&object.value, &sensitive).await?;
             self.event(self.completed(operation, self.done.began, id));
         }
+
         self.done.produced = Some(Produced {
             subject,
             value: object.value,
@@ -381,6 +399,8 @@ impl RunningStep<'_> {
         Ok(())
     }
 
+    /// Updates the step's object: plans the update again, writes the intent, calls the provider and
+    /// records the result.
     pub(super) async fn update(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let Some((record, object)) = job
@@ -394,6 +414,7 @@ impl RunningStep<'_> {
             ));
             return Err(Failed);
         };
+
         let provider = self
             .context
             .pool
@@ -407,6 +428,7 @@ impl RunningStep<'_> {
             .replan(&provider, &prior, &object.handle, &body.meta.ignore_changes)
             .await?;
         self.check_policies(&plan.planned)?;
+
         let ignored = *ignore_changes(
             job.subject.shape(),
             &body.meta.ignore_changes,
@@ -419,6 +441,7 @@ impl RunningStep<'_> {
         if plan.verdict == Verdict::NoOp {
             return self.unchanged(base, object, prior).await;
         }
+
         let admitted = self.admit(&provider, &plan.handle)?;
         let guard = self.context.create_guard.as_ref();
         if guard.is_some_and(|guard| guard.is_renamed(&prior, &plan.planned)) {
@@ -433,6 +456,7 @@ impl RunningStep<'_> {
         {
             return Ok(StepOutcome::NotStarted);
         }
+
         let id = job.subject.id(&prior);
         let request = ApplyRequest {
             prior,
@@ -445,7 +469,8 @@ impl RunningStep<'_> {
             .await;
         let (mut new, failed) = self.answer(&provider, called, &request.planned)?;
 
-        // Some providers return the planned values after a failure, whether or not they were applied.
+        // Some providers return the planned values after a failure, whether or not they were
+        // applied.
         let may_echo = failed
             && (job.subject.behaviour().echoes_failed_update
                 || provider.has_legacy_types(&job.subject.type_name));
@@ -540,6 +565,8 @@ impl RunningStep<'_> {
         Ok(StepOutcome::Unchanged)
     }
 
+    /// Reads a data source and records its result. In a `check` block, a failed read is only a
+    /// warning.
     pub(super) async fn read_data(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         // A read has no intent, so nothing else keeps it behind the report of its dependencies.
@@ -548,6 +575,7 @@ impl RunningStep<'_> {
         if !self.context.operations.try_begin(&self.done.address) {
             return Ok(StepOutcome::NotStarted);
         }
+
         match self.fetch().await {
             Ok((base, value)) => {
                 self.check_policies(&value)?;
@@ -572,7 +600,7 @@ impl RunningStep<'_> {
         }
     }
 
-    /// The record for a data source, and its result.
+    /// Reads a data source. Returns its new record, which has no object yet, and its result.
     async fn fetch(&mut self) -> Result<(Record, Value), Failed> {
         let job = self.job;
         let provider = self

@@ -17,6 +17,7 @@ use crate::records::{Deposed, Head, Object, Record};
 use crate::run::observer::Operation;
 
 impl RunningStep<'_> {
+    /// Deletes the current object of the step's record, if there is one.
     pub(super) async fn delete_current(&mut self) -> Result<StepOutcome, Failed> {
         let job = self.job;
         let Some((record, object)) = job
@@ -31,6 +32,8 @@ impl RunningStep<'_> {
         } else {
             object.handle.clone()
         };
+
+        // The record outlives its current object only if it still has deposed objects.
         let rest = (!record.deposed.is_empty()).then(|| Record {
             object: None,
             head: Head {
@@ -39,6 +42,7 @@ impl RunningStep<'_> {
             },
             ..record.clone()
         });
+
         // The change that triggers a replacement may be recorded while this deletion runs.
         let is_triggered = self.context.triggered.contains(&record.address);
         let head = Head {
@@ -56,6 +60,7 @@ impl RunningStep<'_> {
             head: head.clone(),
             ..record.clone()
         };
+
         self.delete(
             &object,
             handle,
@@ -68,6 +73,7 @@ impl RunningStep<'_> {
         .await
     }
 
+    /// Deletes the object that the first half of this replacement has deposed.
     pub(super) async fn delete_previous(&mut self) -> Result<StepOutcome, Failed> {
         let key = self
             .job
@@ -81,6 +87,7 @@ impl RunningStep<'_> {
         }
     }
 
+    /// Deletes the deposed object with this `key`, if the record still has it.
     pub(super) async fn delete_deposed(
         &mut self,
         key: &str,
@@ -96,6 +103,9 @@ impl RunningStep<'_> {
         let Some((record, deposed)) = found else {
             return Ok(StepOutcome::Unchanged);
         };
+
+        // Work out what remains of the record. The dependencies of former objects go with the last
+        // of those objects.
         let others: Vec<Deposed> = record
             .deposed
             .iter()
@@ -120,6 +130,7 @@ impl RunningStep<'_> {
                 deposed: others.clone(),
                 ..record.clone()
             });
+
         let old = job.subject.restore(&deposed.object);
         let new = job.subject.restore_current(Some(record));
         if let Some(rest) = &rest
@@ -127,6 +138,7 @@ impl RunningStep<'_> {
         {
             return self.forget_deposed(key, rest.clone(), operation).await;
         }
+
         let kept = |object: Object| {
             let mut record = record.clone();
             for deposed in &mut record.deposed {
@@ -150,8 +162,8 @@ impl RunningStep<'_> {
         .await
     }
 
-    /// Drops a deposed object that turned out to be the current one, which a plan cannot detect
-    /// while the identity is unknown.
+    /// Removes a deposed object from the record without deleting it, because it has turned out to
+    /// be the same as the current object. A plan cannot detect that while the identity is unknown.
     async fn forget_deposed(
         &mut self,
         key: &str,
@@ -178,8 +190,12 @@ impl RunningStep<'_> {
         Ok(StepOutcome::Unchanged)
     }
 
-    /// Deletes an object. `rest` is the record without it, and `kept` builds the record from
-    /// whatever a failed delete leaves.
+    /// Deletes an object: writes the intent, runs the provisioners, calls the provider and records
+    /// the result.
+    ///
+    /// `key` is set if the object is a deposed one. `rest` is the record without the object, or
+    /// `None` if nothing remains of the record. `kept` builds the record from whatever a failed
+    /// deletion leaves.
     #[expect(
         clippy::too_many_arguments,
         reason = "the parts of a delete that differ between current and deposed objects"
@@ -208,6 +224,7 @@ impl RunningStep<'_> {
                 .push(mismatch.about(&self.done.address));
             return Err(Failed);
         }
+
         let prior = self.prior(&provider, object).await?;
         let opened = self.open(intent, key.clone(), None);
         if !self
@@ -220,7 +237,8 @@ impl RunningStep<'_> {
             self.commit(vec![self.close(key)]).await?;
             return Err(Failed);
         }
-        // An interrupt during the provisioners saves the object, because its deletion has not begun.
+        // An interrupt during the provisioners saves the object, because its deletion has not
+        // begun.
         if self.context.interrupt.level() > 0 {
             self.commit(vec![self.close(key)]).await?;
             return Ok(StepOutcome::NotStarted);
@@ -245,6 +263,7 @@ impl RunningStep<'_> {
                 return Err(Failed);
             }
         };
+
         let failed = reply.outcome != ChangeOutcome::Succeeded;
         let left = reply.object.filter(|left| left.value.is_wholly_known());
         // No plan refreshes a deposed object, so one that is already gone would fail forever.
@@ -253,6 +272,7 @@ impl RunningStep<'_> {
         } else if failed || left.is_some() {
             return self.not_deleted(object, left, failed, key, kept).await;
         }
+
         let record = match &rest {
             Some(record) => Change::Put(record.clone().into()),
             None => Change::Remove(self.done.address.clone()),
@@ -274,6 +294,7 @@ impl RunningStep<'_> {
         Ok(StepOutcome::Destroyed)
     }
 
+    /// Whether a read confirms that an object no longer exists. A failed read confirms nothing.
     async fn is_gone(&self, provider: &Running, value: Value, handle: Handle) -> bool {
         let mut calls = Calls {
             provider,
@@ -286,8 +307,8 @@ impl RunningStep<'_> {
             .is_ok_and(|found| found.value.is_null())
     }
 
-    /// Records what is left of an object after a failed delete. It may still disappear, so the next
-    /// plan visits it.
+    /// Records what is `left` of an object after a failed deletion, and fails the step. The object
+    /// may still disappear, so the next plan visits it.
     async fn not_deleted(
         &mut self,
         object: &Object,

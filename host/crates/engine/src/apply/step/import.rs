@@ -37,6 +37,7 @@ pub(super) async fn complete(
     let Some(id) = job.subject.primary_identity(&job.subject.restore(old)) else {
         return Ok(());
     };
+
     let provider = context.pool.get(&job.slot, diagnostics).await?;
     let mut reported = Vec::new();
     let mut calls = Calls {
@@ -70,6 +71,7 @@ pub(super) async fn complete(
             .map_err(|error| calls.fail(state_diagnostic(&error)))
     };
     let imported = imported.await;
+
     // The plan has already shown the warnings.
     diagnostics.extend(reported.into_iter().filter(Diagnostic::is_error));
     job.record = Some(imported?);

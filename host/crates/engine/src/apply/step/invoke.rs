@@ -7,6 +7,7 @@ use crate::diagnostics::{Failed, Phase};
 use crate::run::observer::InvocationEvent;
 
 impl RunningStep<'_> {
+    /// Has the provider run the step's action, and reports its progress.
     pub(super) async fn invoke(&mut self) -> Result<StepOutcome, Failed> {
         let subject = &self.job.subject;
         let observer = &self.context.observer;
@@ -20,6 +21,7 @@ impl RunningStep<'_> {
         {
             return Ok(StepOutcome::NotStarted);
         }
+
         observer.invocation(subject.address(), InvocationEvent::Started);
         let progress = {
             let observer = Arc::clone(observer);
@@ -55,6 +57,7 @@ impl RunningStep<'_> {
             }
             return Err(Failed);
         }
+
         observer.invocation(
             subject.address(),
             InvocationEvent::Completed {

@@ -70,6 +70,8 @@ impl RunningStep<'_> {
         Ok(())
     }
 
+    /// Evaluates and runs one provisioner. With `on_failure = continue`, a failed command is only a
+    /// warning. A second interrupt kills the command.
     async fn run_provisioner(
         &mut self,
         provisioner: &Provisioner,
@@ -91,6 +93,7 @@ impl RunningStep<'_> {
             })?;
         // The plan cannot check a command that has unknown values.
         shell.check(&command)?;
+
         let result = tokio::select! {
             biased;
             () = context.interrupt.reached(2) => {
@@ -108,6 +111,8 @@ impl RunningStep<'_> {
         }
     }
 
+    /// Announces a command as far as its secrets allow, runs it, and passes its output to the
+    /// observer.
     async fn run_command(&self, shell: &dyn Shell, command: &Command) -> Result<(), Diagnostic> {
         let observer = Arc::clone(&self.context.observer);
         let address = self.done.address.clone();

@@ -43,7 +43,8 @@ impl<'a> RunningStep<'a> {
         Ok(body)
     }
 
-    /// The original plan and the complete configuration, if the inputs are unchanged.
+    /// Returns the provider's original plan and the complete configuration, if the inputs of that
+    /// plan are unchanged.
     fn reusable_plan(
         &self,
         prior: &Value,
@@ -70,6 +71,7 @@ impl<'a> RunningStep<'a> {
         if input.digest(&self.context.key, shape) != Some(planned_from) {
             return None;
         }
+
         let verdict = if prior.is_null() {
             Verdict::Create
         } else {
@@ -85,7 +87,8 @@ impl<'a> RunningStep<'a> {
         Some((plan, config))
     }
 
-    /// Plans again with what is known now, and compares with what was shown.
+    /// Plans the step again with the values that are known now. Returns the new plan and the
+    /// complete configuration. Fails if the new plan contradicts the one that was shown.
     pub(super) async fn replan(
         &mut self,
         provider: &Running,
@@ -97,6 +100,7 @@ impl<'a> RunningStep<'a> {
         if let Some(planned) = self.reusable_plan(prior, handle, ignore) {
             return Ok(planned);
         }
+
         let subject = &self.job.subject;
         let mut calls = Calls {
             provider,
@@ -115,6 +119,7 @@ impl<'a> RunningStep<'a> {
         let plan = calls.plan(&input).await?;
         self.done.files.clone_from(&plan.files);
         self.check_consent(&plan.planned)?;
+
         if plan.verdict == Verdict::NoOp {
             return Ok((plan, config));
         }
@@ -126,6 +131,7 @@ impl<'a> RunningStep<'a> {
                 .collect();
             return Err(self.turned_into_replacement(&paths));
         }
+
         // A plan that was made without the provider showed only the configuration, to which the
         // provider may add its defaults.
         let configured = self
@@ -138,6 +144,9 @@ impl<'a> RunningStep<'a> {
             &self.job.target.after,
             configured.as_ref().unwrap_or(&plan.planned),
         );
+
+        // If the new plan only follows the configuration, the difference is not the provider's
+        // fault.
         let is_as_configured = |problem: &Problem| {
             config
                 .get(&problem.path)
@@ -181,6 +190,7 @@ impl<'a> RunningStep<'a> {
         let Some(warning) = existence.or(conflicts) else {
             return Ok(());
         };
+
         let help = if consent::has_unknown_conflicts(subject, shown) {
             "the plan could not check this; if the error names an option that you want, give it to \
              pravo plan, and apply that plan"
@@ -191,6 +201,8 @@ impl<'a> RunningStep<'a> {
         Err(Failed)
     }
 
+    /// Fails an update that has turned out to need a replacement, because of the attributes in
+    /// `paths`.
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {
         let address = &self.done.address;
         let (text, help) = if consent::has_unknown_conflicts(

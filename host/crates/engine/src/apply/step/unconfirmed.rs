@@ -1,8 +1,8 @@
 //! A create has failed, and its object has a name that the configuration has chosen.
 //!
 //! It may have failed because somebody else's object has that name, and a tainted record would get
-//! that one destroyed. So the intent stays open, as after an interrupted create: the next plan reads
-//! the object, and asks whose it is.
+//! that one destroyed. So the intent stays open, as after an interrupted create: the next plan
+//! reads the object, and asks whose it is.
 
 use pravo_diag::Diagnostic;
 use pravo_model::state::IntentAction;
@@ -12,8 +12,9 @@ use crate::diagnostics::Failed;
 use crate::records::{CurrentObject, LastRead, Record};
 
 impl RunningStep<'_> {
-    /// Adds the partial object to the intent, since it may have values that no read returns. The
-    /// record is suspect, which tells this create from one that was killed.
+    /// Warns that a failed create is not recorded, and adds its partial `object` to the open
+    /// intent, since the object may have values that no read returns. The record in the intent is
+    /// suspect, which distinguishes this create from one that was killed.
     pub(super) async fn leave_unconfirmed(
         &mut self,
         mut record: Record,
@@ -28,6 +29,7 @@ impl RunningStep<'_> {
                 .with_path(address.to_string())
                 .with_help("its create has failed halfway; the next run checks the object, and says how to go on"),
         );
+
         // A read with half of an identity would prove nothing.
         let is_lacking = |name: &String| {
             self.job.target.after.attribute(name).is_unknown()

@@ -20,7 +20,8 @@ pub(super) struct Member {
     pub(super) is_computed: bool,
 }
 
-/// The configuration of an object, with the optional members for which `keeps` is true.
+/// Derives a configuration from an object. It has the required members, and the optional members
+/// for which `keeps` is true. `above` are the names that lead to the object.
 pub(super) fn configuration(
     shape: Shape<'_>,
     object: &Value,
@@ -30,6 +31,7 @@ pub(super) fn configuration(
     if object.is_null() {
         return Value::Null;
     }
+
     let attributes = shape.attributes().filter_map(|(name, attribute)| {
         let value = object.attribute(name);
         let names = below(above, name);
@@ -54,6 +56,7 @@ pub(super) fn configuration(
         };
         Some((name.clone(), value))
     });
+
     let blocks = shape.blocks().filter_map(|(name, nested)| {
         let value = object.attribute(name);
         let names = below(above, name);
@@ -71,10 +74,13 @@ pub(super) fn configuration(
             (name.clone(), each(nested.nesting, value, inner))
         })
     });
+
     Value::object(attributes.chain(blocks))
 }
 
-/// A type does not say which attributes of its objects are required, so numbers and booleans stay.
+/// Like [`configuration`], for the value of an attribute that has a type instead of a nested
+/// schema. A type does not say which attributes of its objects are required, so only empty values
+/// other than numbers may be left out.
 fn typed(kind: &Type, value: &Value, above: &[Name], keeps: &dyn Fn(Member) -> bool) -> Value {
     match (kind, value) {
         (Type::List(element) | Type::Set(element), Value::List(elements)) => Value::List(
@@ -114,6 +120,7 @@ pub(super) fn all(shape: Shape<'_>, object: &Value) -> BTreeSet<Member> {
     found.into_inner()
 }
 
+/// The names in `above`, followed by `name`.
 fn below(above: &[Name], name: &Name) -> Vec<Name> {
     [above, std::slice::from_ref(name)].concat()
 }

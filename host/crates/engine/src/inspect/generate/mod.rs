@@ -41,7 +41,8 @@ pub struct GeneratedConfig {
     pub config: Value,
     /// The attributes that the user has to supply, because they are secret or cannot be read.
     pub missing: Vec<String>,
-    /// The optional ones of that kind, which a plan would change unless it ignores them.
+    /// The optional attributes that are secret or cannot be read, which a plan would change unless
+    /// it ignores them.
     pub ignored: Vec<String>,
 }
 
@@ -55,8 +56,8 @@ pub struct Generated {
 }
 
 impl Engine<'_> {
-    /// Reads the objects of the imports in CUE that have no record yet and are `selected`. The front
-    /// end must accept bodies that lack required attributes.
+    /// Reads the objects of the imports in CUE that have no record yet and are `selected`. The
+    /// front end must accept bodies that lack required attributes.
     ///
     /// # Errors
     /// If the specification is invalid, or an object cannot be imported.
@@ -72,8 +73,9 @@ impl Engine<'_> {
         Ok(generated)
     }
 
-    /// Like [`Engine::generate_configs`], for the resources that only Terraform's `import` blocks name. The
-    /// data sources that their IDs need are read. Those whose ID stays unknown are left out.
+    /// Like [`Engine::generate_configs`], for the resources that only Terraform's `import` blocks
+    /// name. The data sources that their IDs need are read. Those whose ID stays unknown are left
+    /// out.
     ///
     /// # Errors
     /// If the specification is invalid, or an object cannot be imported.
@@ -87,6 +89,8 @@ impl Engine<'_> {
             .await
     }
 
+    /// Derives the configurations of the wanted imports, and closes the ephemerals that were opened
+    /// for that. The data sources that the `readers` refer to are read.
     async fn generate(
         &self,
         state: &dyn StateView,
@@ -104,6 +108,7 @@ impl Engine<'_> {
     }
 }
 
+/// Finds the wanted imports that have no record yet, and derives a configuration for each.
 async fn run(
     engine: &Engine<'_>,
     state: &dyn StateView,
@@ -130,6 +135,7 @@ async fn run(
         warnings: mut diagnostics,
         ..
     } = configuring.run(&mut specification, collect).await?;
+
     let mut pending = Vec::new();
     for body in bodies {
         let stored = body.meta.from.as_ref().map(|moved| &moved.from);
@@ -144,6 +150,7 @@ async fn run(
         }
     }
     pending.sort_by(|one, other| one.address.cmp(&other.address));
+
     let mut jobs = Vec::new();
     for body in &pending {
         let instance = instances.iter().find(|one| one.id == body.instance);
@@ -163,6 +170,7 @@ async fn run(
         configs.extend(config);
         diagnostics.extend(found);
     }
+
     locate(&mut diagnostics, specification.locator());
     if diagnostics.iter().any(Diagnostic::is_error) {
         return Err(Failure::new(diagnostics, specification.sources().clone()));
@@ -173,6 +181,7 @@ async fn run(
     })
 }
 
+/// Imports the object of one body, and searches for a configuration that describes it.
 async fn generate(
     pool: &Pool,
     instance: Option<&Instance>,
@@ -192,6 +201,7 @@ async fn generate(
         );
         return Err(Failed);
     };
+
     let binding = Arc::new(instance.binding.clone());
     let subject = Subject::new(pool, &binding, body.kind, &body.type_name, &body.address)
         .map_err(|error| {
@@ -208,6 +218,7 @@ async fn generate(
     }
     .import(&key)
     .await?;
+
     let proposed = provider
         .generate_config(&body.type_name, &object.value)
         .await;

@@ -27,6 +27,7 @@ struct Distance {
     differences: usize,
 }
 
+/// The search for the configuration of one imported object.
 pub(super) struct Search<'a> {
     provider: &'a Running,
     subject: &'a Subject,
@@ -52,7 +53,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// `source` is the object, or the configuration that its provider proposes.
+    /// Runs the search. `source` is the object, or the configuration that its provider proposes.
     pub(super) async fn run(mut self, source: &Value) -> GeneratedConfig {
         let all = members::all(self.subject.shape(), source);
         self.kept = all.iter().filter(|one| !one.looks_unset).cloned().collect();
@@ -61,7 +62,8 @@ impl<'a> Search<'a> {
         self.finish(self.config(source)).await
     }
 
-    /// What the user has written stays, and what the import could not read is unknown.
+    /// Builds the configuration that has the members of `source` which are currently kept. What the
+    /// user has written stays, and a required attribute that the import could not read is unknown.
     fn config(&self, source: &Value) -> Value {
         let shape = self.subject.shape();
         let mut config =
@@ -92,8 +94,9 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Adds and removes single members while that helps. Going backwards keeps `name` rather than
-    /// `name_prefix`, which excludes it.
+    /// Adds and removes single members while that brings the configuration closer to the object.
+    /// Returns the remaining distance. Going backwards keeps `name` rather than `name_prefix`,
+    /// which excludes it.
     async fn repair(&mut self, source: &Value, all: &BTreeSet<Member>) -> Distance {
         let mut config = self.config(source);
         let mut best = self.distance(&config, &IgnoreChanges::None).await;
@@ -136,7 +139,8 @@ impl<'a> Search<'a> {
                 && let distance = self.distance(&candidate, &IgnoreChanges::None).await
                 && distance <= best
             {
-                // A URN or URL of the object itself is a result, even if it is declared as optional.
+                // A URN or URL of the object itself is a result, even if it is declared as
+                // optional.
                 let is_derived_from_id = member.value.as_str().zip(id).is_some_and(|(text, id)| {
                     text != id && text.ends_with(id) && text.contains(':')
                 });
@@ -152,7 +156,8 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Takes out the secrets and what the user has written.
+    /// Takes the secrets and what the user has written out of the final configuration. Lists the
+    /// attributes that the user has to supply or to ignore.
     async fn finish(&self, mut config: Value) -> GeneratedConfig {
         let is_written = |path: &Path| {
             let top = Path(path.steps().iter().take(1).cloned().collect());
@@ -164,6 +169,9 @@ impl<'a> Search<'a> {
         let may_ignore = self.body.meta.ignore_changes == IgnoreChanges::None;
         let mut missing = Vec::new();
         let mut ignored = Vec::<String>::new();
+
+        // No secret is written. If the plan gets worse without a secret, it is ignored if that
+        // helps, and otherwise left for the user to supply.
         let mut secrets = self
             .subject
             .sensitive(&self.subject.shape().complete(&config));
@@ -187,6 +195,7 @@ impl<'a> Search<'a> {
                 missing.push(path.to_string());
             }
         }
+
         // A provider fills in defaults for the settings that only its state knows.
         for (name, attribute) in self.subject.shape().attributes() {
             if tried.attribute(name).is_unknown() && !is_written(&Path::attribute(name.clone())) {
@@ -204,6 +213,7 @@ impl<'a> Search<'a> {
                 best = distance;
             }
         }
+
         if let Value::Map(entries) = &mut config {
             entries.retain(|name, _| !is_written(&Path::attribute(name.clone())));
         }
@@ -219,6 +229,7 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// Has the provider plan the imported object with `config`, and measures how much would change.
     async fn distance(&self, config: &Value, ignore: &IgnoreChanges) -> Distance {
         let CurrentObject { value, handle } = self.object;
         match self.plan(value, handle, config, ignore).await {
@@ -233,13 +244,14 @@ impl<'a> Search<'a> {
         }
     }
 
+    /// The object that `config` would create, or `None` if the provider rejects the configuration.
     async fn plan_create(&self, config: &Value) -> Option<Value> {
         self.plan(&Value::Null, Handle::NONE, config, &IgnoreChanges::None)
             .await
             .ok()
     }
 
-    /// The planned object, or the number of errors.
+    /// Validates and plans a configuration. Returns the planned object, or the number of errors.
     async fn plan(
         &self,
         prior: &Value,

@@ -29,6 +29,7 @@ impl<'a> Place<'a> {
         }
     }
 
+    /// The position of an object's attribute or a map's value.
     fn entry(&self, name: &str) -> Self {
         let Type::Object(kinds) = self.kind else {
             return self.element(0);
@@ -45,6 +46,7 @@ impl<'a> Place<'a> {
         }
     }
 
+    /// The position of an element of a collection. Elements share the path of their collection.
     fn element(&self, index: usize) -> Self {
         let kind = match self.kind {
             Type::List(kind) | Type::Set(kind) | Type::Map(kind) => kind,
@@ -71,8 +73,9 @@ impl Comparison {
         self.align(&Place::root(kind), before, after)
     }
 
-    /// A form in which values that mean the same are equal. A key or an element counts even if its
-    /// value is empty: an empty block may be a rule that allows everything.
+    /// Converts a value to a form in which values that mean the same are equal. A key or an element
+    /// counts even if its value is empty, because an empty block may be a rule that allows
+    /// everything.
     fn canonical(&self, place: &Place<'_>, value: &Value) -> Value {
         let is_collection = matches!(place.kind, Type::List(_) | Type::Set(_) | Type::Map(_));
         if ((self.has_loose_values || is_collection) && value.is_zero())
@@ -80,6 +83,7 @@ impl Comparison {
         {
             return Value::Null;
         }
+
         match value {
             Value::Map(entries) => Value::Map(
                 entries
@@ -107,6 +111,7 @@ impl Comparison {
         }
     }
 
+    /// Does the work of [`Self::aligned`] for the values at one position.
     fn align(&self, place: &Place<'_>, before: &Value, after: &Value) -> Value {
         if before == after || self.canonical(place, before) == self.canonical(place, after) {
             return after.clone();
@@ -157,6 +162,7 @@ impl Comparison {
             .iter()
             .map(|old| unpaired.get_mut(&self.canonical(place, old))?.pop())
             .collect();
+
         let mut others: Vec<usize> = unpaired.into_values().flatten().collect();
         others.sort_unstable();
         let mut others = others.into_iter();

@@ -28,6 +28,7 @@ enum Login {
 }
 
 impl Login {
+    /// Finds out from its stored configuration how an instance logged in.
     fn of(providers: &dyn Providers, record: &InstanceRecord) -> Self {
         let granted: BTreeSet<_> = providers
             .granted_credentials(&record.binding)
@@ -60,16 +61,19 @@ impl Login {
     }
 }
 
-/// An instance in the state, with those that its objects may now belong to.
+/// An instance in the state, with the instances that its objects may now belong to.
 struct Holder<'a> {
     record: &'a InstanceRecord,
     before: Login,
-    /// The instance at the same address. If there is none, it may have been renamed to any new one.
+    /// The instance at the same address. If there is none, the stored instance may have been
+    /// renamed, so these are all new instances of its provider. Each comes with the credentials
+    /// that it is granted.
     successors: Vec<(&'a Instance, BTreeSet<String>)>,
 }
 
 impl Holder<'_> {
-    /// The credential of `other` that `successor` would use in place of this one's earlier login.
+    /// Returns the credential of the stored instance `other` that `successor` would use in place of
+    /// this instance's earlier login, if there is such a credential.
     fn takes_from<'s>(
         &self,
         other: &Self,
@@ -81,6 +85,7 @@ impl Holder<'_> {
         {
             return None;
         }
+
         let mut rivals = other
             .successors
             .iter()
@@ -101,6 +106,7 @@ impl Holder<'_> {
             return (has_lost_secret && rivals.any(|(rival, _)| is_same(rival)))
                 .then_some("the login that the provider finds by itself");
         }
+
         let is_others = |credential: &&String| {
             other.before.has(credential)
                 || rivals
@@ -120,8 +126,10 @@ impl Holder<'_> {
     }
 }
 
-/// Checks the instances of a specification. `confirmed` are the addresses of `--relocate`. Each
-/// confirms only itself, because that of a provider's default instance contains those of its aliases.
+/// Fails if an instance that has objects would now log in with the credential of another instance.
+///
+/// `confirmed` are the addresses of `--relocate`. Each confirms only itself, because the address of
+/// a provider's default instance contains the addresses of its aliases.
 pub(crate) fn check<'a>(
     providers: &dyn Providers,
     state: &dyn StateView,
@@ -149,6 +157,7 @@ pub(crate) fn check<'a>(
     {
         return Ok(());
     }
+
     let holders: BTreeMap<_, _> = stored
         .iter()
         .map(|(address, record)| {
@@ -194,6 +203,7 @@ pub(crate) fn check<'a>(
     if refusals.is_empty() {
         return Ok(());
     }
+
     // An instance without objects may log in as it likes.
     let records = state.records()?;
     let errors: Vec<_> = records
@@ -209,8 +219,9 @@ pub(crate) fn check<'a>(
 }
 
 impl Instances {
-    /// Refuses to move an object to an instance that has none of the credentials that its own was
-    /// granted. `confirmed` are the addresses of `--relocate`.
+    /// Refuses to move the object of `record` to the instance `to`, if that instance has none of
+    /// the credentials that the record's own instance was granted. `confirmed` are the addresses of
+    /// `--relocate`.
     pub(crate) fn check_handover(
         &self,
         providers: &dyn Providers,
@@ -230,6 +241,7 @@ impl Instances {
         {
             return Ok(());
         }
+
         let old = self
             .stored
             .get(from)
@@ -239,6 +251,7 @@ impl Instances {
         if before.is_empty() || before.iter().any(|credential| after.contains(credential)) {
             return Ok(());
         }
+
         let summary = format!(
             "{address} would move from {from} to {}, which has another credential",
             to.address
@@ -249,6 +262,7 @@ impl Instances {
     }
 }
 
+/// The error for an `instance` that would get the `credential` of the `other` instance.
 fn refusal(instance: &Instance, other: &Address, credential: &str) -> Diagnostic {
     let address = &instance.address;
     Diagnostic::error(

@@ -1,5 +1,6 @@
 //! The other names of provider instances. A front end makes a copy of an instance for each
-//! definition that it is passed to, and releases up to 0.5 have stored those as instances of their own.
+//! definition that it is passed to, and releases up to 0.5 have stored those as instances of their
+//! own.
 
 use std::collections::BTreeMap;
 

@@ -20,6 +20,8 @@ pub(super) struct Route {
 }
 
 impl Route {
+    /// Finds the route of an instance. Returns `None` unless the instance points to a server with
+    /// several confirmed addresses.
     pub(super) fn of(pool: &Pool, instance: &Instance) -> Option<Self> {
         let server = pool.server(&instance.address)?;
         let config = lasting_config(instance)?;
@@ -42,7 +44,8 @@ pub(crate) fn lasting_config(instance: &Instance) -> Option<Value> {
     config.is_wholly_known().then_some(config)
 }
 
-/// The attributes without which the address would differ, or that spell out a default of it.
+/// Returns the attributes of a provider's configuration that select its address: those without
+/// which the address would differ, and those that spell out a default of it.
 pub(super) fn settings(
     providers: &dyn Providers,
     binding: &ProviderBinding,
@@ -65,6 +68,7 @@ pub(super) fn settings(
         .collect()
 }
 
+/// Returns `config` with the values at `paths` cleared.
 pub(super) fn without(mut config: Value, paths: &[Path]) -> Value {
     for path in paths {
         clear(&mut config, path.steps());

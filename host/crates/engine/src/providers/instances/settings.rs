@@ -20,7 +20,8 @@ pub(crate) struct Contribution {
     pub(super) settings: Vec<u8>,
     /// `None` if the provider's settings have no classes.
     pub(super) login: Option<LoginDigest>,
-    /// If they have, what it would add without them.
+    /// What the instance would add if its settings had no classes, as in releases up to 0.5. `None`
+    /// if they have none.
     pub(super) earlier: Option<Vec<u8>>,
 }
 
@@ -33,7 +34,8 @@ struct Settings {
 }
 
 impl Settings {
-    /// Nothing in the result depends on the `hidden` parts of the configuration.
+    /// Gathers the settings of an instance. Nothing in the result depends on the `hidden` parts of
+    /// its configuration.
     fn of(pool: &Pool, instance: &Instance, hidden: &[Path]) -> Self {
         let providers = pool.providers();
         let binding = &instance.binding;
@@ -63,7 +65,8 @@ impl Settings {
     }
 }
 
-/// `None` if the configuration is still unknown.
+/// Computes what an instance adds to the fingerprints of its bodies. Returns `None` if its
+/// configuration is still unknown.
 pub(crate) fn fingerprint(
     key: &[u8; 32],
     pool: &Pool,
@@ -77,9 +80,11 @@ pub(crate) fn fingerprint(
     if routes::lasting_config(instance).is_none() {
         return Ok(None);
     }
+
     let settings = Settings::of(pool, instance, &instance.ephemeral);
     // Credentials rotate while the objects stay the same.
     let credentials = providers.credentials(package);
+    // Hashes the provider's code, and the settings whose names `counts` accepts.
     let hash = |counts: &dyn Fn(&str) -> bool| {
         let others = settings.attributes().filter(|(name, _)| !counts(name));
         let mut left_out = credentials.clone();
@@ -93,6 +98,7 @@ pub(crate) fn fingerprint(
         ));
         Some(bytes)
     };
+
     let location = settings.location.as_ref();
     let address: Vec<_> = location
         .into_iter()
@@ -100,6 +106,8 @@ pub(crate) fn fingerprint(
         .collect();
     let login = hash_pairs(key, location.into_iter().flat_map(|one| &one.login));
     let classes = settings.connection.classes;
+
+    // This is a closure so that `?` can give up on an unknown value.
     let contribution = || {
         let mut all = hash(&|_| true)?;
         if Route::of(pool, instance).is_some() {
@@ -113,6 +121,7 @@ pub(crate) fn fingerprint(
                 earlier: None,
             });
         }
+
         let mut unclassed = hash(&|name| !classes.contains(name))?;
         unclassed.extend(&address);
         unclassed.extend(hash_pairs(key, &settings.connection.endpoints));
@@ -136,6 +145,7 @@ fn hash_pairs<'a>(
         .collect()
 }
 
+/// A digest of the address and the servers of a location, without its login.
 fn hash_address(key: &[u8; 32], location: &Location) -> [u8; 16] {
     let servers = location.servers.clone().unwrap_or_default();
     let hosts: Vec<_> = servers.granted.iter().map(ToString::to_string).collect();

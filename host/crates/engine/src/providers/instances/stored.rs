@@ -61,7 +61,8 @@ pub(crate) fn recognisable_secrets(
     paths
 }
 
-/// The configuration as the state keeps it; `None` if it is not known yet.
+/// Encodes the configuration of an instance for the state, without its ephemeral values, and
+/// without its secrets unless `keeps_secrets` is set. Returns `None` if the rest is not known yet.
 pub(super) fn record(
     providers: &dyn Providers,
     instance: &Instance,
@@ -85,6 +86,7 @@ pub(super) fn record(
     if !config.is_wholly_known() {
         return None;
     }
+
     let schema = providers.schema(&instance.binding.package).ok()?;
     let complete = Shape::from(&schema.provider).complete(&config);
     let bytes = json::encode_bytes(&complete, &schema.provider.value_type()).ok()?;
@@ -125,6 +127,7 @@ pub(super) fn differ_only_in_address(
         && rest(one).is_some_and(|config| Some(config) == rest(other))
 }
 
+/// Decodes a stored configuration, without the attributes that are null.
 fn decode(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
     let schema = providers.schema(&record.binding.package).ok()?;
     match json::decode_bytes(record.config.as_bytes(), &schema.provider.value_type()).ok()? {
@@ -138,6 +141,7 @@ fn decode(providers: &dyn Providers, record: &InstanceRecord) -> Option<Value> {
     }
 }
 
+/// Whether a stored configuration contains a secret value.
 pub(crate) fn has_secrets(providers: &dyn Providers, record: &InstanceRecord) -> bool {
     decode(providers, record).is_some_and(|config| {
         !secrets(

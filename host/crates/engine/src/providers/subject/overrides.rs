@@ -1,9 +1,10 @@
-//! Lets a record follow its provider to another default, such as a region, if its object stays where
-//! it is.
+//! Lets a record follow its provider to another default, such as a region, if its object stays
+//! where it is.
 //!
 //! A record stores the location of its provider. Where that only supplies the default of an
-//! attribute, the provider finds the object by its record. But if the code relies on the default, the
-//! object's replacement would be elsewhere. So a record follows only if its code keeps it in place.
+//! attribute, the provider finds the object by its record. But if the code relies on the default,
+//! the object's replacement would be elsewhere. So a record follows only if its code keeps it in
+//! place.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,8 @@ impl Subject {
         &self.body_type.overrides
     }
 
-    /// The part of a body that [`Self::follow_provider`] needs. `None` if it sets nothing of that.
+    /// Returns the attributes of a body that override its provider's location, which is the part
+    /// that [`Self::follow_provider`] needs. Returns `None` if the body sets none of them.
     pub(crate) fn own_location(&self, config: &Value) -> Option<Value> {
         let names = self
             .overrides()
@@ -32,8 +34,9 @@ impl Subject {
         set.peek().is_some().then(|| Value::object(set))
     }
 
-    /// The same for a body that was not evaluated. It must have set the attributes in which its
-    /// object differs from the defaults of that time.
+    /// Like [`Self::own_location`], for a body that was not evaluated. That body must have set the
+    /// attributes in which its object differs from the provider's defaults at the time of the
+    /// record.
     pub(crate) fn recorded_own_location(&self, record: &Record) -> Value {
         let object = self.restore_current(Some(record));
         let names = self
@@ -47,8 +50,9 @@ impl Subject {
         }))
     }
 
-    /// Gives the objects of a record the parts of `current` that do not move them. `config` is its
-    /// body, unless it is to be deleted. Returns whether the record has changed.
+    /// Updates the recorded locations of a record's objects with the parts of the provider's
+    /// `current` location that do not move those objects. `config` is the record's body, or `None`
+    /// if the record is to be deleted. Returns whether the record has changed.
     pub(crate) fn follow_provider(
         &self,
         record: &mut Record,
@@ -109,8 +113,9 @@ impl Subject {
         has_changed
     }
 
-    /// Whether an object stays where it is although the default of an attribute changes. A record
-    /// that is older than the attribute gets it here, if the code sets it to the earlier default.
+    /// Whether an object stays where it is although the default of the attribute `name` changes
+    /// from `then` to `now`. An object that is older than the attribute gets it here, if the code
+    /// sets it to the earlier default.
     fn keep_in_place(
         &self,
         object: &mut Object,
@@ -138,6 +143,7 @@ impl Subject {
     }
 }
 
+/// Sets one attribute in the JSON of a stored object, and leaves the others as they are.
 fn set_attribute(object: &mut Object, name: &str, value: &str) -> serde_json::Result<()> {
     let mut attributes: BTreeMap<String, Box<RawValue>> =
         serde_json::from_slice(&object.attributes)?;

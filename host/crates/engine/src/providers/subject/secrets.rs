@@ -110,8 +110,9 @@ impl Subject {
         union([&ignored, &self.copies(before, after, &ignored)])
     }
 
-    /// The paths that are not hidden yet but contain a secret from the object, its record, its body
-    /// or its provider's configuration.
+    /// Finds the paths in `object` that are not hidden yet, but contain a secret from the object,
+    /// its record, its body or its provider's configuration. `marks` are the paths that are already
+    /// hidden.
     fn copies(&self, config: &Value, object: &Value, marks: &[Path]) -> Vec<Path> {
         let hidden = union([marks, &self.sensitive(object)]);
         let mut secrets = self.reporter.secrets().clone();
@@ -122,7 +123,8 @@ impl Subject {
             return Vec::new();
         }
 
-        // Search only the visible part of the object, and tell the search which text is public anyway.
+        // Search only the visible part of the object, and tell the search which text is public
+        // anyway.
         let mut shown = config.clone();
         for mark in union([&hidden, &self.sensitive(config)]) {
             clear(&mut shown, mark.steps());
@@ -132,6 +134,7 @@ impl Subject {
             clear(&mut unmarked, mark.steps());
         }
         let copies = Copies::of(&secrets, &texts(&shown));
+
         // What the specification itself marks is secret, whatever it looks like.
         let mut declared = config.clone();
         for mark in marks {
@@ -142,6 +145,7 @@ impl Subject {
         words.retain(|word| !public.contains(word));
         let for_names =
             (!words.is_empty()).then(|| Copies::of(&secrets, &[texts(&shown), words].concat()));
+
         let mut found = Vec::new();
         for (name, value) in unmarked.as_map().into_iter().flatten() {
             let search = Search {
@@ -175,15 +179,16 @@ fn ordinary_words<'v>(name: &str, value: &'v Value) -> Vec<&'v str> {
 /// The search for copies in one attribute.
 struct Search<'a> {
     copies: &'a Copies,
-    /// The same without the [`ordinary_words`], for attributes such as `id` and `name`.
+    /// Like `copies`, but without the [`ordinary_words`]. This is for attributes such as `id` and
+    /// `name`.
     for_names: &'a Copies,
     /// The strings that the body itself sets there, which are therefore not the provider's copies.
     configured: HashSet<&'a str>,
 }
 
 impl Search<'_> {
-    /// A list is marked as a whole, because it may be a set, whose elements have no stable
-    /// positions.
+    /// Adds the paths below `path` that hold a copy of a secret to `found`. A list is marked as a
+    /// whole, because it may be a set, whose elements have no stable positions.
     fn find(&self, name: &str, value: &Value, path: Path, found: &mut Vec<Path>) {
         match value {
             Value::Map(entries) => {
@@ -196,6 +201,7 @@ impl Search<'_> {
         }
     }
 
+    /// Whether the value of the attribute or key `name` contains a secret anywhere.
     fn holds_copy(&self, name: &str, value: &Value) -> bool {
         match value {
             Value::String(text) => {
