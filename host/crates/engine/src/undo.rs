@@ -94,7 +94,7 @@ fn irreversible(address: &Address, why: &str) -> Diagnostic {
 }
 
 /// Returns the record if it is that of a resource and has a current object.
-fn living(record: Option<Record>) -> Option<Record> {
+fn with_managed_object(record: Option<Record>) -> Option<Record> {
     record.filter(|record| record.head.kind == Kind::Resource && record.object.is_some())
 }
 

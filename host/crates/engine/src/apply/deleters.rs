@@ -21,7 +21,7 @@ use crate::providers::services::Services;
 use crate::run::failure::Failure;
 
 /// Chooses the provider configuration with which each object is deleted.
-pub(super) struct Deleters<'a> {
+pub(super) struct DeletionProviders<'a> {
     content: &'a Content,
     /// The instances as they were before the apply.
     before: Instances,
@@ -29,7 +29,7 @@ pub(super) struct Deleters<'a> {
     errors: Vec<Diagnostic>,
 }
 
-impl<'a> Deleters<'a> {
+impl<'a> DeletionProviders<'a> {
     /// `stored` has the last configurations, from before the plan's findings were written.
     pub(super) fn new(content: &'a Content, stored: Instances) -> Self {
         Self {

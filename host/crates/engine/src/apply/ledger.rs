@@ -76,22 +76,26 @@ pub(super) fn annotations(
             | Action::Delete
             | Action::DeleteThenCreate
             | Action::CreateThenDelete => match changed.entry(address.clone()) {
-                Entry::Occupied(mut earlier) => earlier.get_mut().add(extent(change, None)),
+                Entry::Occupied(mut earlier) => earlier.get_mut().add(extent_of(change, None)),
                 Entry::Vacant(first) => {
                     let stored = state.load(change.previous.as_ref().unwrap_or(address))?;
                     let unforced_subject = match &stored {
                         Some(stored) if !is_forced => Subject::of_record(pool, stored).ok(),
                         _ => None,
                     };
-                    first.insert(extent(change, unforced_subject.as_ref()));
+                    first.insert(extent_of(change, unforced_subject.as_ref()));
 
                     // An object that this transaction has added has no earlier version to keep.
                     let is_new =
                         ledger.created.contains(address) || ledger.imported.contains(address);
                     if !is_new
                         && let Some(stored) = stored
-                        && let Some(object) =
-                            prior(pool, &stored, refreshed.get(address).copied(), transaction)
+                        && let Some(object) = prior_object(
+                            pool,
+                            &stored,
+                            refreshed.get(address).copied(),
+                            transaction,
+                        )
                     {
                         let kept = ImportedObject {
                             address: address.clone(),
@@ -153,7 +157,7 @@ fn add_code(
 /// `unforced` is the subject of the change, unless `--force-conflicts` is set. If the plan could
 /// not look for conflicts, an unforced change takes nothing over, so the attribute that lists the
 /// conflicts does not count as changed.
-fn extent(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
+fn extent_of(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
     if change.action == Action::Delete {
         return Extent::Whole;
     }
@@ -172,7 +176,7 @@ fn extent(change: &ResourceChange, unforced: Option<&Subject>) -> Extent {
 
 /// Returns the object that a step starts from, which is that of the `refreshed` record if the plan
 /// has read it. Returns `None` if the history of earlier transactions already has that object.
-fn prior(
+fn prior_object(
     pool: &Pool,
     stored: &Record,
     refreshed: Option<&Record>,

@@ -21,10 +21,10 @@
 //! | When does an undo restore, forget and move records? | `undo_cleanup` |
 //! | What was an object like before the apply that imported it? | `imports` |
 
-mod ahead;
 mod deleters;
+mod early_evaluation;
+mod group_commit;
 pub(crate) mod imports;
-mod last;
 mod ledger;
 mod locations;
 mod operations;
@@ -40,7 +40,7 @@ mod run;
 mod schedule;
 pub(crate) mod stale;
 mod step;
-mod turns;
+mod undo_cleanup;
 
 use std::collections::HashMap;
 use std::sync::{Arc, Mutex};
@@ -54,16 +54,16 @@ use pravo_model::state::{
 use pravo_secrets::SENSITIVE;
 use tokio::sync::Semaphore;
 
-pub use self::ahead::EvaluatedAhead;
-use self::deleters::Deleters;
+use self::deleters::DeletionProviders;
+pub use self::early_evaluation::EvaluatedAhead;
+use self::group_commit::TurnQueue;
 use self::operations::RunningOperations;
 use self::outputs::PendingOutputs;
 use self::policies::DeferredRules;
 pub use self::request::{Applied, ApplyRun};
 pub use self::rounds::Reviewer;
-use self::run::{Applier, Verified};
+use self::run::{Applier, VerifiedRecords};
 use self::step::StepContext;
-use self::turns::Turns;
 use crate::plan::{Content, Work};
 use crate::providers::instances::{Instances, stored};
 use crate::providers::pool::Pool;
@@ -91,11 +91,11 @@ impl ApplyRun<'_> {
         let only = async {
             let AppliedRound {
                 applied, warnings, ..
-            } = round(&self).await?;
+            } = apply_round(&self).await?;
             self.warn(warnings.iter().flatten());
             Ok(applied)
         };
-        conclude(&self, only).await
+        in_transaction(&self, only).await
     }
 
     /// Reports warnings to the observer.
@@ -112,7 +112,7 @@ impl ApplyRun<'_> {
 struct AppliedRound {
     applied: Applied,
     /// `None` if the round has marked no record as unverified.
-    verified: Option<Verified>,
+    verified: Option<VerifiedRecords>,
     /// The warnings of the round's evaluation. `None` if the round had no steps, so that the
     /// warnings of its plan still hold.
     warnings: Option<Vec<Diagnostic>>,
@@ -121,14 +121,14 @@ struct AppliedRound {
 }
 
 /// Runs the rounds of an apply, and finishes their transaction.
-async fn conclude(
+async fn in_transaction(
     request: &ApplyRun<'_>,
     rounds: impl Future<Output = Result<Applied, Failure>>,
 ) -> Result<Applied, Failure> {
     let begun = Timestamp::now();
     let mut applied = rounds.await;
     if let Ok(applied) = &mut applied
-        && let Err(error) = last::write(request, applied).await
+        && let Err(error) = undo_cleanup::write(request, applied).await
     {
         applied.errors.push(state_diagnostic(&error));
     }
@@ -160,7 +160,7 @@ async fn conclude(
 
 /// Applies one plan, unless it violates a policy or is stale. Closes the ephemerals that its steps
 /// have opened, but leaves the transaction open for further rounds.
-async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
+async fn apply_round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     let plan = request.plan;
     if let Some(violation) = plan.violations.first() {
         let text = format!(
@@ -186,7 +186,7 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
     };
 
     // This future is large, and an unoptimised build would copy it into every caller's stack frame.
-    let round = Box::pin(steps(request, &services, specification.as_mut())).await;
+    let round = Box::pin(run_steps(request, &services, specification.as_mut())).await;
     request.warn(&services.ephemerals.close().await);
     let mut round = round?;
 
@@ -202,7 +202,7 @@ async fn round(request: &ApplyRun<'_>) -> Result<AppliedRound, Failure> {
 
 /// Carries out a plan that is known not to be stale: writes its findings, runs its steps, and
 /// stores the outputs and the provider configurations.
-async fn steps(
+async fn run_steps(
     request: &ApplyRun<'_>,
     services: &Arc<Services>,
     specification: &mut dyn Conversation,
@@ -220,9 +220,9 @@ async fn steps(
     services.pool.set_addresses(addresses);
     let key = view.key();
     let instances = Instances::new(&*view)?;
-    let mut deleters = Deleters::new(content, Instances::new(&*view)?);
+    let mut deleters = DeletionProviders::new(content, Instances::new(&*view)?);
     let puts = content.unsealed_puts(&key).map_err(Failure::of)?;
-    let mut annotations = annotations(request, &*view)?;
+    let mut annotations = state_annotations(request, &*view)?;
     let is_encrypted = view.is_encrypted();
     annotations.extend(new_addresses);
     annotations.extend(ledger::annotations(
@@ -262,7 +262,7 @@ async fn steps(
     if content.destroy {
         deleters.survey(request, services).await?;
     }
-    let findings = findings(request, puts, is_encrypted);
+    let findings = finding_changes(request, puts, is_encrypted);
     if let Some(mark) = applied_mark {
         annotations.push(mark);
         request
@@ -285,7 +285,7 @@ async fn steps(
         &services.pool,
         specification.settings().verify,
     )?;
-    let mut verified = Verified::default();
+    let mut verified = VerifiedRecords::default();
     if content.is_rebased {
         let heads = request.store.view()?.load_heads()?.into_iter();
         let marked = heads.filter_map(|(address, head)| head.is_unverified().then_some(address));
@@ -335,7 +335,7 @@ async fn steps(
         observer: Arc::clone(&request.engine.observer),
         writer: Arc::clone(&request.writer),
         preparing: Arc::new(Semaphore::new(parallelism)),
-        turns: Turns::new(Arc::clone(&request.writer), parallelism),
+        turns: TurnQueue::new(Arc::clone(&request.writer), parallelism),
     });
 
     let mut applier = Applier::new(request, Arc::clone(&context), key, instances, deleters);
@@ -377,7 +377,10 @@ async fn steps(
 
 /// Returns the annotations about the state as a whole that this round changes, and that later runs
 /// need.
-fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Annotation>, Failure> {
+fn state_annotations(
+    request: &ApplyRun<'_>,
+    state: &dyn StateView,
+) -> Result<Vec<Annotation>, Failure> {
     let mut annotations = Vec::new();
 
     let exposed = stored::exposed(&*request.engine.providers, state)?;
@@ -436,7 +439,7 @@ fn annotations(request: &ApplyRun<'_>, state: &dyn StateView) -> Result<Vec<Anno
 }
 
 /// The plan's findings (moves, refreshed records and so on), which are written before any step.
-fn findings(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Vec<Change> {
+fn finding_changes(request: &ApplyRun<'_>, puts: Vec<Record>, is_encrypted: bool) -> Vec<Change> {
     let content = &request.plan.content;
     let moves = content.moves.iter().map(|(from, to)| Change::Move {
         from: from.clone(),

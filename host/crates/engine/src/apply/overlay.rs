@@ -14,10 +14,10 @@ use crate::records::{Load, Record};
 use crate::run::failure::state_diagnostic;
 
 /// The number of records that may be written before the view of the state is closed.
-const FRESH: usize = 64;
+const MOST_WRITES_PER_VIEW: usize = 64;
 
 /// The state with the changes of this run.
-pub(super) struct Overlay<'a> {
+pub(super) struct StateOverlay<'a> {
     store: &'a dyn StateStore,
     view: Option<Box<dyn StateView>>,
     /// The records that were written since the view was opened. `None` stands for a removal.
@@ -26,7 +26,7 @@ pub(super) struct Overlay<'a> {
     queued: HashMap<Address, (StepId, Option<Record>)>,
 }
 
-impl<'a> Overlay<'a> {
+impl<'a> StateOverlay<'a> {
     pub(super) fn new(store: &'a dyn StateStore) -> Self {
         Self {
             store,
@@ -71,7 +71,7 @@ impl<'a> Overlay<'a> {
             return;
         }
         self.written.insert(address.clone(), record);
-        if self.written.len() >= FRESH {
+        if self.written.len() >= MOST_WRITES_PER_VIEW {
             self.reopen();
         }
     }

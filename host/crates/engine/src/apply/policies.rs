@@ -20,11 +20,11 @@ pub(super) struct DeferredRules {
     /// Each policy with the addresses that it waits for.
     policies: Vec<(Arc<dyn Policy>, BTreeSet<Address>)>,
     /// Checks run one at a time, so that the last one sees the values of all others.
-    progress: Mutex<Progress>,
+    progress: Mutex<CheckProgress>,
 }
 
 #[derive(Default)]
-struct Progress {
+struct CheckProgress {
     /// The plan, with the values of the changes that have passed.
     document: PlanDocument,
     passed: HashSet<Address>,
@@ -56,7 +56,7 @@ impl DeferredRules {
                 .cloned()
                 .zip(plan.deferred.clone())
                 .collect(),
-            progress: Mutex::new(Progress {
+            progress: Mutex::new(CheckProgress {
                 document: plan.document.clone(),
                 passed: HashSet::new(),
             }),
@@ -79,7 +79,7 @@ impl DeferredRules {
         sensitive: &[Path],
     ) -> Vec<Diagnostic> {
         let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
-        let Progress { document, passed } = &mut *progress;
+        let CheckProgress { document, passed } = &mut *progress;
         let index = document
             .changes
             .partition_point(|change| change.address < *address);

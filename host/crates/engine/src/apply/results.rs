@@ -9,21 +9,21 @@ use crate::front_end::answers::{self, Answers, UNKNOWN};
 use crate::providers::subject::Subject;
 
 /// An object that was created, updated, read or opened.
-pub(super) struct Produced {
+pub(super) struct ProducedObject {
     pub(super) subject: Subject,
     pub(super) value: Value,
     pub(super) sensitive: Vec<Path>,
 }
 
 /// Answers the front end's questions from the objects that the steps produce.
-pub(super) struct Results {
+pub(super) struct StepResults {
     /// `None` for what failed or was skipped.
-    objects: HashMap<Address, Option<Produced>>,
+    objects: HashMap<Address, Option<ProducedObject>>,
     waiting: HashMap<Address, Vec<(QuestionId, Path)>>,
     pub(super) answers: Answers,
 }
 
-impl Results {
+impl StepResults {
     pub(super) fn new(answers: Answers) -> Self {
         Self {
             objects: HashMap::new(),
@@ -55,7 +55,7 @@ impl Results {
 
     /// Sets the object of an address, or notes that there will be none, and answers the questions
     /// that have waited for it.
-    pub(super) fn resolve(&mut self, owner: &Address, object: Option<Produced>) {
+    pub(super) fn resolve(&mut self, owner: &Address, object: Option<ProducedObject>) {
         self.objects.insert(owner.clone(), object);
         for (question, path) in self.waiting.remove(owner).unwrap_or_default() {
             self.ask(question, owner, path);

@@ -9,8 +9,8 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
 use super::request::{Applied, ApplyRun};
-use super::run::Verified;
-use super::{conclude, round};
+use super::run::VerifiedRecords;
+use super::{apply_round, in_transaction};
 use crate::diagnostics::some_of;
 use crate::plan::Plan;
 use crate::records::Load;
@@ -37,15 +37,15 @@ impl ApplyRun<'_> {
     /// As for [`ApplyRun::run`]. Errors in further rounds are in the result.
     pub async fn run_in_rounds(self, reviewer: &dyn Reviewer) -> Result<Applied, Failure> {
         let all = async {
-            let first = round(&self).await?;
-            let mut rounds = Rounds {
+            let first = apply_round(&self).await?;
+            let mut rounds = FurtherRounds {
                 request: &self,
                 reviewer,
                 total: first.applied,
                 warnings: first.warnings,
                 is_rebased: first.is_rebased,
             };
-            if let Err(failure) = rounds.follow(first.verified).await {
+            if let Err(failure) = rounds.run(first.verified).await {
                 rounds.total.errors.extend(failure.diagnostics);
                 rounds.total.interrupted |= failure.interrupted;
                 rounds.total.sources = failure.sources;
@@ -53,12 +53,12 @@ impl ApplyRun<'_> {
             self.warn(rounds.warnings.iter().flatten());
             Ok(rounds.total)
         };
-        conclude(&self, all).await
+        in_transaction(&self, all).await
     }
 }
 
 /// The progress of an apply after its first round.
-struct Rounds<'a> {
+struct FurtherRounds<'a> {
     request: &'a ApplyRun<'a>,
     reviewer: &'a dyn Reviewer,
     total: Applied,
@@ -69,12 +69,12 @@ struct Rounds<'a> {
     is_rebased: bool,
 }
 
-impl Rounds<'_> {
+impl FurtherRounds<'_> {
     /// Plans and applies further rounds until no work is left. `verified` says which records the
     /// first round has read after its steps.
     ///
     /// Fails if the reviewer declines a round, or if the rounds do not come to an end.
-    async fn follow(&mut self, mut verified: Option<Verified>) -> Result<(), Failure> {
+    async fn run(&mut self, mut verified: Option<VerifiedRecords>) -> Result<(), Failure> {
         let mut latest = None;
         for number in 2.. {
             let previous: &Plan = latest.as_ref().unwrap_or(self.request.plan);
@@ -101,15 +101,15 @@ impl Rounds<'_> {
                         .filter(|warning| !is_known(*warning)),
                 );
             } else if number > MOST_ROUNDS {
-                return Err(self.leave(
+                return Err(self.abandon_plan(
                     &plan,
                     &format!("the apply has not settled after {MOST_ROUNDS} rounds"),
                 ));
             } else if !self.reviewer.approve(number, &plan).await {
-                return Err(self.leave(&plan, &format!("round {number} was not applied")));
+                return Err(self.abandon_plan(&plan, &format!("round {number} was not applied")));
             }
 
-            let done = round(&ApplyRun {
+            let done = apply_round(&ApplyRun {
                 plan: &plan,
                 ..self.request.clone()
             })
@@ -126,7 +126,11 @@ impl Rounds<'_> {
     /// unverified records that another round would not read.
     ///
     /// `verified` is `None` if the previous round has marked no record as unverified.
-    fn has_work(&self, previous: &Plan, verified: Option<&Verified>) -> Result<bool, Failure> {
+    fn has_work(
+        &self,
+        previous: &Plan,
+        verified: Option<&VerifiedRecords>,
+    ) -> Result<bool, Failure> {
         let content = &previous.content;
         let has_ended = !self.total.errors.is_empty() || self.total.interrupted;
 
@@ -167,7 +171,11 @@ impl Rounds<'_> {
     }
 
     /// Plans the work that the `previous` round has left.
-    async fn plan(&self, previous: &Plan, verified: Option<&Verified>) -> Result<Plan, Failure> {
+    async fn plan(
+        &self,
+        previous: &Plan,
+        verified: Option<&VerifiedRecords>,
+    ) -> Result<Plan, Failure> {
         let request = self.request;
         let mut remaining = previous.content.remaining.clone().unwrap_or_default();
         let view = request.store.view()?;
@@ -213,7 +221,7 @@ impl Rounds<'_> {
 
     /// Records the changes of `plan` as skipped, and returns the failure that ends the apply
     /// without them.
-    fn leave(&mut self, plan: &Plan, why: &str) -> Failure {
+    fn abandon_plan(&mut self, plan: &Plan, why: &str) -> Failure {
         let changes = plan.document.changes.iter().map(|change| &change.address);
         self.total.skipped = changes.chain(&plan.document.held_back).cloned().collect();
         self.total.skipped.sort();

@@ -26,16 +26,16 @@ use pravo_model::state::{Change, StateError};
 use pravo_model::{Address, Value};
 use tokio::task::JoinSet;
 
-use self::finish::Uncommitted;
-pub(super) use self::recheck::Verified;
-use super::deleters::Deleters;
-use super::overlay::Overlay;
+use self::finish::UncommittedStep;
+pub(super) use self::recheck::VerifiedRecords;
+use super::deleters::DeletionProviders;
+use super::group_commit::CommitHold;
+use super::overlay::StateOverlay;
 use super::pending::PendingFingerprints;
 use super::request::{Applied, ApplyRun};
-use super::results::{Produced, Results};
+use super::results::{ProducedObject, StepResults};
 use super::schedule::{Schedule, StepId, StepState};
 use super::step::{StepContext, StepResult};
-use super::turns::Hold;
 use crate::bodies::Body;
 use crate::diagnostics::locate;
 use crate::front_end::answers::{self, Answers, MarkedAnswer};
@@ -53,14 +53,14 @@ use crate::records::ledger::Ledger;
 use crate::run::failure::state_diagnostic;
 
 /// The result of a job.
-enum FinishedStep {
+enum FinishedJob {
     Step(Box<StepResult>),
     Call(Call, Option<Value>, Vec<Diagnostic>),
-    Open(Address, Option<Produced>, Vec<Diagnostic>),
+    Open(Address, Option<ProducedObject>, Vec<Diagnostic>),
 }
 
 /// An ephemeral with the steps that have to be done before it is opened.
-type Ephemeral = (Box<Body>, Vec<StepId>);
+type WaitingEphemeral = (Box<Body>, Vec<StepId>);
 
 /// Runs the steps of one round while the front end evaluates their bodies.
 pub(super) struct Applier<'a> {
@@ -68,31 +68,31 @@ pub(super) struct Applier<'a> {
     context: Arc<StepContext>,
     /// The state's key for fingerprints.
     key: [u8; 32],
-    pub(super) overlay: Overlay<'a>,
+    pub(super) overlay: StateOverlay<'a>,
     pub(super) instances: Instances,
-    deleters: Deleters<'a>,
+    deleters: DeletionProviders<'a>,
     schedule: Schedule<'a>,
     /// The steps whose bodies have to be compared with the plan before any step starts.
     unchecked: BTreeSet<StepId>,
     /// Bodies whose steps have not started, and those of actions.
     bodies: HashMap<Address, Box<Body>>,
     /// Ephemerals that may be ready to open.
-    opening: Vec<Ephemeral>,
+    opening: Vec<WaitingEphemeral>,
     /// The ephemerals that are not ready, by the step that they wait for.
-    unopened: HashMap<StepId, Vec<Ephemeral>>,
+    unopened: HashMap<StepId, Vec<WaitingEphemeral>>,
     rules: BlockRules,
     /// The addresses whose deletions wait for the rule with their provisioners.
     awaiting_rules: Vec<Address>,
-    results: Results,
+    results: StepResults,
     /// The bodies of the objects that are read after the steps.
     due_bodies: HashMap<Address, Body>,
     pending_fingerprints: PendingFingerprints,
-    jobs: JoinSet<FinishedStep>,
+    jobs: JoinSet<FinishedJob>,
     /// The steps that are done, but whose results may not be durable yet.
-    uncommitted: VecDeque<Uncommitted>,
+    uncommitted: VecDeque<UncommittedStep>,
     /// These keep the latest results from being committed until the steps that follow from those
     /// results have started.
-    holds: Vec<Arc<Hold>>,
+    holds: Vec<Arc<CommitHold>>,
     /// The addresses that have a running step. Steps for one address never overlap.
     busy: HashSet<Address>,
     /// Replacements whose new object exists, each with its start time and the new object's id.
@@ -109,7 +109,7 @@ pub(super) struct Applier<'a> {
     file_lists: FileLists,
     /// The lists of files that the state had before this round.
     pub(super) listed_files: FileLists,
-    pub(super) verified: Verified,
+    pub(super) verified: VerifiedRecords,
     pub(super) warnings: Vec<Diagnostic>,
     pub(super) applied: Applied,
 }
@@ -193,7 +193,7 @@ impl Participant for Applier<'_> {
     }
 
     fn after_batch(&mut self) -> Result<(), Infallible> {
-        self.start();
+        self.start_jobs();
         Ok(())
     }
 
@@ -206,7 +206,7 @@ impl Participant for Applier<'_> {
             self.check_replacements(done).await;
             return Ok(true);
         }
-        Ok(self.join().await)
+        Ok(self.wait_for_progress().await)
     }
 
     fn give_up(&mut self) -> bool {
@@ -223,7 +223,7 @@ impl<'a> Applier<'a> {
         context: Arc<StepContext>,
         key: [u8; 32],
         instances: Instances,
-        deleters: Deleters<'a>,
+        deleters: DeletionProviders<'a>,
     ) -> Self {
         let content = &request.plan.content;
         let schedule = Schedule::new(&content.steps, &content.targets);
@@ -231,7 +231,7 @@ impl<'a> Applier<'a> {
             request,
             context,
             key,
-            overlay: Overlay::new(request.store),
+            overlay: StateOverlay::new(request.store),
             instances,
             deleters,
             unchecked: replacements::steps_to_check(&schedule),
@@ -241,7 +241,7 @@ impl<'a> Applier<'a> {
             rules: BlockRules::default(),
             awaiting_rules: Vec::new(),
             unopened: HashMap::new(),
-            results: Results::new(Answers::new(Functions::new(content.key, &content.calls))),
+            results: StepResults::new(Answers::new(Functions::new(content.key, &content.calls))),
             due_bodies: HashMap::new(),
             pending_fingerprints: PendingFingerprints::new(content, &key),
             jobs: JoinSet::new(),
@@ -255,7 +255,7 @@ impl<'a> Applier<'a> {
             input_files: Vec::new(),
             file_lists: FileLists::default(),
             listed_files: FileLists::default(),
-            verified: Verified::default(),
+            verified: VerifiedRecords::default(),
             warnings: Vec::new(),
             applied: Applied::default(),
         }
@@ -286,9 +286,9 @@ impl<'a> Applier<'a> {
                 }
             }
             self.abandon_replacements().await;
-            self.start();
-            while self.join().await {
-                self.start();
+            self.start_jobs();
+            while self.wait_for_progress().await {
+                self.start_jobs();
             }
         }
         self.skip_the_rest();
@@ -521,7 +521,7 @@ impl<'a> Applier<'a> {
         let subject = provider
             .subject(&self.context.pool, &body)
             .map_err(|error| self.applied.errors.push(error));
-        let unopened = subject.map(|subject| Produced {
+        let unopened = subject.map(|subject| ProducedObject {
             value: placeholder(subject.shape(), &subject.shape().complete(&body.config)),
             subject,
             sensitive: Vec::new(),

@@ -97,7 +97,7 @@ impl<'a> Schedule<'a> {
                     dependents.push(id);
                 }
             }
-            let own = schedule.count(id);
+            let own = schedule.open_steps_of(id);
             schedule.open.deletions += own.deletions;
             schedule.open.updates += own.updates;
             if let Some((Work::Create | Work::Update | Work::Read, target)) = schedule.task(id) {
@@ -121,7 +121,7 @@ impl<'a> Schedule<'a> {
     }
 
     /// What one step contributes to the numbers of open deletions and updates.
-    fn count(&self, id: StepId) -> OpenSteps {
+    fn open_steps_of(&self, id: StepId) -> OpenSteps {
         let work = self.task(id).map(|(work, _)| work);
         OpenSteps {
             deletions: usize::from(matches!(work, Some(Work::Delete | Work::DeleteDeposed(_)))),
@@ -131,7 +131,7 @@ impl<'a> Schedule<'a> {
 
     /// The numbers of open deletions and updates, not counting the step `id`.
     pub(super) fn open_besides(&self, id: StepId) -> OpenSteps {
-        let own = self.count(id);
+        let own = self.open_steps_of(id);
         OpenSteps {
             deletions: self.open.deletions.saturating_sub(own.deletions),
             updates: self.open.updates.saturating_sub(own.updates),
@@ -139,7 +139,7 @@ impl<'a> Schedule<'a> {
     }
 
     pub(super) fn is_deletion(&self, id: StepId) -> bool {
-        self.count(id).deletions > 0
+        self.open_steps_of(id).deletions > 0
     }
 
     /// The steps that a step directly waits for.

@@ -31,8 +31,8 @@ use pravo_model::front_end::Conversation;
 use pravo_model::plan::Action;
 use pravo_model::state::{StateError, StateView};
 
-use self::decision::{Verdict, decide};
-use self::facts::{Bodies, Changes, Collision, Facts};
+use self::decision::{Staleness, decide};
+use self::facts::{BodyComparison, Collision, PlannedChanges, StalenessFacts};
 pub(crate) use self::inputs::check_code;
 use self::later_runs::LaterRuns;
 use super::ApplyRun;
@@ -49,14 +49,14 @@ pub(super) async fn check<'p>(
     pool: &Pool,
 ) -> Result<Cow<'p, Plan>, Failure> {
     let state = request.store.view()?;
-    let mut facts = Facts {
+    let mut facts = StalenessFacts {
         mismatch: inputs::check(request, specification, &*state)?,
         is_strict: specification.settings().strict_plans,
-        ..Facts::default()
+        ..StalenessFacts::default()
     };
     let (plan, changed) = match facts.mismatch {
         Some(_) => (Cow::Borrowed(request.plan), Vec::new()),
-        None => gather(&mut facts, request.plan, &*state, pool)?,
+        None => gather_facts(&mut facts, request.plan, &*state, pool)?,
     };
 
     // The rules ask for an evaluation only if nothing else makes the plan stale. They then decide a
@@ -65,8 +65,8 @@ pub(super) async fn check<'p>(
     let mut detail = None;
     loop {
         match decide(&facts) {
-            Verdict::Valid => return Ok(plan),
-            Verdict::ValidAfterOtherCode => {
+            Staleness::Valid => return Ok(plan),
+            Staleness::ValidAfterOtherCode => {
                 request.warn([&Diagnostic::warning(
                     "apply.other_code",
                     "other code has been applied since this plan was made, so the merged code \
@@ -74,7 +74,7 @@ pub(super) async fn check<'p>(
                 )]);
                 return Ok(plan);
             }
-            Verdict::NeedsEvaluation => {
+            Staleness::NeedsEvaluation => {
                 detail = Some(format!(
                     "Other runs have changed {} since.",
                     some_of(&changed)
@@ -82,12 +82,12 @@ pub(super) async fn check<'p>(
                 match Box::pin(values::evaluate(&request.engine, &plan, &*state, pool)).await {
                     Ok(bodies) => facts.bodies = bodies,
                     Err(invalid) => {
-                        facts.bodies = Bodies::Invalid;
+                        facts.bodies = BodyComparison::Invalid;
                         failure = invalid;
                     }
                 }
             }
-            Verdict::Stale(reason) => {
+            Staleness::Stale(reason) => {
                 let mut error = reason.into_error();
                 error.detail = detail.unwrap_or(error.detail);
                 failure.diagnostics.insert(0, error);
@@ -99,8 +99,8 @@ pub(super) async fn check<'p>(
 
 /// Fills in the facts about the state. Returns the rebased plan, and the records whose values have
 /// changed.
-fn gather<'p>(
-    facts: &mut Facts,
+fn gather_facts<'p>(
+    facts: &mut StalenessFacts,
     plan: &'p Plan,
     state: &dyn StateView,
     pool: &Pool,
@@ -123,14 +123,14 @@ fn gather<'p>(
     }
     facts.records = compared.loaded;
     if !compared.changed.is_empty() && !content.destroy {
-        facts.bodies = Bodies::NotEvaluated;
+        facts.bodies = BodyComparison::NotEvaluated;
     }
 
     match later {
         None if compared.superseded.is_empty() => return Ok((Cow::Borrowed(plan), Vec::new())),
         None => {}
         Some(later) => {
-            facts.changes = changes(content);
+            facts.changes = planned_changes(content);
             facts.is_pruned = later.is_pruned;
             facts.runs = later.runs;
         }
@@ -141,7 +141,7 @@ fn gather<'p>(
 
 /// Summarises what a plan does to existing objects, under the addresses that their records have
 /// before the plan's moves.
-fn changes(content: &Content) -> Changes {
+fn planned_changes(content: &Content) -> PlannedChanges {
     let basis = &content.basis;
     let mut origins = HashMap::new();
     for (from, to) in &content.moves {
@@ -155,7 +155,7 @@ fn changes(content: &Content) -> Changes {
         targets.map(|target| stored(&target.address)).collect()
     };
     let referrers = content.referrers.iter().flat_map(|all| &all.of_updates);
-    Changes {
+    PlannedChanges {
         updated: with_action(Action::Update),
         destroyed: basis.destroyed.iter().cloned().collect(),
         disposable: basis.disposable.clone(),

@@ -30,13 +30,13 @@ use pravo_model::state::{Change, IntentAction, StateError, StateWriter};
 use pravo_model::{Address, Location};
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
+use super::group_commit::{CommitHold, CommitReceipt, Turn, TurnQueue};
 use super::locations;
 use super::operations::RunningOperations;
 use super::policies::DeferredRules;
-use super::recheck::Recheck;
-use super::results::Produced;
+use super::recheck::RecheckPlan;
+use super::results::ProducedObject;
 use super::schedule::{OpenSteps, StepId};
-use super::turns::{Hold, Receipt, Turn, Turns};
 use crate::bodies::Body;
 use crate::diagnostics::Failed;
 use crate::objects::guard::CreateGuard;
@@ -54,13 +54,13 @@ use crate::run::shell::Provisioning;
 use crate::validity::Problem;
 
 /// How often a long operation reports that it is still running.
-const STILL: Duration = Duration::from_secs(10);
+const PROGRESS_INTERVAL: Duration = Duration::from_secs(10);
 
 /// What all steps of an apply share.
 pub(super) struct StepContext {
     pub(super) pool: Arc<Pool>,
     pub(super) services: Arc<Services>,
-    pub(super) recheck: Recheck,
+    pub(super) recheck: RecheckPlan,
     /// The resources that are replaced by `replace_triggered_by`.
     pub(super) triggered: HashSet<Address>,
     /// The imported records whose secrets a saved plan has left out, until their first step has
@@ -86,7 +86,7 @@ pub(super) struct StepContext {
     /// Limits how many steps replan at the same time.
     pub(super) preparing: Arc<Semaphore>,
     /// Limits how many provider calls run at the same time.
-    pub(super) turns: Arc<Turns>,
+    pub(super) turns: Arc<TurnQueue>,
 }
 
 /// A step that is ready.
@@ -135,7 +135,7 @@ pub(super) struct StepResult {
     /// The new record, or `None` if the step did not change it.
     pub(super) record: Option<Option<Record>>,
     /// The object, if one was created, updated or read.
-    pub(super) produced: Option<Produced>,
+    pub(super) produced: Option<ProducedObject>,
     /// The files that the provider has read to plan that object.
     pub(super) files: Option<InputFiles>,
     /// The key of the object that a create deposed.
@@ -148,8 +148,8 @@ pub(super) struct StepResult {
 
 /// A result that is waiting for its commit.
 pub(super) struct QueuedResult {
-    pub(super) receipt: Receipt,
-    pub(super) hold: Option<Arc<Hold>>,
+    pub(super) receipt: CommitReceipt,
+    pub(super) hold: Option<Arc<CommitHold>>,
     /// `None` for a deletion.
     pub(super) object: Option<UnrecordedObject>,
 }
@@ -187,21 +187,21 @@ struct RunningStep<'a> {
     turn: Option<Turn>,
     /// These keep the results of the step's dependencies from being committed before its intent can
     /// join them.
-    holds: Vec<Arc<Hold>>,
+    holds: Vec<Arc<CommitHold>>,
     /// Whether the change has read local files, although its plan has not.
     has_unplanned_files: bool,
-    done: StepResult,
+    step_result: StepResult,
 }
 
 /// Runs a step to its end, and reports a failure to the observer.
 pub(super) async fn run(
     context: Arc<StepContext>,
     mut job: StepJob,
-    holds: Vec<Arc<Hold>>,
+    holds: Vec<Arc<CommitHold>>,
 ) -> StepResult {
     // The semaphores are never closed.
     let permit = Arc::clone(&context.preparing).acquire_owned().await.ok();
-    let mut done = StepResult {
+    let mut step_result = StepResult {
         step: job.step,
         address: job.target.address.clone(),
         result: Err(Failed),
@@ -214,11 +214,11 @@ pub(super) async fn run(
         queued: None,
     };
     if context.interrupt.level() > 0 {
-        done.result = Ok(StepOutcome::NotStarted);
-        return done;
+        step_result.result = Ok(StepOutcome::NotStarted);
+        return step_result;
     }
 
-    let completed = import::complete(&context, &mut job, &mut done.diagnostics).await;
+    let completed = import::complete(&context, &mut job, &mut step_result.diagnostics).await;
     let mut run = RunningStep {
         context: &context,
         job: &job,
@@ -227,7 +227,7 @@ pub(super) async fn run(
         turn: None,
         holds,
         has_unplanned_files: false,
-        done,
+        step_result,
     };
     let located = run.check_location().await;
     let result = match &job.work {
@@ -241,22 +241,22 @@ pub(super) async fn run(
         Work::DeleteDeposed(key) => run.delete_deposed(key, Operation::DeleteDeposed).await,
     };
 
-    let mut done = run.done;
-    context.operations.end(&done.address);
-    done.result = result;
+    let mut step_result = run.step_result;
+    context.operations.end(&step_result.address);
+    step_result.result = result;
     if result.is_err() {
-        let errors = done
+        let errors = step_result
             .diagnostics
             .iter()
             .filter(|diagnostic| diagnostic.is_error())
             .cloned()
             .collect();
         context.observer.event(RunEvent::Failed {
-            address: done.address.clone(),
+            address: step_result.address.clone(),
             diagnostics: errors,
         });
     }
-    done
+    step_result
 }
 
 impl<'a> RunningStep<'a> {
@@ -280,7 +280,7 @@ impl<'a> RunningStep<'a> {
             &job.slot,
             instance,
             planned,
-            &mut self.done.diagnostics,
+            &mut self.step_result.diagnostics,
         )
         .await
     }
@@ -288,7 +288,7 @@ impl<'a> RunningStep<'a> {
     /// Fails the step because its provider has violated the protocol.
     fn bug(&mut self, what: &str, problems: &[Problem]) -> Failed {
         let subject = &self.job.subject;
-        self.done
+        self.step_result
             .diagnostics
             .push(subject.reporter.bug(subject.package(), what, problems));
         Failed
@@ -315,20 +315,20 @@ impl<'a> RunningStep<'a> {
             .turns
             .begin(intent, undo.clone(), std::mem::take(&mut self.holds))
             .await
-            .map_err(|error| self.not_written(&error))?;
+            .map_err(|error| self.fail_unwritten(&error))?;
         if self.turn.is_none() {
             return Ok(false);
         }
 
         // The turn may have come before the apply noticed an interrupt.
-        if !self.context.operations.try_begin(&self.done.address) {
+        if !self.context.operations.try_begin(&self.step_result.address) {
             self.commit(undo).await?;
             return Ok(false);
         }
         self.context
             .writer
-            .calling(&self.done.address)
-            .map_err(|error| self.not_written(&error))?;
+            .calling(&self.step_result.address)
+            .map_err(|error| self.fail_unwritten(&error))?;
         Ok(true)
     }
 
@@ -340,7 +340,7 @@ impl<'a> RunningStep<'a> {
             .turns
             .commit(self.turn.take(), changes)
             .await
-            .map_err(|error| self.not_written(&error))
+            .map_err(|error| self.fail_unwritten(&error))
     }
 
     /// Whether the step may end with [`Self::queue_result`].
@@ -365,7 +365,7 @@ impl<'a> RunningStep<'a> {
             Some(Box::new(move || observer.event(completed))),
             self.job.has_dependents,
         );
-        self.done.queued = Some(QueuedResult {
+        self.step_result.queued = Some(QueuedResult {
             receipt,
             hold,
             object,
@@ -373,25 +373,30 @@ impl<'a> RunningStep<'a> {
     }
 
     /// Fails the step because the state could not be written.
-    fn not_written(&mut self, error: &StateError) -> Failed {
-        self.done.diagnostics.push(state_diagnostic(error));
+    fn fail_unwritten(&mut self, error: &StateError) -> Failed {
+        self.step_result.diagnostics.push(state_diagnostic(error));
         Failed
     }
 
     /// Reports that the provider is about to be called.
-    fn started(&self, operation: Operation, id: Option<String>) {
-        tracing::debug!(address = %self.done.address, ?operation, "calling the provider");
+    fn report_started(&self, operation: Operation, id: Option<String>) {
+        tracing::debug!(address = %self.step_result.address, ?operation, "calling the provider");
         self.event(RunEvent::Started {
-            address: self.done.address.clone(),
+            address: self.step_result.address.clone(),
             operation,
             id,
         });
     }
 
     /// Builds the event for an operation that has succeeded.
-    fn completed(&self, operation: Operation, began: Instant, id: Option<String>) -> RunEvent {
+    fn completed_event(
+        &self,
+        operation: Operation,
+        began: Instant,
+        id: Option<String>,
+    ) -> RunEvent {
         RunEvent::Completed {
-            address: self.done.address.clone(),
+            address: self.step_result.address.clone(),
             operation,
             elapsed: began.elapsed(),
             id,
@@ -400,7 +405,7 @@ impl<'a> RunningStep<'a> {
 
     /// The change that opens the intent of this step. `deposed` is the key of the object if that is
     /// a deposed one, and `record` is what a create is going to record.
-    fn open(
+    fn open_intent(
         &self,
         action: IntentAction,
         deposed: Option<String>,
@@ -408,7 +413,7 @@ impl<'a> RunningStep<'a> {
     ) -> Change {
         Change::Open(
             Intent {
-                address: self.done.address.clone(),
+                address: self.step_result.address.clone(),
                 action,
                 deposed,
                 record: record.map(Box::new),
@@ -419,7 +424,7 @@ impl<'a> RunningStep<'a> {
     }
 
     /// The change that closes the intent of this step, for the current object or the `deposed` one.
-    fn close(&self, deposed: Option<String>) -> Change {
-        Change::Close(self.done.address.clone(), deposed)
+    fn close_intent(&self, deposed: Option<String>) -> Change {
+        Change::Close(self.step_result.address.clone(), deposed)
     }
 }

@@ -45,7 +45,7 @@ pub(crate) fn warnings(
             reason.as_str(),
         ));
     }
-    object(block.into(), config, &Path::root(), &mut found);
+    find_in_object(block.into(), config, &Path::root(), &mut found);
     found
         .into_iter()
         .map(|(path, what, reason)| reporter.deprecated(&path, &what, reason))
@@ -57,7 +57,7 @@ pub(crate) fn warnings(
 type Deprecations<'s> = Vec<(Path, String, &'s str)>;
 
 /// Adds the deprecated attributes and blocks that the object `value` sets to `found`.
-fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecations<'s>) {
+fn find_in_object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecations<'s>) {
     let is_set = |value: &Value| !value.is_null() && !value.is_unknown();
     for (name, attribute) in shape.attributes() {
         let value = value.attribute(name);
@@ -73,7 +73,7 @@ fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecat
             ));
         }
         if let AttributeKind::Nested(nesting, attributes) = &attribute.kind {
-            below(*nesting, attributes.into(), value, &path, found);
+            find_in_elements(*nesting, attributes.into(), value, &path, found);
         }
     }
 
@@ -90,12 +90,12 @@ fn object<'s>(shape: Shape<'s>, value: &Value, path: &Path, found: &mut Deprecat
                 reason,
             ));
         }
-        below(nested.nesting, (&nested.block).into(), value, &path, found);
+        find_in_elements(nested.nesting, (&nested.block).into(), value, &path, found);
     }
 }
 
 /// Adds the deprecated parts of each object in a nested attribute or block to `found`.
-fn below<'s>(
+fn find_in_elements<'s>(
     nesting: Nesting,
     shape: Shape<'s>,
     value: &Value,
@@ -103,10 +103,10 @@ fn below<'s>(
     found: &mut Deprecations<'s>,
 ) {
     match (nesting, value) {
-        (Nesting::Single | Nesting::Group, value) => object(shape, value, path, found),
+        (Nesting::Single | Nesting::Group, value) => find_in_object(shape, value, path, found),
         (Nesting::List | Nesting::Set, Value::List(elements)) => {
             for (index, element) in elements.iter().enumerate() {
-                object(
+                find_in_object(
                     shape,
                     element,
                     &path.then(PathStep::Index(index as u64)),
@@ -116,7 +116,7 @@ fn below<'s>(
         }
         (Nesting::Map, Value::Map(entries)) => {
             for (key, element) in entries {
-                object(
+                find_in_object(
                     shape,
                     element,
                     &path.then(PathStep::Key(key.clone())),

@@ -10,12 +10,12 @@ use crate::validity::Problem;
 /// All problems with a body. The body is not completed, so unset attributes may be absent or null.
 pub(crate) fn check_config(shape: Shape<'_>, config: &Value) -> Vec<Problem> {
     let mut problems = Vec::new();
-    object(shape, config, &Path::root(), &mut problems);
+    check_object(shape, config, &Path::root(), &mut problems);
     problems
 }
 
 /// Checks that `config` is an object with exactly the attributes and blocks that `shape` allows.
-fn object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Problem>) {
+fn check_object(shape: Shape<'_>, config: &Value, path: &Path, problems: &mut Vec<Problem>) {
     let entries = match config {
         Value::Map(entries) => entries,
         Value::Unknown => return,
@@ -77,30 +77,32 @@ fn check_attribute(
             ));
         }
         value => match &attribute.kind {
-            AttributeKind::Type(kind) if !lenient(value, kind) => {
+            AttributeKind::Type(kind) if !conforms_leniently(value, kind) => {
                 problems.push(Problem::new(path, format!("{name} must be of type {kind}")))
             }
             AttributeKind::Type(_) => {}
             AttributeKind::Nested(nesting, attributes) => {
-                elements(*nesting, attributes.into(), value, path, problems)
+                check_elements(*nesting, attributes.into(), value, path, problems)
             }
         },
     }
 }
 
 /// Whether a value conforms to a type, except that objects may leave out attributes.
-fn lenient(value: &Value, kind: &pravo_model::Type) -> bool {
+fn conforms_leniently(value: &Value, kind: &pravo_model::Type) -> bool {
     use pravo_model::Type;
     match (kind, value) {
-        (Type::Object(kinds), Value::Map(entries)) => entries
+        (Type::Object(kinds), Value::Map(entries)) => entries.iter().all(|(name, value)| {
+            kinds
+                .get(name)
+                .is_some_and(|kind| conforms_leniently(value, kind))
+        }),
+        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => elements
             .iter()
-            .all(|(name, value)| kinds.get(name).is_some_and(|kind| lenient(value, kind))),
-        (Type::List(kind) | Type::Set(kind), Value::List(elements)) => {
-            elements.iter().all(|element| lenient(element, kind))
-        }
-        (Type::Map(kind), Value::Map(entries)) => {
-            entries.values().all(|element| lenient(element, kind))
-        }
+            .all(|element| conforms_leniently(element, kind)),
+        (Type::Map(kind), Value::Map(entries)) => entries
+            .values()
+            .all(|element| conforms_leniently(element, kind)),
         (kind, value) => conforms(value, kind),
     }
 }
@@ -136,7 +138,7 @@ fn check_block(
     }
 
     if !value.is_null() {
-        elements(
+        check_elements(
             nested.nesting,
             (&nested.block).into(),
             value,
@@ -147,7 +149,7 @@ fn check_block(
 }
 
 /// Checks each object in a nested attribute or block.
-fn elements(
+fn check_elements(
     nesting: Nesting,
     shape: Shape<'_>,
     value: &Value,
@@ -156,14 +158,14 @@ fn elements(
 ) {
     match (nesting, value) {
         (_, Value::Unknown) => {}
-        (Nesting::Single | Nesting::Group, value) => object(shape, value, path, problems),
+        (Nesting::Single | Nesting::Group, value) => check_object(shape, value, path, problems),
         (Nesting::List | Nesting::Set, Value::List(elements)) => {
             for (index, element) in elements
                 .iter()
                 .enumerate()
                 .filter(|(_, element)| !element.is_null())
             {
-                object(
+                check_object(
                     shape,
                     element,
                     &path.then(PathStep::Index(index as u64)),
@@ -173,7 +175,7 @@ fn elements(
         }
         (Nesting::Map, Value::Map(entries)) => {
             for (key, element) in entries.iter().filter(|(_, element)| !element.is_null()) {
-                object(
+                check_object(
                     shape,
                     element,
                     &path.then(PathStep::Key(key.clone())),

@@ -142,7 +142,7 @@ pub(crate) fn from_object(
     path: &Path,
 ) -> MarkedAnswer {
     let sensitive = [sensitive, &subject.schema().sensitive_by_rule(object)].concat();
-    marked(
+    marked_answer(
         subject,
         object.get(path).cloned().unwrap_or_default(),
         &sensitive,
@@ -162,13 +162,13 @@ pub(crate) fn from_record(
         Some(object) if !subject.schema().sensitive_rules.is_empty() => {
             from_object(&subject, &subject.restore(object), &object.sensitive, path)
         }
-        Some(object) => marked(
+        Some(object) => marked_answer(
             &subject,
             subject.restore_attribute(object, path),
             &object.sensitive,
             path,
         ),
-        None => marked(&subject, Value::Unknown, &[], path),
+        None => marked_answer(&subject, Value::Unknown, &[], path),
     })
 }
 
@@ -259,7 +259,7 @@ pub(crate) fn expected_object(
 
 /// Builds the answer for `value`, which is the part of an object at `path`. The answer is sensitive
 /// if the schema or the paths in `sensitive` say so. Only a whole object comes with marks.
-fn marked(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> MarkedAnswer {
+fn marked_answer(subject: &Subject, value: Value, sensitive: &[Path], path: &Path) -> MarkedAnswer {
     let is_set = |secret: &Path| value.get(secret).is_some_and(|secret| !secret.is_null());
     let holds_secret = path.steps().is_empty() && subject.sensitive(&value).iter().any(is_set);
     let marks = path.steps().is_empty().then(|| sensitive.to_vec());

@@ -115,7 +115,7 @@ impl ConfiguredSecrets {
     /// Marks the parts of an output that a sensitive rule marks in some body.
     pub(crate) fn mark(&self, output: &mut Output) {
         if !self.by_rule.is_empty() {
-            find(
+            mark_secret_parts(
                 &output.value,
                 Path::root(),
                 &|part| self.by_rule.contains(part),
@@ -133,7 +133,7 @@ impl ConfiguredSecrets {
                 part.as_str()
                     .is_some_and(|text| copies.certainly_occur_in(text))
             };
-            find(&output.value, Path::root(), &is_copy, &mut output.sensitive);
+            mark_secret_parts(&output.value, Path::root(), &is_copy, &mut output.sensitive);
         }
     }
 
@@ -141,7 +141,7 @@ impl ConfiguredSecrets {
     pub(crate) fn are_in(&self, value: &Value) -> bool {
         let mut marks = Vec::new();
         if !self.by_rule.is_empty() {
-            find(
+            mark_secret_parts(
                 value,
                 Path::root(),
                 &|part| self.by_rule.contains(part),
@@ -162,12 +162,17 @@ fn texts(value: &Value) -> impl Iterator<Item = String> {
 }
 
 /// Adds to `marks` the path of each outermost part of `value` for which `is_secret` is true.
-fn find(value: &Value, path: Path, is_secret: &dyn Fn(&Value) -> bool, marks: &mut Vec<Path>) {
+fn mark_secret_parts(
+    value: &Value,
+    path: Path,
+    is_secret: &dyn Fn(&Value) -> bool,
+    marks: &mut Vec<Path>,
+) {
     match value {
         _ if is_secret(value) => marks.push(path),
         Value::Map(entries) => {
             for (name, inner) in entries {
-                find(
+                mark_secret_parts(
                     inner,
                     path.then(PathStep::Attribute(name.clone())),
                     is_secret,
@@ -177,7 +182,7 @@ fn find(value: &Value, path: Path, is_secret: &dyn Fn(&Value) -> bool, marks: &m
         }
         Value::List(elements) => {
             for (index, inner) in (0..).zip(elements) {
-                find(inner, path.then(PathStep::Index(index)), is_secret, marks);
+                mark_secret_parts(inner, path.then(PathStep::Index(index)), is_secret, marks);
             }
         }
         _ => {}

@@ -98,7 +98,7 @@ pub(crate) async fn converse<P: Participant>(
     // Whether the batch in `ahead` was evaluated before the latest answers were given.
     let mut outdated = false;
     let mut relations = None;
-    let mut copies = Copies::default();
+    let mut copies = InstanceCopies::default();
     loop {
         let Batch {
             events, more, done, ..
@@ -144,12 +144,12 @@ pub(crate) async fn converse<P: Participant>(
 
 /// The instances that were passed unchanged, by the IDs of their copies.
 #[derive(Default)]
-struct Copies {
+struct InstanceCopies {
     originals: HashMap<InstanceId, InstanceId>,
     addresses: HashMap<InstanceId, Address>,
 }
 
-impl Copies {
+impl InstanceCopies {
     /// Points a body that uses a copy at the original instance, and notes the address of the copy.
     fn resolve(&self, body: Body) -> Body {
         Body {
@@ -166,7 +166,7 @@ impl Copies {
 fn deliver<P: Participant>(
     events: Vec<Event>,
     relations: &mut Option<Relations>,
-    copies: &mut Copies,
+    copies: &mut InstanceCopies,
     participant: &mut P,
 ) -> Result<Option<Diagnostic>, P::Error> {
     for event in events {

@@ -188,11 +188,11 @@ impl<'a> Survey<'a> {
     }
 
     /// The recorded answer about `owner`, if `owner` is one of the addresses that are refreshed.
-    fn previous(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
+    fn answer_before_refresh(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
         if !self.refreshes(owner) {
             return None;
         }
-        self.recorded(owner, path)
+        self.recorded_answer(owner, path)
     }
 
     /// Runs a conversation to its end. The conversation must have been started for inspection.
@@ -224,7 +224,7 @@ impl<'a> Survey<'a> {
     /// Answers a question about `path` in the object of `owner` from the known objects or the
     /// records. Returns `None` if the question has to wait, because there is no record, the owner
     /// is to be fetched, or the record has to be upgraded first.
-    fn recorded(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
+    fn recorded_answer(&mut self, owner: &Address, path: &Path) -> Option<MarkedAnswer> {
         let planned = self.planned.filter(|objects| objects.contains_key(owner));
         if let Some(objects) = planned.or(self.objects) {
             return objects
@@ -261,7 +261,7 @@ impl<'a> Survey<'a> {
             .fetcher
             .as_ref()
             .is_some_and(|fetcher| fetcher.wanted.is_none());
-        if precedes_plan && let Some(expected) = self.expected(owner, path, Some(&record)) {
+        if precedes_plan && let Some(expected) = self.expected_answer(owner, path, Some(&record)) {
             return Some(expected);
         }
 
@@ -286,7 +286,7 @@ impl<'a> Survey<'a> {
     }
 
     /// Answers a question about the whole object of a resource with the help of its body.
-    fn expected(
+    fn expected_answer(
         &self,
         owner: &Address,
         path: &Path,
@@ -329,13 +329,13 @@ impl<'a> Survey<'a> {
                 self.upgraded.insert(owner.clone(), record);
             }
             if self.upgraded.contains_key(&owner)
-                && let Some(answer) = self.recorded(&owner, &path)
+                && let Some(answer) = self.recorded_answer(&owner, &path)
             {
                 self.answers.push(question, answer);
                 continue;
             }
 
-            let previous = self.previous(&owner, &path);
+            let previous = self.answer_before_refresh(&owner, &path);
             let Some((fetcher, body, instance)) = self
                 .bodies
                 .get(&owner)
@@ -419,8 +419,8 @@ impl<'a> Survey<'a> {
                 ephemeral: self.ephemerals.contains(&owner),
             };
             let answer = self
-                .previous(&owner, &path)
-                .or_else(|| self.expected(&owner, &path, None));
+                .answer_before_refresh(&owner, &path)
+                .or_else(|| self.expected_answer(&owner, &path, None));
             self.answers
                 .push(question, answer.unwrap_or(unknown.into()));
         }
@@ -551,7 +551,7 @@ impl<F: FnMut(Found) + Send> Participant for Surveyor<'_, F> {
         let recorded = if survey.refreshes(&owner) {
             None
         } else {
-            survey.recorded(&owner, &path)
+            survey.recorded_answer(&owner, &path)
         };
         match recorded {
             Some(answer) => survey.answers.push(question, answer),

@@ -193,7 +193,7 @@ async fn compare_all(
     let mut changes = Vec::new();
     let mut doubtful = Vec::new();
     let mut confirmed = HashSet::new();
-    let mut waiting = reads(request, pool, &instances, &bodies, &mut report)?
+    let mut waiting = read_jobs(request, pool, &instances, &bodies, &mut report)?
         .into_iter()
         .peekable();
     let imported = ImportedLocations::read(request.state)?;
@@ -208,7 +208,7 @@ async fn compare_all(
         while let Some(read) =
             waiting.next_if(|read| reads.len() < read.subject.concurrency(parallelism))
         {
-            reads.spawn(run(
+            reads.spawn(run_read(
                 Arc::clone(pool),
                 Arc::clone(&request.engine.observer),
                 read,
@@ -243,7 +243,7 @@ async fn compare_all(
                 if read.objects.is_ok() && read.job.config.is_none() {
                     confirmed.insert(instance.clone());
                 }
-                note(pool, read, &mut report, &mut changes);
+                add_to_report(pool, read, &mut report, &mut changes);
             }
         }
     }
@@ -253,7 +253,7 @@ async fn compare_all(
         let record = &read.job.record;
         match displaced.get(&record.instance) {
             Some(mismatch) => report.errors.push(mismatch.clone().about(&record.address)),
-            None => note(pool, read, &mut report, &mut changes),
+            None => add_to_report(pool, read, &mut report, &mut changes),
         }
     }
 
@@ -266,7 +266,7 @@ async fn compare_all(
             .is_ok_and(|(_, current)| !current.value.is_null());
         let record = &read.job.record;
         if confirmed.contains(&record.instance) || (request.accept.is_none() && exists) {
-            note(pool, read, &mut report, &mut changes);
+            add_to_report(pool, read, &mut report, &mut changes);
         } else {
             report
                 .errors
@@ -317,7 +317,7 @@ fn is_doubtful(pool: &Pool, imported: &ImportedLocations, finished: &FinishedRea
 
 /// Prepares a read for each record that has an object. A record whose type or provider
 /// configuration is not known gets an error in the `report` instead.
-fn reads(
+fn read_jobs(
     request: &DriftRun<'_>,
     pool: &Pool,
     instances: &Instances,
@@ -393,9 +393,9 @@ fn reads(
 }
 
 /// Runs one read as a task of its own.
-async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) -> FinishedRead {
+async fn run_read(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) -> FinishedRead {
     let mut diagnostics = Vec::new();
-    let objects = current(&pool, &*observer, &job, &mut diagnostics).await;
+    let objects = read_object(&pool, &*observer, &job, &mut diagnostics).await;
     FinishedRead {
         job,
         objects,
@@ -404,7 +404,7 @@ async fn run(pool: Arc<Pool>, observer: Arc<dyn Observer>, job: ReadJob) -> Fini
 }
 
 /// Reads a resource's object or a data source. Returns the recorded object and the current one.
-async fn current(
+async fn read_object(
     pool: &Pool,
     observer: &dyn Observer,
     read: &ReadJob,
@@ -450,7 +450,12 @@ async fn current(
 }
 
 /// Adds the result of a read to the `report`, and the change that would accept it to `changes`.
-fn note(pool: &Pool, read: FinishedRead, report: &mut DriftReport, changes: &mut Vec<Change>) {
+fn add_to_report(
+    pool: &Pool,
+    read: FinishedRead,
+    report: &mut DriftReport,
+    changes: &mut Vec<Change>,
+) {
     let ReadJob {
         subject,
         record,

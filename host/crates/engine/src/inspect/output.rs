@@ -5,7 +5,7 @@ use pravo_model::front_end::{Conversation, ProjectOutputs};
 use pravo_model::specification::Output;
 
 use super::evaluate::Evaluation;
-use super::unapplied::Configured;
+use super::unapplied::ConfiguredResources;
 use crate::front_end::configured_secrets::ConfiguredSecrets;
 use crate::front_end::conversation::{project_outputs, read_output};
 use crate::front_end::survey::Found;
@@ -31,7 +31,7 @@ impl Evaluation<'_> {
         path: Option<&str>,
     ) -> Result<(Output, Option<Diagnostic>), Failure> {
         let mut specification = self.start()?;
-        let mut configured = Configured::new(self.state, self.new_pool())?;
+        let mut configured = ConfiguredResources::new(self.state, self.new_pool())?;
         let output = self
             .read(specification.as_mut(), path, |found| configured.add(found))
             .await?;

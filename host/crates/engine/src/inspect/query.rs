@@ -23,7 +23,7 @@ use crate::run::failure::Failure;
 use crate::run::observer::Silent;
 
 /// The arguments of [`Engine::query`].
-struct Query<'a> {
+struct QueryRun<'a> {
     engine: &'a Engine<'a>,
     state: &'a dyn StateView,
     type_name: &'a str,
@@ -59,7 +59,7 @@ impl Engine<'_> {
         instance: Option<&Address>,
         list: ListRequest,
     ) -> Result<Listing, Failure> {
-        let request = Query {
+        let request = QueryRun {
             engine: self,
             state,
             type_name,
@@ -77,7 +77,7 @@ impl Engine<'_> {
 }
 
 /// Configures the providers, lists the objects, and pairs each object with its record.
-async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failure> {
+async fn run(request: &QueryRun<'_>, services: &Services) -> Result<Listing, Failure> {
     let configuring = Configuring::new(request.engine.front_end, request.state, services);
     let mut specification = configuring.start()?;
     let collect = |instances: &mut Vec<_>, found| {
@@ -92,7 +92,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
     } = configuring.run(&mut specification, collect).await?;
 
     let failure = |diagnostics| Failure::new(diagnostics, specification.sources().clone());
-    let (instance, schema) = choose(request, &instances)
+    let (instance, schema) = choose_instance(request, &instances)
         .map_err(|error| failure([&[error], diagnostics.as_slice()].concat()))?;
     let subject = Subject::new(
         &services.pool,
@@ -116,7 +116,7 @@ async fn run(request: &Query<'_>, services: &Services) -> Result<Listing, Failur
         return Err(failure(diagnostics));
     };
 
-    let managed = managed(request, &instance, &instances, &recognition)?;
+    let managed = managed_objects(request, &instance, &instances, &recognition)?;
     let objects = objects.into_iter().map(|object| {
         let address = managed.get(&recognition.of_listed(&object)?).cloned();
         Ok((object, address))
@@ -137,8 +137,8 @@ fn are_alike(one: &Instance, other: &Instance) -> bool {
 
 /// Chooses the instance to ask, and returns it with its schema. Fails unless exactly one instance
 /// can list the type. Of several instances that are alike, the outermost stands for all.
-fn choose(
-    request: &Query<'_>,
+fn choose_instance(
+    request: &QueryRun<'_>,
     instances: &[Instance],
 ) -> Result<(Instance, Arc<ProviderSchema>), Diagnostic> {
     let type_name = request.type_name;
@@ -213,7 +213,7 @@ fn choose(
 /// Checks the filter and has the provider list the objects. Each object's value is replaced with
 /// its configuration if the provider can derive one.
 async fn list(
-    request: &Query<'_>,
+    request: &QueryRun<'_>,
     pool: &Pool,
     instance: &Instance,
     schema: &ProviderSchema,
@@ -266,8 +266,8 @@ async fn list(
 }
 
 /// The addresses of the type's records, by their identities.
-fn managed(
-    request: &Query<'_>,
+fn managed_objects(
+    request: &QueryRun<'_>,
     instance: &Instance,
     instances: &[Instance],
     recognition: &Recognition,

@@ -24,14 +24,14 @@ use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
 /// The resources of a specification, to be compared with their records.
-pub(super) struct Configured<'a> {
+pub(super) struct ConfiguredResources<'a> {
     state: &'a dyn StateView,
     pool: Arc<Pool>,
     instances: Instances,
     bodies: BTreeMap<Address, Box<Body>>,
 }
 
-impl<'a> Configured<'a> {
+impl<'a> ConfiguredResources<'a> {
     pub(super) fn new(state: &'a dyn StateView, pool: Arc<Pool>) -> Result<Self, Failure> {
         pool.set_addresses(ConfirmedAddresses::read(state)?);
         Ok(Self {

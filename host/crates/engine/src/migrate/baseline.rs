@@ -12,7 +12,7 @@ use super::object_key::{Digest, ObjectKey};
 use crate::records::Record;
 use crate::records::ledger::Ledger;
 
-pub(super) type Records = BTreeMap<Address, Record>;
+pub(super) type RecordsByAddress = BTreeMap<Address, Record>;
 
 /// What the other program's state held at the last import. It has hashes and addresses, but no
 /// attribute.
@@ -21,12 +21,12 @@ pub(super) struct Baseline {
     /// The last transaction before that import.
     transaction: u64,
     /// By [`ForeignRecord::name`].
-    pub entries: BTreeMap<String, Entry>,
+    pub entries: BTreeMap<String, BaselineEntry>,
 }
 
 /// One resource of the other program's state, as it was at the last import.
 #[derive(Clone, Debug, Serialize, Deserialize)]
-pub(super) struct Entry {
+pub(super) struct BaselineEntry {
     /// The address of its record.
     pub address: Address,
     pub object: ObjectKey,
@@ -53,7 +53,10 @@ impl Baseline {
     /// Reads the stored baseline, and updates it with what has happened to its records since.
     /// Returns `None` if an earlier release did the import, or if the moves since have been pruned
     /// from the history.
-    pub fn read(state: &dyn StateView, records: &Records) -> Result<Option<Self>, StateError> {
+    pub fn read(
+        state: &dyn StateView,
+        records: &RecordsByAddress,
+    ) -> Result<Option<Self>, StateError> {
         let Some(mut baseline): Option<Self> = AnnotationKey::TerraformBaseline.read_json(state)?
         else {
             return Ok(None);
@@ -105,7 +108,7 @@ impl Baseline {
         record: &Record,
         address: &Address,
     ) {
-        let entry = Entry {
+        let entry = BaselineEntry {
             address: address.clone(),
             object: ObjectKey::of(record),
             contents: contents(foreign),
@@ -118,7 +121,11 @@ impl Baseline {
 
     /// Returns the entry for a foreign record, if the other program has not changed that record
     /// since.
-    pub fn unchanged(&self, foreign: &ForeignRecord, provider: Option<&Address>) -> Option<Entry> {
+    pub fn unchanged(
+        &self,
+        foreign: &ForeignRecord,
+        provider: Option<&Address>,
+    ) -> Option<BaselineEntry> {
         let mut entry = self.entries.get(&foreign.name)?.clone();
         let has_details = match entry.details.replace(details(foreign, provider)) {
             None => entry.provider.is_none() || entry.provider.as_ref() == provider,

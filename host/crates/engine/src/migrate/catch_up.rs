@@ -13,8 +13,8 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{Change, IntentAction, StateView};
 
-use super::baseline::{Baseline, Entry, Records};
-use super::edges::Edges;
+use super::baseline::{Baseline, BaselineEntry, RecordsByAddress};
+use super::edges::ForeignEdges;
 use super::object_key::{Digest, ObjectKey};
 use super::placement::Placement;
 use super::rule::{Ours, Theirs, Winner, interruptions, settled_deletions, unread, winner};
@@ -26,15 +26,15 @@ use crate::run::failure::Failure;
 
 /// What Terraform has changed at one of pravo's addresses.
 #[derive(Default)]
-struct Difference<'a> {
+struct ForeignChange<'a> {
     name: &'a str,
-    before: Option<&'a Entry>,
+    before: Option<&'a BaselineEntry>,
     after: Option<Record>,
 }
 
 /// pravo's side of a later import, and the conflicts that have been found so far.
-struct Merge<'a> {
-    records: Records,
+struct StateMerge<'a> {
+    records: RecordsByAddress,
     interrupted: HashMap<Address, IntentAction>,
     /// The addresses whose records the next plan keeps, there or after a move.
     declared: HashSet<&'a Address>,
@@ -64,7 +64,7 @@ impl Engine<'_> {
         let bodies = placement.bodies.values();
         let records = records.map(|one| (one.address.clone(), one)).collect();
         let baseline = Baseline::read(state, &records)?;
-        let mut merge = Merge {
+        let mut merge = StateMerge {
             records,
             interrupted: interruptions(state)?,
             declared: bodies
@@ -92,7 +92,7 @@ impl Engine<'_> {
         }
 
         // An entry that has changed or is gone makes a difference at its earlier address.
-        let mut differences = BTreeMap::<_, Difference<'_>>::new();
+        let mut differences = BTreeMap::<_, ForeignChange<'_>>::new();
         for (name, entry) in &baseline.entries {
             if !next.entries.contains_key(name) {
                 let difference = differences.entry(entry.address.clone()).or_default();
@@ -103,7 +103,7 @@ impl Engine<'_> {
 
         // A converted record makes a difference at its new address.
         let mut migration = Migration::default();
-        let mut edges = Edges::new(&placement);
+        let mut edges = ForeignEdges::new(&placement);
         let changed: Vec<_> = stream::iter(changed).buffered(PARALLELISM).collect().await;
         for (one, provider, fate, converted) in changed {
             let (mut record, warnings) = match converted {
@@ -179,13 +179,13 @@ impl Engine<'_> {
     }
 }
 
-impl Merge<'_> {
+impl StateMerge<'_> {
     /// Returns the addresses at which Terraform's version is taken, and adds everything that the
     /// user has to decide to the conflicts. `theirs` are the addresses at which Terraform has an
     /// entry.
     fn decide(
         &mut self,
-        differences: &BTreeMap<Address, Difference<'_>>,
+        differences: &BTreeMap<Address, ForeignChange<'_>>,
         theirs: &HashSet<&Address>,
     ) -> BTreeSet<Address> {
         // The objects that pravo no longer has where Terraform had them.
@@ -272,7 +272,7 @@ impl Merge<'_> {
     }
 
     /// Classifies what Terraform and pravo have each done at an address.
-    fn compare(&self, address: &Address, difference: &Difference<'_>) -> (Theirs, Ours) {
+    fn compare(&self, address: &Address, difference: &ForeignChange<'_>) -> (Theirs, Ours) {
         let contents = |one: &Record| {
             let deposed: BTreeSet<_> = one.deposed.iter().map(|old| old.key.clone()).collect();
             let attributes = ObjectKey::of(one).attributes;
@@ -303,7 +303,7 @@ impl Merge<'_> {
 }
 
 /// The identities of the objects in Terraform's entries that are new or have changed.
-fn arrivals(differences: &BTreeMap<Address, Difference<'_>>) -> HashSet<Digest> {
+fn arrivals(differences: &BTreeMap<Address, ForeignChange<'_>>) -> HashSet<Digest> {
     let records = differences.values().flat_map(|one| &one.after);
     records
         .map(|record| ObjectKey::of(record).identity().clone())

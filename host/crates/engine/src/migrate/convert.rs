@@ -6,7 +6,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{self, Status, TransactionId};
 use pravo_model::{Address, Dependencies, Path, Value};
 
-use super::placement::Place;
+use super::placement::RecordPlace;
 use super::{ForeignRecord, Objects};
 use crate::diagnostics::Failed;
 use crate::providers::calls::Calls;
@@ -53,7 +53,7 @@ pub(super) fn verbatim(
 
 /// Like [`verbatim`], with the provider instance, the dependencies and the sensitive paths that the
 /// specification has for the record's `place`.
-pub(super) fn placed(place: Place<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
+pub(super) fn placed(place: RecordPlace<'_>, foreign: &ForeignRecord, objects: &Objects) -> Record {
     let known = place.instance;
     let provider = ((*known.binding).clone(), known.instance.address.clone());
     let mut record = verbatim(place.address.clone(), foreign, objects, provider);
@@ -93,11 +93,11 @@ pub(super) async fn upgraded(
         .chain(record.deposed.iter_mut().map(|deposed| &mut deposed.object))
         .collect();
     for object in objects {
-        let value = value(pool, known, &subject, object, diagnostics).await?;
+        let value = upgraded_value(pool, known, &subject, object, diagnostics).await?;
         let mut sensitive: Vec<Path> = object
             .sensitive
             .iter()
-            .map(|path| fitted(path, &value))
+            .map(|path| shortened_to_fit(path, &value))
             .collect();
         sensitive.sort();
         sensitive.dedup();
@@ -115,7 +115,7 @@ pub(super) async fn upgraded(
 }
 
 /// Decodes a foreign object. That of a resource is upgraded by its provider.
-async fn value(
+async fn upgraded_value(
     pool: &Pool,
     known: &ProviderInstance,
     subject: &Subject,
@@ -159,7 +159,7 @@ fn noted<T>(result: Result<T, Diagnostic>, diagnostics: &mut Vec<Diagnostic>) ->
 
 /// Shortens a sensitive path to the part that exists in a value, but keeps at least its attribute.
 /// An upgrade may have changed the value's shape.
-fn fitted(path: &Path, mut value: &Value) -> Path {
+fn shortened_to_fit(path: &Path, mut value: &Value) -> Path {
     let mut length = 0;
     for step in path.steps() {
         let Some(inner) = value.get(&Path(vec![step.clone()])) else {

@@ -11,23 +11,23 @@ use super::ForeignRecord;
 use super::placement::Placement;
 
 /// The dependencies between the resource blocks of a foreign state.
-pub(super) struct Edges<'f> {
-    blocks: BTreeMap<&'f str, Block>,
+pub(super) struct ForeignEdges<'f> {
+    blocks: BTreeMap<&'f str, ForeignBlock>,
     /// The strongly connected component of each node, computed from both the foreign edges and
     /// those of the specification.
     components: HashMap<NodeIndex, usize>,
     /// A cache, keyed by the blocks that a record depends on, which are the same for many records.
-    targets: HashMap<Vec<NodeIndex>, Targets>,
+    targets: HashMap<Vec<NodeIndex>, TargetInstances>,
 }
 
 /// The instances of several blocks.
-struct Targets {
+struct TargetInstances {
     instances: Dependencies,
     /// Their union with each junction that has come up.
     unions: HashMap<JunctionId, Dependencies>,
 }
 
-impl Targets {
+impl TargetInstances {
     /// The union of these instances with `set`. Results are cached by junction, so that records
     /// which share a junction also share its union.
     fn union(&mut self, set: &Dependencies) -> Dependencies {
@@ -44,12 +44,12 @@ impl Targets {
     }
 }
 
-struct Block {
+struct ForeignBlock {
     node: NodeIndex,
     instances: Dependencies,
 }
 
-impl<'f> Edges<'f> {
+impl<'f> ForeignEdges<'f> {
     pub fn new(placement: &Placement<'f>) -> Self {
         let placed: Vec<_> = placement
             .placed()
@@ -73,13 +73,13 @@ impl<'f> Edges<'f> {
         let block = |(name, addresses): (_, Vec<Address>)| {
             (
                 name,
-                Block {
+                ForeignBlock {
                     node: graph.add_node(()),
                     instances: addresses.into_iter().collect(),
                 },
             )
         };
-        let blocks: BTreeMap<&str, Block> = members.into_iter().map(block).collect();
+        let blocks: BTreeMap<&str, ForeignBlock> = members.into_iter().map(block).collect();
         for (foreign, _) in placed {
             graph.extend_with_edges(
                 foreign_edges(&blocks, foreign).map(|(from, to)| (from.node, to.node)),
@@ -108,19 +108,22 @@ impl<'f> Edges<'f> {
         if nodes.is_empty() {
             return;
         }
-        let targets = self.targets.entry(nodes).or_insert_with(|| Targets {
-            instances: Dependencies::union_of(sets),
-            unions: HashMap::new(),
-        });
+        let targets = self
+            .targets
+            .entry(nodes)
+            .or_insert_with(|| TargetInstances {
+                instances: Dependencies::union_of(sets),
+                unions: HashMap::new(),
+            });
         *dependencies = targets.union(dependencies);
     }
 }
 
 /// The edges from the block of a foreign record to each known block that it depends on.
 fn foreign_edges<'b>(
-    blocks: &'b BTreeMap<&str, Block>,
+    blocks: &'b BTreeMap<&str, ForeignBlock>,
     foreign: &'b ForeignRecord,
-) -> impl Iterator<Item = (&'b Block, &'b Block)> {
+) -> impl Iterator<Item = (&'b ForeignBlock, &'b ForeignBlock)> {
     let names = foreign
         .objects
         .iter()
@@ -135,7 +138,7 @@ fn foreign_edges<'b>(
 /// Adds the edges of the specification. A resource that is in no block gets a node of its own.
 fn add_specified(
     graph: &mut DiGraph<(), ()>,
-    blocks: &BTreeMap<&str, Block>,
+    blocks: &BTreeMap<&str, ForeignBlock>,
     placement: &Placement<'_>,
 ) {
     let mut nodes: HashMap<&Address, NodeIndex> = blocks

@@ -8,12 +8,12 @@ use pravo_model::Address;
 use pravo_model::state::{StateView, TransactionId};
 
 use super::object_key::{Digest, ObjectKey};
-use super::placement::{Place, Placement};
+use super::placement::{Placement, RecordPlace};
 use super::{Fate, ForeignRecord, refusal};
 use crate::records::{Load, Record};
 use crate::run::failure::Failure;
 
-pub(super) struct Existing {
+pub(super) struct ExistingObjects {
     /// For each address with a record or an open intent, its object now and as it was imported. An
     /// apply may have replaced the object since its import.
     objects: BTreeMap<Address, Vec<ObjectKey>>,
@@ -22,7 +22,7 @@ pub(super) struct Existing {
     elsewhere: HashMap<Digest, Address>,
 }
 
-impl Existing {
+impl ExistingObjects {
     /// Reads the objects that the state has, or has imported earlier.
     pub fn read(state: &dyn StateView, placement: &Placement<'_>) -> Result<Self, Failure> {
         let mut objects: BTreeMap<_, _> = state
@@ -74,7 +74,7 @@ impl Existing {
         &self,
         placement: &Placement<'_>,
         foreign: &ForeignRecord,
-        place: Place<'_>,
+        place: RecordPlace<'_>,
         record: &Record,
     ) -> Option<Fate> {
         let key = ObjectKey::of(record);
@@ -109,7 +109,7 @@ impl Existing {
 /// move.
 fn record_addresses<'p>(
     placement: &'p Placement<'_>,
-    place: Place<'p>,
+    place: RecordPlace<'p>,
 ) -> impl Iterator<Item = &'p Address> {
     let of_body = place
         .body

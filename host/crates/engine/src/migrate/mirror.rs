@@ -7,13 +7,13 @@ use pravo_model::provider::ProviderBinding;
 use pravo_model::{Address, Dependencies, state};
 
 use super::convert::verbatim;
-use super::edges::Edges;
+use super::edges::ForeignEdges;
 use super::placement::Placement;
 use super::{ForeignProvider, ForeignRecord, Objects};
 
 /// Converts the records of one foreign state.
 #[doc(hidden)]
-pub struct Mirror<'f>(Edges<'f>);
+pub struct Mirror<'f>(ForeignEdges<'f>);
 
 impl<'f> Mirror<'f> {
     /// Each record has the first of its places.
@@ -22,7 +22,7 @@ impl<'f> Mirror<'f> {
             .iter()
             .filter_map(|one| Some((one, one.places.first()?)))
             .collect();
-        Self(Edges::among(&placed, &Placement::default()))
+        Self(ForeignEdges::among(&placed, &Placement::default()))
     }
 
     /// All instances of the blocks that a record depends on.

@@ -30,11 +30,11 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{Annotation, Change, Deposed, Object, StateView};
 
 use self::baseline::Baseline;
-use self::edges::Edges;
-use self::existing::Existing;
+use self::edges::ForeignEdges;
+use self::existing::ExistingObjects;
 pub use self::export::{Exported, baseline};
 pub use self::mirror::Mirror;
-use self::placement::{Place, Placement};
+use self::placement::{Placement, RecordPlace};
 pub use crate::compat::migrate;
 use crate::engine::Engine;
 use crate::providers::pool::Pool;
@@ -155,8 +155,8 @@ impl Engine<'_> {
     ) -> Result<Migration, Failure> {
         let pool = Pool::new(Arc::clone(&self.providers));
         let placement = Placement::find(self.front_end, &pool, state, foreign, providers).await?;
-        let existing = Existing::read(state, &placement)?;
-        let mut edges = Edges::new(&placement);
+        let existing = ExistingObjects::read(state, &placement)?;
+        let mut edges = ForeignEdges::new(&placement);
         let mut migration = Migration {
             sources: placement.sources.clone(),
             ..Migration::default()
@@ -213,7 +213,7 @@ async fn convert<'p>(
     pool: &Pool,
     placement: &'p Placement<'_>,
     foreign: &'p ForeignRecord,
-) -> Result<(Place<'p>, Record, Vec<Diagnostic>), Fate> {
+) -> Result<(RecordPlace<'p>, Record, Vec<Diagnostic>), Fate> {
     let objects = foreign.objects.as_ref().map_err(|reason| {
         let help = "rewrite the state with terraform apply -refresh-only, or import the object \
                     with $import";

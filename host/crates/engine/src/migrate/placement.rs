@@ -36,7 +36,7 @@ pub(super) struct Placement<'f> {
 
 /// Where a foreign record goes.
 #[derive(Clone, Copy)]
-pub(super) struct Place<'p> {
+pub(super) struct RecordPlace<'p> {
     pub address: &'p Address,
     /// The resource that the record belongs to. It has another address if the next plan will move
     /// the record.
@@ -176,7 +176,7 @@ impl<'f> Placement<'f> {
     }
 
     /// Returns where a foreign record goes, or its fate if it has no place.
-    pub fn of<'a>(&'a self, foreign: &'a ForeignRecord) -> Result<Place<'a>, Fate> {
+    pub fn of<'a>(&'a self, foreign: &'a ForeignRecord) -> Result<RecordPlace<'a>, Fate> {
         match self.providers {
             Some(providers) => self.at_own_address(foreign, providers),
             None => self.with_resource(foreign),
@@ -185,7 +185,7 @@ impl<'f> Placement<'f> {
 
     /// Places a foreign record at the resource that matches it, provided that each matches only the
     /// other.
-    fn with_resource(&self, foreign: &ForeignRecord) -> Result<Place<'_>, Fate> {
+    fn with_resource(&self, foreign: &ForeignRecord) -> Result<RecordPlace<'_>, Fate> {
         let candidates = self.candidates(foreign);
         let body = candidates
             .first()
@@ -218,7 +218,7 @@ impl<'f> Placement<'f> {
             ));
         }
 
-        Ok(Place {
+        Ok(RecordPlace {
             address: &body.address,
             body: Some(body),
             instance: self.instances.get(body.instance).ok_or(Fate::Unplaced)?,
@@ -231,7 +231,7 @@ impl<'f> Placement<'f> {
         &'a self,
         foreign: &'a ForeignRecord,
         providers: &ForeignProviders,
-    ) -> Result<Place<'a>, Fate> {
+    ) -> Result<RecordPlace<'a>, Fate> {
         let address = foreign.places.first().ok_or(Fate::Unplaced)?;
         if let Some(rival) = self.rival(foreign, address) {
             let error = refusal(
@@ -269,7 +269,7 @@ impl<'f> Placement<'f> {
                  terraform apply",
             ))
         };
-        Ok(Place {
+        Ok(RecordPlace {
             address,
             body,
             instance: instance.ok_or_else(missing)?,
@@ -325,7 +325,7 @@ impl<'f> Placement<'f> {
     }
 
     /// The foreign records that have a place.
-    pub fn placed(&self) -> impl Iterator<Item = (&'f ForeignRecord, Place<'_>)> {
+    pub fn placed(&self) -> impl Iterator<Item = (&'f ForeignRecord, RecordPlace<'_>)> {
         self.claims
             .values()
             .flatten()

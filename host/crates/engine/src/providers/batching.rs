@@ -216,7 +216,7 @@ fn failure(kind: FailureKind, message: String) -> ProviderFailure {
 }
 
 /// Wraps a provider that has `bulk` types, and batches the reads and plans of those types.
-pub(crate) struct Bulk {
+pub(crate) struct BatchingProvider {
     provider: Arc<dyn Provider>,
     batches: Arc<Batches>,
 }
@@ -229,7 +229,7 @@ struct Batches {
     plans: Batcher<PlanRequest, ObservedPlan>,
 }
 
-impl Bulk {
+impl BatchingProvider {
     /// Adds batching to a provider. Returns it unchanged if it has no `bulk` types.
     pub(crate) fn wrap(
         provider: Arc<dyn Provider>,
@@ -257,7 +257,7 @@ impl Bulk {
 }
 
 #[async_trait]
-impl Provider for Bulk {
+impl Provider for BatchingProvider {
     fn mark_sensitive(&self, config: &Value, paths: &[Path]) {
         self.provider.mark_sensitive(config, paths);
     }

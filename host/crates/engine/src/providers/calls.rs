@@ -16,7 +16,7 @@ use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase};
 use crate::proposed::proposed_new;
 use crate::providers::pool::Running;
-use crate::providers::repeats::Validation;
+use crate::providers::repeats::ValidationKey;
 use crate::providers::subject::Subject;
 use crate::records::fingerprint::digest;
 use crate::records::location::Admitted;
@@ -117,7 +117,7 @@ pub(crate) struct ResourcePlan {
 }
 
 /// A provider's reply to one request for a plan.
-struct Planned {
+struct PlanReply {
     planned: Value,
     requires_replace: Vec<Path>,
     handle: Handle,
@@ -331,7 +331,7 @@ impl Calls<'_> {
             .callee()
             .read(&self.subject.type_name, std::slice::from_ref(&object))
             .await;
-        let called = called.map(only);
+        let called = called.map(single_reply);
         let read = self.result(Phase::Read, "read an object", called)?;
         self.check_known(&read.value, "read an object that does not match its schema")?;
         if read.value.is_null() {
@@ -412,7 +412,7 @@ impl Calls<'_> {
         }
 
         let complete = self.subject.shape().complete(config);
-        let validation = Validation::of(self.subject, &complete);
+        let validation = ValidationKey::of(self.subject, &complete);
         if self.provider.repeats.has_passed(&validation) {
             return Ok(complete);
         }
@@ -518,10 +518,10 @@ impl Calls<'_> {
         prior: &Value,
         config: &Value,
         handle: &Handle,
-    ) -> Result<Planned, Failed> {
+    ) -> Result<PlanReply, Failed> {
         let shape = self.subject.shape();
         let proposed = proposed_new(shape, prior, config);
-        let planned = self.planned(prior, config, proposed, handle).await?;
+        let planned = self.request_plan(prior, config, proposed, handle).await?;
 
         let mut problems = Vec::new();
         if planned.planned.is_null() || !conforms(&planned.planned, self.subject.value_type()) {
@@ -548,13 +548,13 @@ impl Calls<'_> {
 
     /// Sends one plan request to the provider, unless the reply to an equal request can be reused.
     /// The reply is not checked against the schema.
-    async fn planned(
+    async fn request_plan(
         &mut self,
         prior: &Value,
         config: &Value,
         proposed: Value,
         handle: &Handle,
-    ) -> Result<Planned, Failed> {
+    ) -> Result<PlanReply, Failed> {
         let admitted = self.admit(handle)?;
         let request = PlanRequest {
             prior: prior.clone(),
@@ -578,7 +578,7 @@ impl Calls<'_> {
                     .callee()
                     .plan_observed(&subject.type_name, std::slice::from_ref(&request))
                     .await
-                    .map(only);
+                    .map(single_reply);
                 let is_clean = called
                     .as_ref()
                     .is_ok_and(|reply| reply.diagnostics.is_empty());
@@ -599,7 +599,7 @@ impl Calls<'_> {
                 files
             }
         });
-        Ok(Planned {
+        Ok(PlanReply {
             files,
             planned: planned.planned,
             requires_replace: planned.requires_replace,
@@ -615,7 +615,7 @@ impl Calls<'_> {
         handle: &Handle,
     ) -> Result<Option<Handle>, Failed> {
         let planned = self
-            .planned(prior, &Value::Null, Value::Null, handle)
+            .request_plan(prior, &Value::Null, Value::Null, handle)
             .await?;
         match planned.planned {
             Value::Null => Ok(Some(planned.handle)),
@@ -665,7 +665,7 @@ impl Calls<'_> {
 
 /// The single reply to a single request. It is empty if the provider returned a different number of
 /// replies.
-fn only<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
+fn single_reply<T>(mut replies: Vec<Reply<T>>) -> Reply<T> {
     if replies.len() == 1
         && let Some(reply) = replies.pop()
     {

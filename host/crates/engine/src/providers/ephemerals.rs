@@ -31,7 +31,7 @@ struct Lease {
     diagnostics: Vec<Diagnostic>,
 }
 
-struct Opened {
+struct HeldEphemeral {
     config: Value,
     value: Value,
     subject: Subject,
@@ -43,7 +43,7 @@ struct Opened {
 /// Everything that is open in a run.
 #[derive(Default)]
 pub(crate) struct Ephemerals {
-    opened: Mutex<Vec<Opened>>,
+    opened: Mutex<Vec<HeldEphemeral>>,
 }
 
 impl Ephemerals {
@@ -98,7 +98,7 @@ impl Ephemerals {
         // Even an invalid ephemeral has to be closed, so it is remembered before the error is
         // returned.
         let checked = check(&subject, &complete, &open, diagnostics);
-        self.opened.lock().await.push(Opened {
+        self.opened.lock().await.push(HeldEphemeral {
             config: config.clone(),
             value: open.value.clone(),
             subject,
@@ -167,7 +167,7 @@ async fn renew(provider: Arc<Running>, subject: Subject, lease: Arc<Mutex<Lease>
 
 /// Stops renewing an ephemeral and closes it. All problems, including those of its renewals, are
 /// added as warnings.
-async fn close(opened: Opened, diagnostics: &mut Vec<Diagnostic>) {
+async fn close(opened: HeldEphemeral, diagnostics: &mut Vec<Diagnostic>) {
     if let Some(renewal) = opened.renewal {
         renewal.abort();
     }

@@ -69,7 +69,7 @@ impl Call {
     }
 }
 
-enum State {
+enum CallState {
     /// In progress, with the questions that wait for it.
     Called(Vec<QuestionId>),
     Done(Option<Value>),
@@ -78,7 +78,7 @@ enum State {
 /// The function calls of a run, with their results.
 pub(crate) struct Functions {
     key: [u8; 32],
-    calls: HashMap<Call, State>,
+    calls: HashMap<Call, CallState>,
     /// The digests of the calls and results in the plan that is being applied.
     expected: HashMap<[u8; 16], [u8; 16]>,
     digests: Vec<([u8; 16], [u8; 16])>,
@@ -105,11 +105,13 @@ impl Functions {
         answers: &mut Vec<(QuestionId, impl From<Answer>)>,
     ) -> Option<Call> {
         match self.calls.get_mut(&call) {
-            Some(State::Done(result)) => answers.push((question, answer(result.as_ref()).into())),
-            Some(State::Called(questions)) => questions.push(question),
+            Some(CallState::Done(result)) => {
+                answers.push((question, answer(result.as_ref()).into()))
+            }
+            Some(CallState::Called(questions)) => questions.push(question),
             None => {
                 self.calls
-                    .insert(call.clone(), State::Called(vec![question]));
+                    .insert(call.clone(), CallState::Called(vec![question]));
                 return Some(call);
             }
         }
@@ -151,8 +153,11 @@ impl Functions {
             self.digests.push((made, gave));
         }
 
-        let answers = match self.calls.insert(call.clone(), State::Done(result.clone())) {
-            Some(State::Called(questions)) => questions
+        let answers = match self
+            .calls
+            .insert(call.clone(), CallState::Done(result.clone()))
+        {
+            Some(CallState::Called(questions)) => questions
                 .into_iter()
                 .map(|question| (question, answer(result.as_ref())))
                 .collect(),

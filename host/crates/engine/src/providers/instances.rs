@@ -20,8 +20,8 @@ use pravo_model::state::{InstanceRecord, StateError, StateView};
 use pravo_model::{Address, Dependencies, Path, Value};
 
 pub(crate) use self::passed::PassedInstances;
-use self::routes::Route;
-use self::settings::Contribution;
+use self::routes::ServerRoute;
+use self::settings::FingerprintContribution;
 pub(crate) use self::settings::fingerprint;
 use crate::bodies::Body;
 use crate::providers::pool::{Pool, Running, Slot};
@@ -35,7 +35,7 @@ pub(crate) struct ProviderInstance {
     pub(crate) instance: Instance,
     pub(crate) binding: Arc<ProviderBinding>,
     /// Its contribution to the fingerprints of its bodies. `None` if its configuration is unknown.
-    fingerprint: Option<Contribution>,
+    fingerprint: Option<FingerprintContribution>,
     connection: OnceLock<Connection>,
     secrets: OnceLock<Vec<Path>>,
     settings_digest: OnceLock<[u8; 16]>,
@@ -230,7 +230,7 @@ impl Instances {
     }
 
     /// Adds an instance from the specification.
-    pub(crate) fn add(&mut self, instance: Instance, fingerprint: Option<Contribution>) {
+    pub(crate) fn add(&mut self, instance: Instance, fingerprint: Option<FingerprintContribution>) {
         self.by_address
             .insert(instance.address.clone(), instance.id);
         let binding = Arc::new(instance.binding.clone());
@@ -415,7 +415,7 @@ impl Instances {
         let Some(stored) = self.stored.get(address) else {
             return false;
         };
-        let route = || Route::of(pool, &self.at(address)?.instance);
+        let route = || ServerRoute::of(pool, &self.at(address)?.instance);
         stored == record
             || route().is_some() && stored::differ_only_in_address(pool.providers(), stored, record)
     }

@@ -20,13 +20,13 @@ use pravo_secrets::schema_paths::{holds_secrets, sensitive_paths};
 use tokio::sync::{OnceCell, Semaphore};
 
 use super::calls::Calls;
-use super::repeats::Repeats;
+use super::repeats::ReplyCache;
 use crate::behaviour::Behaviour;
 use crate::bodies::deprecations::deprecates;
 use crate::bodies::schema_check::check_config;
 use crate::diagnostics::{Failed, Phase, Reporter};
 use crate::hints::renewal::Renewal;
-use crate::providers::batching::Bulk;
+use crate::providers::batching::BatchingProvider;
 use crate::providers::instances::stored::recognisable_secrets;
 use crate::records::addresses::{ConfirmedAddresses, Server};
 use crate::records::attributes::KnownAttributes;
@@ -37,8 +37,8 @@ use crate::shape::Shape;
 
 /// Identifies a provider: its package and grants, and its complete configuration. An instance with
 /// confirmed addresses is named too, because those addresses hold for no other instance.
-type Key = (ProviderBinding, Option<Value>, Option<Address>);
-type Started = Result<Arc<Running>, Vec<Diagnostic>>;
+type SlotKey = (ProviderBinding, Option<Value>, Option<Address>);
+type StartResult = Result<Arc<Running>, Vec<Diagnostic>>;
 
 /// A provider that has started, and the location that it points to.
 pub(crate) struct Running {
@@ -46,7 +46,7 @@ pub(crate) struct Running {
     pub(crate) site: Site,
     /// Has one permit if the provider applies only one change at a time.
     pub(crate) serial: Option<Arc<Semaphore>>,
-    pub(super) repeats: Repeats,
+    pub(super) repeats: ReplyCache,
 }
 
 impl Running {
@@ -78,7 +78,7 @@ pub(crate) struct Slot {
     hidden: Vec<Path>,
     server: Option<Server>,
     site: OnceLock<Site>,
-    started: OnceCell<Started>,
+    started: OnceCell<StartResult>,
     /// Whether the provider was needed for more than its account.
     is_used: AtomicBool,
 }
@@ -103,15 +103,15 @@ impl Slot {
 /// All providers of a run.
 pub(crate) struct Pool {
     providers: Arc<dyn Providers>,
-    slots: Mutex<BTreeMap<Key, Arc<Slot>>>,
-    types: Mutex<Types>,
+    slots: Mutex<BTreeMap<SlotKey, Arc<Slot>>>,
+    types: Mutex<BodyTypes>,
     known_attributes: OnceLock<Arc<KnownAttributes>>,
     addresses: OnceLock<ConfirmedAddresses>,
     interrupt: OnceLock<Interrupt>,
 }
 
 /// The types of bodies, each derived from its schema once.
-type Types = HashMap<(SchemaId, Kind, Arc<str>), Arc<BodyType>>;
+type BodyTypes = HashMap<(SchemaId, Kind, Arc<str>), Arc<BodyType>>;
 
 /// Facts derived from the schema of a type.
 pub(crate) struct BodyType {
@@ -443,7 +443,7 @@ impl Pool {
 
     /// Starts the provider of a slot, unless an interrupt comes first. The errors are returned, so
     /// that every user of the slot gets them. The warnings go only to this caller.
-    async fn start(&self, slot: &Slot, warnings: &mut Vec<Diagnostic>) -> Started {
+    async fn start(&self, slot: &Slot, warnings: &mut Vec<Diagnostic>) -> StartResult {
         let mut diagnostics = Vec::new();
         let started = tokio::select! {
             biased;
@@ -489,10 +489,10 @@ impl Pool {
         };
         let running = |site| {
             Arc::new(Running {
-                provider: Bulk::wrap(Arc::clone(&provider), &schema),
+                provider: BatchingProvider::wrap(Arc::clone(&provider), &schema),
                 site,
                 serial: serial(),
-                repeats: Repeats::default(),
+                repeats: ReplyCache::default(),
             })
         };
         let Some(config) = &slot.config else {

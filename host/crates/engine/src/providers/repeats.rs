@@ -13,7 +13,7 @@ use super::subject::Subject;
 use crate::records::fingerprint::digest;
 
 #[derive(Default)]
-pub(crate) struct Repeats {
+pub(crate) struct ReplyCache {
     /// The digests of the bodies that are valid.
     valid: Mutex<HashSet<[u8; 16]>>,
     /// For each type, the latest preview with its configuration. Similar resources tend to follow
@@ -22,21 +22,21 @@ pub(crate) struct Repeats {
 }
 
 /// Identifies a request to validate a body.
-pub(crate) struct Validation([u8; 16]);
+pub(crate) struct ValidationKey([u8; 16]);
 
-impl Validation {
+impl ValidationKey {
     pub(crate) fn of(subject: &Subject, config: &Value) -> Self {
         let parts = [&[subject.kind as u8], subject.type_name.as_bytes()];
         Self(digest(&[0; 32], &parts, [config]))
     }
 }
 
-impl Repeats {
-    pub(crate) fn has_passed(&self, validation: &Validation) -> bool {
+impl ReplyCache {
+    pub(crate) fn has_passed(&self, validation: &ValidationKey) -> bool {
         locked(&self.valid).contains(&validation.0)
     }
 
-    pub(crate) fn add_passed(&self, validation: Validation) {
+    pub(crate) fn add_passed(&self, validation: ValidationKey) {
         locked(&self.valid).insert(validation.0);
     }
 

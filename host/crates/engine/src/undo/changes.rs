@@ -9,7 +9,7 @@ use pravo_model::state::{
 };
 use serde_json::value::RawValue;
 
-use super::{living, moves};
+use super::{moves, with_managed_object};
 use crate::records::ledger::{Extent, Ledger};
 use crate::records::{Load, Object, Record};
 use crate::secrets::marks;
@@ -50,7 +50,7 @@ fn of_transaction(
     let ledger = Ledger::read(state, id)?.unwrap_or_default();
     let moved = moves::since(state, id, &ledger)?;
     let present = |then: &Address| moved.get(then).unwrap_or(then).clone();
-    let earlier = |address: &Address| state.load_at(address, previous).map(living);
+    let earlier = |address: &Address| state.load_at(address, previous).map(with_managed_object);
 
     let mut alterations = Vec::new();
     let Some(mut changed) = ledger.changed else {
@@ -63,7 +63,7 @@ fn of_transaction(
             {
                 alterations.extend(match earlier(&entry.address)? {
                     Some(before) => guess(before, entry.record.as_ref()),
-                    None => living(entry.record).and_then(|new| guess(new, None)),
+                    None => with_managed_object(entry.record).and_then(|new| guess(new, None)),
                 });
             }
         }
@@ -75,7 +75,7 @@ fn of_transaction(
         .iter_mut()
         .filter(|(_, extent)| **extent == Extent::Whole)
     {
-        if living(state.load_at(&present(then), id)?).is_some() {
+        if with_managed_object(state.load_at(&present(then), id)?).is_some() {
             *extent = Extent::Attributes(Default::default());
         }
     }
@@ -84,7 +84,7 @@ fn of_transaction(
     let mut recreated = BTreeSet::new();
     for then in ledger.created {
         if earlier(&present(&then))?.is_some()
-            && living(state.load_at(&present(&then), id)?).is_some()
+            && with_managed_object(state.load_at(&present(&then), id)?).is_some()
         {
             changed
                 .entry(then.clone())
@@ -96,7 +96,9 @@ fn of_transaction(
     for (then, extent) in changed {
         // For an object that the same transaction has imported, only the extent matters.
         let address = present(&then);
-        let Some(mut before) = earlier(&address)?.or(living(state.load_at(&address, id)?)) else {
+        let Some(mut before) =
+            earlier(&address)?.or(with_managed_object(state.load_at(&address, id)?))
+        else {
             continue;
         };
         if let Some(prior) =

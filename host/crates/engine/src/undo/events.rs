@@ -5,13 +5,13 @@ use std::collections::{HashMap, HashSet};
 use pravo_model::Address;
 use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
-use super::{living, moves};
+use super::{moves, with_managed_object};
 use crate::records::Load;
 use crate::records::ledger::Ledger;
 
 /// How an address gained or lost its object.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(super) enum Event {
+pub(super) enum ObjectEvent {
     Created,
     Imported,
     /// The object was destroyed, or found to be gone.
@@ -44,7 +44,7 @@ impl Turnover {
         for entry in state.load_written(before, transaction)? {
             let old = state.load_at(&entry.address, before)?;
             turnover.deposed += old.as_ref().map_or(0, |old| old.deposed.len() as u64);
-            match (living(old), living(entry.record)) {
+            match (with_managed_object(old), with_managed_object(entry.record)) {
                 (None, Some(_)) => turnover.gained.push(entry.address),
                 (Some(_), None) => turnover.lost.push(entry.address),
                 (Some(_), Some(_)) => turnover.changed.push(entry.address),
@@ -56,13 +56,17 @@ impl Turnover {
 
     /// For a transaction without a ledger, the reason for all its gains and the reason for all its
     /// losses, if its command or its counts allow only one.
-    fn reasons(&self, run: &TransactionRecord) -> (Event, Event) {
+    fn reasons(&self, run: &TransactionRecord) -> (ObjectEvent, ObjectEvent) {
         match StateCommand::of(run) {
-            Some(StateCommand::Remove) => return (Event::Appeared, Event::Forgotten),
-            Some(StateCommand::Move) => return (Event::Transferred, Event::Transferred),
-            Some(StateCommand::ImportTfstate) => return (Event::Imported, Event::Forgotten),
+            Some(StateCommand::Remove) => return (ObjectEvent::Appeared, ObjectEvent::Forgotten),
+            Some(StateCommand::Move) => {
+                return (ObjectEvent::Transferred, ObjectEvent::Transferred);
+            }
+            Some(StateCommand::ImportTfstate) => {
+                return (ObjectEvent::Imported, ObjectEvent::Forgotten);
+            }
             Some(StateCommand::AcceptDrift | StateCommand::Recover) => {
-                return (Event::Appeared, Event::Destroyed);
+                return (ObjectEvent::Appeared, ObjectEvent::Destroyed);
             }
             Some(StateCommand::MoveState) | None => {}
         }
@@ -80,17 +84,17 @@ impl Turnover {
 
         let gain = match (run.imported, run.added.saturating_add(run.failed)) {
             (0, _) if gained <= most_gained && run.destroyed <= lost + changed + self.deposed => {
-                Event::Created
+                ObjectEvent::Created
             }
-            (imported, 0) if gained <= imported => Event::Imported,
-            _ => Event::Appeared,
+            (imported, 0) if gained <= imported => ObjectEvent::Imported,
+            _ => ObjectEvent::Appeared,
         };
         let are_all_destroyed =
             (lost + self.deposed).saturating_add(most_replaced) <= run.destroyed;
         let loss = if are_all_destroyed {
-            Event::Destroyed
+            ObjectEvent::Destroyed
         } else {
-            Event::Disappeared
+            ObjectEvent::Disappeared
         };
         (gain, loss)
     }
@@ -101,8 +105,8 @@ impl Turnover {
 pub(super) fn since(
     state: &dyn StateView,
     after: TransactionId,
-) -> Result<HashMap<Address, Vec<Event>>, StateError> {
-    let mut events: HashMap<Address, Vec<Event>> = HashMap::new();
+) -> Result<HashMap<Address, Vec<ObjectEvent>>, StateError> {
+    let mut events: HashMap<Address, Vec<ObjectEvent>> = HashMap::new();
     // Creates that have no result in their own transaction. If that transaction was interrupted, a
     // later one records the object.
     let mut unfinished: HashSet<Address> = HashSet::new();
@@ -119,7 +123,10 @@ pub(super) fn since(
         let mut add = |address: Address, event| {
             let earlier = events.entry(address).or_default();
             // An undo imports nothing but the very record that was forgotten.
-            if is_undo && event == Event::Imported && earlier.last() == Some(&Event::Forgotten) {
+            if is_undo
+                && event == ObjectEvent::Imported
+                && earlier.last() == Some(&ObjectEvent::Forgotten)
+            {
                 earlier.pop();
             } else {
                 earlier.push(event);
@@ -130,10 +137,17 @@ pub(super) fn since(
         let Some(ledger) = ledger else {
             let (gain, loss) = turnover.reasons(&run);
             let only_records_results =
-                run.ended.is_some() && gain == Event::Appeared && run.imported == 0;
+                run.ended.is_some() && gain == ObjectEvent::Appeared && run.imported == 0;
             for address in turnover.gained {
                 let was_begun = unfinished.remove(&address) && only_records_results;
-                add(address, if was_begun { Event::Created } else { gain });
+                add(
+                    address,
+                    if was_begun {
+                        ObjectEvent::Created
+                    } else {
+                        gain
+                    },
+                );
             }
             for address in turnover.lost {
                 add(address, loss);
@@ -154,23 +168,23 @@ pub(super) fn since(
         for address in turnover.changed {
             unfinished.remove(&address);
             if imported.contains(&address) {
-                add(address.clone(), Event::Destroyed);
-                add(address, Event::Imported);
+                add(address.clone(), ObjectEvent::Destroyed);
+                add(address, ObjectEvent::Imported);
             }
         }
         for address in turnover.gained {
             let event = match (unfinished.remove(&address), imported.contains(&address)) {
-                (_, true) => Event::Imported,
-                (true, false) => Event::Created,
-                (false, false) => Event::Appeared,
+                (_, true) => ObjectEvent::Imported,
+                (true, false) => ObjectEvent::Created,
+                (false, false) => ObjectEvent::Appeared,
             };
             add(address, event);
         }
         for address in turnover.lost {
             let event = if forgotten.contains(&address) {
-                Event::Forgotten
+                ObjectEvent::Forgotten
             } else {
-                Event::Destroyed
+                ObjectEvent::Destroyed
             };
             add(address, event);
         }
@@ -180,12 +194,12 @@ pub(super) fn since(
 
 #[cfg(test)]
 mod tests {
-    use super::Event::{Appeared, Created, Destroyed, Disappeared, Imported};
+    use super::ObjectEvent::{Appeared, Created, Destroyed, Disappeared, Imported};
     use super::*;
 
     /// `seen` is gained, lost, changed and deposed; `counted` is added, destroyed, imported and
     /// failed.
-    fn reasons(seen: [usize; 4], counted: [u64; 4]) -> (Event, Event) {
+    fn reasons(seen: [usize; 4], counted: [u64; 4]) -> (ObjectEvent, ObjectEvent) {
         let ([gained, lost, changed, deposed], [added, destroyed, imported, failed]) =
             (seen, counted);
         let some = |count| vec!["a".parse().unwrap(); count];

@@ -8,12 +8,12 @@ use pravo_model::purged::is_purged;
 use pravo_model::state::{StateView, Status, TransactionId};
 use pravo_model::{Address, Dependencies, Value};
 
-use super::events::{self, Event};
+use super::events::{self, ObjectEvent};
 use super::imports::Imports;
-use super::records::{Candidates, Course};
+use super::records::{AddressHistory, RestoreCandidates};
 use super::remedy::{self, Remedy};
 use super::shared::OtherRecords;
-use super::{NOW, Undo, body, changes, irreversible, living, moves};
+use super::{NOW, Undo, body, changes, irreversible, moves, with_managed_object};
 use crate::apply::imports::is_restorable;
 use crate::diagnostics::some_of;
 use crate::providers::subject::Subject;
@@ -47,7 +47,7 @@ impl Undo {
                 self.written.contains_key(address)
             })?;
         let reused = moves::reused(state, then)?;
-        let mut candidates = Candidates::since(state, then)?;
+        let mut candidates = RestoreCandidates::since(state, then)?;
         self.add_stored_instances(state, then)?;
         self.departures.is_undo = true;
         self.departures.keep = edges.keys().cloned().collect();
@@ -75,7 +75,7 @@ impl Undo {
         let mut recreated = Vec::new();
         for address in &addresses {
             let first_event = events.get(address).and_then(|events| events.first());
-            if first_event == Some(&Event::Forgotten)
+            if first_event == Some(&ObjectEvent::Forgotten)
                 && let Some(record) = state.load_at(address, then)?
             {
                 forgotten.add(&self.services.pool, &record);
@@ -83,12 +83,12 @@ impl Undo {
         }
 
         for address in addresses {
-            let old = living(state.load_at(&address, then)?);
+            let old = with_managed_object(state.load_at(&address, then)?);
             let new = state.load(&address)?;
             if self.excluded.cover(&address) {
                 continue;
             }
-            if let Some(warning) = new.as_ref().and_then(unfinished) {
+            if let Some(warning) = new.as_ref().and_then(unfinished_warning) {
                 self.warnings.push(warning);
                 continue;
             }
@@ -102,10 +102,10 @@ impl Undo {
                 continue;
             }
 
-            let new = living(new);
+            let new = with_managed_object(new);
             let events = events.get(&address).map_or(&[][..], Vec::as_slice);
             let alterations = alterations.remove(&address).unwrap_or_default();
-            let was_lost = events.contains(&Event::Destroyed)
+            let was_lost = events.contains(&ObjectEvent::Destroyed)
                 || alterations.iter().any(|one| one.is_recreation);
             let earlier = changes::revert(alterations, new.as_ref());
             if old.is_some() && new.is_some() && events.is_empty() && earlier.is_none() {
@@ -115,7 +115,7 @@ impl Undo {
             // A record that is its own object, or was only forgotten, comes back without a
             // provider.
             if let Some(old) = &old {
-                let course = Course {
+                let course = AddressHistory {
                     old,
                     current: new.as_ref(),
                     events,
@@ -130,8 +130,9 @@ impl Undo {
             let imported = imports
                 .take(state, &address)?
                 .filter(|imported| is_restorable(&self.services.pool, imported));
-            let is_lost_import =
-                old.is_none() && new.is_none() && events == [Event::Imported, Event::Destroyed];
+            let is_lost_import = old.is_none()
+                && new.is_none()
+                && events == [ObjectEvent::Imported, ObjectEvent::Destroyed];
             if is_lost_import
                 && imported
                     .as_ref()
@@ -385,7 +386,7 @@ impl Undo {
 }
 
 /// Returns a warning if a record has no current object because a change to it is unfinished.
-fn unfinished(record: &Record) -> Option<Diagnostic> {
+fn unfinished_warning(record: &Record) -> Option<Diagnostic> {
     if record.object.is_some() {
         return None;
     }

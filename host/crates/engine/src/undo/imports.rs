@@ -9,7 +9,7 @@ use pravo_model::specification::Kind;
 use pravo_model::state::{StateError, StateView, TransactionId};
 use pravo_model::{Address, Value};
 
-use super::{NOW, Undo, living};
+use super::{NOW, Undo, with_managed_object};
 use crate::apply::imports;
 use crate::providers::subject::Subject;
 use crate::records::ledger::Extent;
@@ -89,7 +89,7 @@ impl Imports {
         else {
             return Ok(None);
         };
-        let record = living(state.load_at(address, transaction)?);
+        let record = with_managed_object(state.load_at(address, transaction)?);
         Ok(record
             .map(|record| Record {
                 object: object.or(record.object),

@@ -6,7 +6,7 @@ use pravo_model::Address;
 use pravo_model::plan::{Action, Reason, ResourceChange};
 use pravo_model::state::{StateError, StateView, TransactionId};
 
-use super::{NOW, Undo, irreversible, living};
+use super::{NOW, Undo, irreversible, with_managed_object};
 use crate::plan::drop_blocked_moves;
 use crate::providers::subject::Subject;
 use crate::records::ledger::{Extent, Ledger};
@@ -45,8 +45,8 @@ impl Undo {
         let mut possible = BTreeMap::new();
         let mut changes = BTreeMap::new();
         for (present, earlier) in &all {
-            let old = living(state.load_at(present, then)?);
-            let current = living(state.load(present)?);
+            let old = with_managed_object(state.load_at(present, then)?);
+            let current = with_managed_object(state.load(present)?);
             // A record that was converted to another type does not fit its earlier address.
             let Some(old) = old.filter(|old| {
                 current

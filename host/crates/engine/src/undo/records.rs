@@ -9,26 +9,26 @@ use pravo_model::provider::Storage;
 use pravo_model::purged::is_purged;
 use pravo_model::state::{StateCommand, StateError, StateView, Status, TransactionId};
 
-use super::events::Event;
-use super::shared::Owners;
-use super::{NOW, Undo, irreversible, living};
+use super::events::ObjectEvent;
+use super::shared::ObjectOwners;
+use super::{NOW, Undo, irreversible, with_managed_object};
 use crate::providers::subject::Subject;
 use crate::records::ledger::Extent;
 use crate::records::{Intent, LastRead, Load, Record, recorded_marks};
 use crate::secrets::marks;
 
 /// What has happened at an address that had a record.
-pub(super) struct Course<'a> {
+pub(super) struct AddressHistory<'a> {
     pub(super) old: &'a Record,
     pub(super) current: Option<&'a Record>,
-    pub(super) events: &'a [Event],
+    pub(super) events: &'a [ObjectEvent],
     /// What pravo has changed in the object, if anything.
     pub(super) changed: Option<&'a Extent>,
     pub(super) was_lost: bool,
 }
 
-/// What decides whether a record can come back, apart from its [`Course`].
-pub(super) struct Candidates {
+/// What decides whether a record can come back, apart from its [`AddressHistory`].
+pub(super) struct RestoreCandidates {
     interrupted: HashMap<Address, Intent>,
     /// The earlier addresses of the records that have moved.
     origins: HashMap<Address, Address>,
@@ -40,7 +40,7 @@ pub(super) struct Candidates {
     forgotten: Vec<(Record, bool)>,
 }
 
-impl Candidates {
+impl RestoreCandidates {
     /// Reads the interrupted changes, and the moves and removals of records after `then`.
     pub(super) fn since(state: &dyn StateView, then: TransactionId) -> Result<Self, StateError> {
         let mut imports = state.transactions()?;
@@ -80,10 +80,10 @@ impl Undo {
     pub(super) fn restore_record(
         &mut self,
         state: &dyn StateView,
-        candidates: &mut Candidates,
-        course: &Course<'_>,
+        candidates: &mut RestoreCandidates,
+        course: &AddressHistory<'_>,
     ) -> Result<bool, StateError> {
-        let Course {
+        let AddressHistory {
             old,
             current,
             events,
@@ -98,9 +98,9 @@ impl Undo {
             .chain(candidates.origins.get(address))
             .any(|address| self.declared.get(address) == Some(&subject.type_name));
         let removal = candidates.removals.get(address).copied().flatten();
-        let is_reversible = |event: &Event| match event {
-            Event::Created | Event::Destroyed => true,
-            Event::Forgotten => is_declared && removal.is_some(),
+        let is_reversible = |event: &ObjectEvent| match event {
+            ObjectEvent::Created | ObjectEvent::Destroyed => true,
+            ObjectEvent::Forgotten => is_declared && removal.is_some(),
             _ => false,
         };
         // An interrupted create may have left something in a service.
@@ -119,11 +119,13 @@ impl Undo {
 
         let is_generated = subject.storage() == Storage::State
             && !self.rules.refuses_create(address, &old.type_name);
-        if let ([Event::Forgotten], Some(removal)) = (events, removal) {
+        if let ([ObjectEvent::Forgotten], Some(removal)) = (events, removal) {
             let last = if is_generated {
                 Some(old.clone())
             } else {
-                living(state.load_at(address, TransactionId(removal.0.saturating_sub(1)))?)
+                with_managed_object(
+                    state.load_at(address, TransactionId(removal.0.saturating_sub(1)))?,
+                )
             };
             let Some(last) = last
                 .filter(|last| last.type_name == old.type_name && !is_purged(&last.clone().into()))
@@ -146,7 +148,7 @@ impl Undo {
 
     /// Brings back a record that is its own object. Returns `false` if the current record at its
     /// address has a real object, which a provider has to deal with.
-    fn restore_generated(&mut self, subject: &Subject, course: &Course<'_>) -> bool {
+    fn restore_generated(&mut self, subject: &Subject, course: &AddressHistory<'_>) -> bool {
         let record = Record {
             deposed: Vec::new(),
             ..course.old.clone()
@@ -189,12 +191,12 @@ impl Undo {
     pub(super) fn restore_forgotten(
         &mut self,
         state: &dyn StateView,
-        candidates: Candidates,
+        candidates: RestoreCandidates,
     ) -> Result<(), StateError> {
         if candidates.forgotten.is_empty() {
             return Ok(());
         }
-        let mut owners = Owners::default();
+        let mut owners = ObjectOwners::default();
         for record in state.load_all()? {
             if self.departures.keep.contains(&record.address)
                 || self.wanted.contains_key(&record.address)

@@ -4,7 +4,7 @@ use pravo_diag::Diagnostic;
 use pravo_model::Address;
 use pravo_model::front_end::{self, Language};
 
-use super::events::Event;
+use super::events::ObjectEvent;
 use super::irreversible;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -24,7 +24,7 @@ pub(super) enum Remedy {
 pub(super) fn choose(
     address: &Address,
     existed: bool,
-    events: &[Event],
+    events: &[ObjectEvent],
     exists: bool,
     language: Language,
 ) -> (Remedy, Option<Diagnostic>) {
@@ -60,17 +60,17 @@ pub(super) fn choose(
     }
 
     match (existed, exists) {
-        _ if has(Event::Transferred) => leave(
+        _ if has(ObjectEvent::Transferred) => leave(
             "its record has moved between roots",
             "pravo state mv --to-root moves it back",
         ),
-        (_, true) if has(Event::Appeared) => leave(
+        (_, true) if has(ObjectEvent::Appeared) => leave(
             "the history does not say whether its object was created or imported",
             "pravo destroy --target deletes the object, and pravo state rm forgets it",
         ),
         (true, true)
-            if events.last() == Some(&Event::Created)
-                && (has(Event::Forgotten) || has(Event::Disappeared)) =>
+            if events.last() == Some(&ObjectEvent::Created)
+                && (has(ObjectEvent::Forgotten) || has(ObjectEvent::Disappeared)) =>
         {
             leave(
                 "the object that was created at its address stays, and the earlier one has no \
@@ -81,37 +81,37 @@ pub(super) fn choose(
                 ),
             )
         }
-        (true, true) if has(Event::Forgotten) || has(Event::Disappeared) => leave(
+        (true, true) if has(ObjectEvent::Forgotten) || has(ObjectEvent::Disappeared) => leave(
             "the object that was imported at its address stays, and may not be the earlier one",
             &format!(
                 "if it is a different object, forget it with pravo state rm, then use {import} for the \
              earlier one"
             ),
         ),
-        (true, _) | (_, false) if has(Event::Forgotten) => (Remedy::Leave, Some(dropped())),
-        (true, _) | (_, false) if has(Event::Disappeared) => leave(
+        (true, _) | (_, false) if has(ObjectEvent::Forgotten) => (Remedy::Leave, Some(dropped())),
+        (true, _) | (_, false) if has(ObjectEvent::Disappeared) => leave(
             "the history does not say whether its object was destroyed or forgotten",
             &format!(
                 "check whether the object exists: if so, use {import}; if not, apply the earlier \
              specification to create it"
             ),
         ),
-        (true, true) if has(Event::Imported) => leave(
+        (true, true) if has(ObjectEvent::Imported) => leave(
             "its object is gone, and another one was imported in its place",
             "forget that one with pravo state rm, then apply the earlier specification",
         ),
         (true, _) => (Remedy::Restore, None),
         (false, true) => (
-            if has(Event::Imported) {
+            if has(ObjectEvent::Imported) {
                 Remedy::Forget
             } else {
                 Remedy::Destroy
             },
-            has(Event::Forgotten).then(dropped),
+            has(ObjectEvent::Forgotten).then(dropped),
         ),
         (false, false) => (
             Remedy::Leave,
-            has(Event::Imported)
+            has(ObjectEvent::Imported)
                 .then(|| irreversible(address, "it was imported, and its object is gone")),
         ),
     }
@@ -119,7 +119,7 @@ pub(super) fn choose(
 
 #[cfg(test)]
 mod tests {
-    use super::Event::{
+    use super::ObjectEvent::{
         Appeared, Created, Destroyed, Disappeared, Forgotten, Imported, Transferred,
     };
     use super::Remedy::{Destroy, Forget, Leave, Restore};
@@ -127,7 +127,7 @@ mod tests {
 
     #[test]
     fn only_what_was_created_is_destroyed_and_only_what_is_gone_is_created() {
-        let cases: [(bool, &[Event], bool, Remedy, bool); 16] = [
+        let cases: [(bool, &[ObjectEvent], bool, Remedy, bool); 16] = [
             (true, &[], true, Restore, false),
             (true, &[Destroyed], false, Restore, false),
             (true, &[Destroyed, Created], true, Restore, false),

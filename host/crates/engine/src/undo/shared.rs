@@ -48,13 +48,13 @@ fn describe(pool: &Pool, record: &Record) -> Option<Description> {
 /// The records that may have the object of a forgotten record. No provider is asked before a
 /// forgotten record returns, so this covers all types.
 #[derive(Default)]
-pub(super) struct Owners {
+pub(super) struct ObjectOwners {
     objects: Index,
     /// Local files, by their type and their identity.
     local: HashMap<(String, Vec<Value>), Address>,
 }
 
-impl Owners {
+impl ObjectOwners {
     pub(super) fn add(&mut self, pool: &Pool, record: &Record) {
         if let Ok(subject) = Subject::of_record(pool, record)
             && subject.kind == Kind::Resource

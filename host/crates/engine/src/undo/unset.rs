@@ -41,7 +41,7 @@ pub(super) fn leave_out(
 
     let restored = members(&body.config, &ty).filter_map(|(name, value, ty)| {
         let is_unchanged = current.attribute(name) == earlier.attribute(name);
-        let written = part(written, name);
+        let written = attribute_or_unknown(written, name);
         let is_computed = subject
             .shape()
             .attribute(name)
@@ -51,10 +51,10 @@ pub(super) fn leave_out(
         if is_unset {
             return None;
         }
-        let block = inner(Some(&subject.schema().block), name);
+        let block = nested_block(Some(&subject.schema().block), name);
         Some((
             name.clone(),
-            nested(value, ty, block, &[written], is_unchanged),
+            without_unset(value, ty, block, &[written], is_unchanged),
         ))
     });
     body.config = Value::object(restored);
@@ -108,7 +108,7 @@ pub(super) async fn leave_out_rejected(
             // Old providers name no attribute, and none can name one inside a set.
             for drops_zeros in [false, true] {
                 if reply.has_errors() && body.config == rejected {
-                    body.config = nested(
+                    body.config = without_unset(
                         &rejected,
                         subject.value_type(),
                         Some(&subject.schema().block),
@@ -127,7 +127,7 @@ pub(super) async fn leave_out_rejected(
 /// Returns `value` with null for the empty attributes of its objects, unless one of the `written`
 /// values has them. Unless the value `is_unchanged`, only an empty string counts as not set.
 /// `block` is the schema of the objects, if they are blocks.
-fn nested(
+fn without_unset(
     value: &Value,
     ty: &Type,
     block: Option<&Block>,
@@ -150,7 +150,7 @@ fn nested(
                 .collect();
             let mut elements: Vec<_> = elements
                 .iter()
-                .map(|one| nested(one, element, block, &written, is_unchanged))
+                .map(|one| without_unset(one, element, block, &written, is_unchanged))
                 .collect();
             if matches!(ty, Type::Set(_)) {
                 elements.sort();
@@ -160,7 +160,10 @@ fn nested(
         }
         (Value::Map(_), Type::Object(_)) => {
             Value::object(members(value, ty).map(|(name, value, ty)| {
-                let written: Vec<_> = written.iter().map(|object| part(object, name)).collect();
+                let written: Vec<_> = written
+                    .iter()
+                    .map(|object| attribute_or_unknown(object, name))
+                    .collect();
                 let looks_unset = value.as_str() == Some("")
                     || is_unchanged
                         && value.is_zero()
@@ -178,7 +181,7 @@ fn nested(
                 }
                 (
                     name.clone(),
-                    nested(value, ty, inner(block, name), &written, is_unchanged),
+                    without_unset(value, ty, nested_block(block, name), &written, is_unchanged),
                 )
             }))
         }
@@ -187,7 +190,7 @@ fn nested(
 }
 
 /// The schema of the nested block `name`.
-fn inner<'a>(block: Option<&'a Block>, name: &str) -> Option<&'a Block> {
+fn nested_block<'a>(block: Option<&'a Block>, name: &str) -> Option<&'a Block> {
     Some(&block?.blocks.get(name)?.block)
 }
 
@@ -209,7 +212,7 @@ fn members<'a>(
 }
 
 /// An attribute of an object, which is unknown if the whole object is.
-fn part<'a>(object: &'a Value, name: &str) -> &'a Value {
+fn attribute_or_unknown<'a>(object: &'a Value, name: &str) -> &'a Value {
     if object.is_unknown() {
         object
     } else {
@@ -250,11 +253,17 @@ mod tests {
         let stored = rule([range.clone(), Value::string(""), zero.clone(), zero.clone()]);
         let written = rule([range.clone(), Value::Null, zero.clone(), Value::Null]);
 
-        assert_eq!(nested(&stored, &ty, None, &[&written], true), written);
         assert_eq!(
-            nested(&stored, &ty, None, &[&written], false),
+            without_unset(&stored, &ty, None, &[&written], true),
+            written
+        );
+        assert_eq!(
+            without_unset(&stored, &ty, None, &[&written], false),
             rule([range, Value::Null, zero.clone(), zero])
         );
-        assert_eq!(nested(&stored, &ty, None, &[&Value::Unknown], true), stored);
+        assert_eq!(
+            without_unset(&stored, &ty, None, &[&Value::Unknown], true),
+            stored
+        );
     }
 }

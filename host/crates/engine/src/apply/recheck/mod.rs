@@ -27,31 +27,31 @@ use crate::secrets::marks;
 
 /// What one round of an apply has to read.
 #[derive(Default)]
-pub(super) struct Recheck {
+pub(super) struct RecheckPlan {
     /// This includes the addresses whose objects the round has yet to create.
-    pub(super) due: BTreeMap<Address, Reasons>,
+    pub(super) due: BTreeMap<Address, RecheckReasons>,
     /// See [`crate::plan::Content::suspects`].
     pub(super) suspects: BTreeSet<Address>,
     /// The objects that steps alter, by the address of the altering step.
-    altered: HashMap<Address, Vec<Arc<Altered>>>,
+    altered: HashMap<Address, Vec<Arc<AlteredObject>>>,
 }
 
 /// Why an object is read.
 #[derive(Clone, Default)]
-pub(super) struct Reasons {
+pub(super) struct RecheckReasons {
     pub(super) deletion: bool,
     pub(super) update: bool,
     /// A create may overwrite the object, or overlaps with it.
     pub(super) creation: bool,
-    pub(super) alteration: Option<Arc<Altered>>,
+    pub(super) alteration: Option<Arc<AlteredObject>>,
 }
 
 /// An object that steps are declared to alter.
-pub(super) struct Altered {
+pub(super) struct AlteredObject {
     /// The record before it was marked as unverified, or `None` if the round creates the object.
     record: Option<Record>,
     /// Set before the first of the altering steps starts.
-    baseline: OnceCell<Baseline>,
+    baseline: OnceCell<AlterationBaseline>,
     /// The configurations of the altering steps that have secrets, which those steps may have
     /// copied to the object.
     secrets: Mutex<Vec<Arc<SecretConfig>>>,
@@ -64,16 +64,16 @@ struct SecretConfig {
 }
 
 /// An object before the steps that alter it.
-pub(super) enum Baseline {
+pub(super) enum AlterationBaseline {
     /// The apply has created the object, so its record is the baseline.
     AsRecorded,
     Read(Value),
     Unreadable,
 }
 
-impl Reasons {
+impl RecheckReasons {
     /// The alterations, if nothing else can have changed the object.
-    pub(super) fn only_alteration(&self) -> Option<&Altered> {
+    pub(super) fn only_alteration(&self) -> Option<&AlteredObject> {
         let has_others = self.deletion || self.update || self.creation;
         if has_others {
             None
@@ -83,7 +83,7 @@ impl Reasons {
     }
 }
 
-impl Recheck {
+impl RecheckPlan {
     /// Whether a record that is written now, while other steps are open, has to be read afterwards.
     pub(super) fn is_due(&self, address: &Address, open: OpenSteps) -> bool {
         self.due.get(address).is_some_and(|reasons| {
@@ -124,7 +124,7 @@ impl Recheck {
     }
 }
 
-impl Altered {
+impl AlteredObject {
     fn new(record: Option<Record>) -> Arc<Self> {
         Arc::new(Self {
             record,
@@ -137,12 +137,12 @@ impl Altered {
     ///
     /// A failure is not an error of that step. The next refresh reports the failure, or the
     /// difference.
-    async fn read(&self, context: &StepContext, job: &StepJob) -> Baseline {
+    async fn read(&self, context: &StepContext, job: &StepJob) -> AlterationBaseline {
         let Some(record) = &self.record else {
-            return Baseline::AsRecorded;
+            return AlterationBaseline::AsRecorded;
         };
         let Ok(subject) = Subject::of_record(&context.pool, record) else {
-            return Baseline::Unreadable;
+            return AlterationBaseline::Unreadable;
         };
         let subject = subject.hiding_record(Some(record));
         let _permit = context.preparing.acquire().await;
@@ -151,13 +151,13 @@ impl Altered {
             .refresh(&job.slot, &subject, record, &mut Vec::new())
             .await
         {
-            Ok((_, current)) if !current.value.is_null() => Baseline::Read(current.value),
-            _ => Baseline::Unreadable,
+            Ok((_, current)) if !current.value.is_null() => AlterationBaseline::Read(current.value),
+            _ => AlterationBaseline::Unreadable,
         }
     }
 
     /// The object before the altering steps, or `None` if none of those steps has started.
-    pub(super) fn baseline(&self) -> Option<&Baseline> {
+    pub(super) fn baseline(&self) -> Option<&AlterationBaseline> {
         self.baseline.get()
     }
 

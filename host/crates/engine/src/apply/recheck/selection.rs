@@ -11,7 +11,7 @@ use pravo_model::schema::Relation;
 use pravo_model::settings::Verify;
 use pravo_model::state::{Change, StateError, StateView, Status};
 
-use super::{Altered, Recheck};
+use super::{AlteredObject, RecheckPlan};
 use crate::objects::effects::{touched_by_deletions, touched_by_update};
 use crate::objects::{Description, Index, Side, Tie};
 use crate::plan::{Content, Referrers, StepTarget};
@@ -26,8 +26,8 @@ pub(in crate::apply) fn select(
     state: &dyn StateView,
     pool: &Pool,
     verify: Option<Verify>,
-) -> Result<(Recheck, Vec<Change>), StateError> {
-    let changes = Changes::of(content, state, pool)?;
+) -> Result<(RecheckPlan, Vec<Change>), StateError> {
+    let changes = RoundChanges::of(content, state, pool)?;
     let reads_all = verify == Some(Verify::All);
     let index = changes.index(state, pool, reads_all)?;
     let referrers = match &content.referrers {
@@ -38,7 +38,7 @@ pub(in crate::apply) fn select(
         },
     };
 
-    let mut recheck = Recheck::default();
+    let mut recheck = RecheckPlan::default();
     let mut after_updates = referrers.of_updates;
     after_updates.extend(
         changes
@@ -98,13 +98,13 @@ pub(in crate::apply) fn select(
 
 /// Returns the objects that may be affected in turn, after a read has found that the objects at
 /// other addresses have `changed` or are `gone`.
-pub(in crate::apply) fn further(
+pub(in crate::apply) fn affected_in_turn(
     state: &dyn StateView,
     pool: &Pool,
     changed: &[Address],
     gone: &[Address],
 ) -> Result<BTreeSet<Address>, StateError> {
-    let mut changes = Changes::default();
+    let mut changes = RoundChanges::default();
     for (addresses, objects) in [
         (changed, &mut changes.updated),
         (gone, &mut changes.deleted),
@@ -156,7 +156,7 @@ pub(in crate::apply) fn marks<'a>(
 
 /// What a round does to objects in services, and to local files.
 #[derive(Default)]
-struct Changes<'c> {
+struct RoundChanges<'c> {
     /// Each updated object twice: as it is, and as it is planned.
     updated: Vec<Description>,
     deleted: Vec<Description>,
@@ -164,7 +164,7 @@ struct Changes<'c> {
     written: Vec<(&'c StepTarget, Subject)>,
 }
 
-impl<'c> Changes<'c> {
+impl<'c> RoundChanges<'c> {
     /// Collects the objects that the steps of a plan update, delete and create.
     fn of(content: &'c Content, state: &dyn StateView, pool: &Pool) -> Result<Self, StateError> {
         let mut changes = Self::default();
@@ -345,7 +345,7 @@ impl<'c> Changes<'c> {
     /// steps have to read them first.
     fn add_alterations(
         &self,
-        recheck: &mut Recheck,
+        recheck: &mut RecheckPlan,
         index: &Index,
         state: &dyn StateView,
     ) -> Result<(), StateError> {
@@ -393,7 +393,7 @@ impl<'c> Changes<'c> {
             reasons.update |= record
                 .as_ref()
                 .is_some_and(|record| record.head.is_unverified());
-            let altered = reasons.alteration.insert(Altered::new(record));
+            let altered = reasons.alteration.insert(AlteredObject::new(record));
             for source in sources {
                 recheck
                     .altered

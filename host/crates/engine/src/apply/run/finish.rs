@@ -11,17 +11,17 @@ use pravo_model::state::StateError;
 use tokio::task::JoinError;
 
 use super::interrupts::wait_for_preparations;
-use super::{Applier, FinishedStep};
+use super::{Applier, FinishedJob};
+use crate::apply::group_commit::CommitHold;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{QueuedResult, StepOutcome, StepResult};
-use crate::apply::turns::Hold;
 use crate::diagnostics::Failed;
 use crate::records::ledger::input_files;
 use crate::run::failure::state_diagnostic;
 use crate::run::observer::RunEvent;
 
 /// A step whose dependents have been released before its result was known to be durable.
-pub(super) struct Uncommitted {
+pub(super) struct UncommittedStep {
     step: StepId,
     address: Address,
     outcome: StepOutcome,
@@ -31,7 +31,7 @@ pub(super) struct Uncommitted {
 impl Applier<'_> {
     /// Waits for a job to end, for a result to become durable, or for an interrupt. Returns `false`
     /// if there is neither a job nor such a result.
-    pub(super) async fn join(&mut self) -> bool {
+    pub(super) async fn wait_for_progress(&mut self) -> bool {
         self.holds.clear();
         self.notice_interrupt();
         if self.jobs.is_empty() && self.uncommitted.is_empty() {
@@ -44,17 +44,17 @@ impl Applier<'_> {
             biased;
             () = self.request.engine.interrupt.reached(1), if !was_interrupted => self.notice_interrupt(),
             () = self.request.engine.interrupt.reached(2), if was_interrupted => self.cut_off().await,
-            Some(written) = next_commit(&mut self.uncommitted) => self.confirm(written),
-            Some(finished) = self.jobs.join_next() => self.take(finished),
+            Some(written) = next_commit(&mut self.uncommitted) => self.confirm_commit(written),
+            Some(finished) = self.jobs.join_next() => self.finish_job(finished),
             () = wait_for_preparations(), if awaits_only_preparations => self.stop_providers().await,
         }
 
         // Also handle everything else that is ready, so that the next steps start together.
         while let Some(Some(written)) = next_commit(&mut self.uncommitted).now_or_never() {
-            self.confirm(written);
+            self.confirm_commit(written);
         }
         while let Some(finished) = self.jobs.try_join_next() {
-            self.take(finished);
+            self.finish_job(finished);
         }
         true
     }
@@ -62,13 +62,13 @@ impl Applier<'_> {
     /// Waits until all results that have been queued are durable.
     pub(super) async fn confirm_all(&mut self) {
         while let Some(written) = next_commit(&mut self.uncommitted).await {
-            self.confirm(written);
+            self.confirm_commit(written);
         }
     }
 
     /// Accounts for the commit of the oldest uncommitted result.
-    fn confirm(&mut self, written: Result<(), StateError>) {
-        let Some(Uncommitted {
+    fn confirm_commit(&mut self, written: Result<(), StateError>) {
+        let Some(UncommittedStep {
             step,
             address,
             outcome,
@@ -79,7 +79,7 @@ impl Applier<'_> {
         };
         self.overlay.settle(&address, step, written.is_ok());
         let Err(error) = written else {
-            return self.count(outcome);
+            return self.count_outcome(outcome);
         };
 
         // The failed commit has ended the run, so no dependent has called its provider.
@@ -94,7 +94,7 @@ impl Applier<'_> {
     }
 
     /// Adds a step whose result is durable to the counts of the transaction.
-    fn count(&mut self, outcome: StepOutcome) {
+    fn count_outcome(&mut self, outcome: StepOutcome) {
         let counts = &mut self.applied.transaction;
         match outcome {
             StepOutcome::Added => counts.added += 1,
@@ -106,17 +106,17 @@ impl Applier<'_> {
 
     /// Handles a job that has ended. A job that has panicked keeps all further calls from
     /// beginning.
-    pub(super) fn take(&mut self, finished: Result<FinishedStep, JoinError>) {
+    pub(super) fn finish_job(&mut self, finished: Result<FinishedJob, JoinError>) {
         match finished {
-            Ok(FinishedStep::Step(result)) => self.finish_step(*result),
-            Ok(FinishedStep::Call(call, result, mut diagnostics)) => {
+            Ok(FinishedJob::Step(result)) => self.finish_step(*result),
+            Ok(FinishedJob::Call(call, result, mut diagnostics)) => {
                 self.results
                     .answers
                     .finish_call(&call, result, &mut diagnostics);
-                self.diagnostics(diagnostics);
+                self.report_diagnostics(diagnostics);
             }
-            Ok(FinishedStep::Open(address, opened, diagnostics)) => {
-                self.diagnostics(diagnostics);
+            Ok(FinishedJob::Open(address, opened, diagnostics)) => {
+                self.report_diagnostics(diagnostics);
                 self.results.resolve(&address, opened);
             }
             Err(error) => {
@@ -131,7 +131,7 @@ impl Applier<'_> {
     }
 
     /// Keeps the errors for the result of the apply, and reports the warnings at once.
-    fn diagnostics(&mut self, diagnostics: Vec<Diagnostic>) {
+    fn report_diagnostics(&mut self, diagnostics: Vec<Diagnostic>) {
         for diagnostic in diagnostics {
             if diagnostic.is_error() {
                 self.applied.errors.push(diagnostic);
@@ -160,7 +160,7 @@ impl Applier<'_> {
         } = finished;
         self.busy.remove(&address);
         self.schedule.wake(&address);
-        self.diagnostics(diagnostics);
+        self.report_diagnostics(diagnostics);
 
         if let Some(record) = record {
             let was_listed = || self.listed_files.get(&address).is_some();
@@ -193,13 +193,13 @@ impl Applier<'_> {
             (Err(Failed), _) => return self.fail(step),
             (Ok(StepOutcome::NotStarted), _) => return self.schedule.set(step, StepState::Queued),
             (Ok(StepOutcome::Unread), _) => self.results.resolve(&address, None),
-            (Ok(outcome), None) => self.count(outcome),
+            (Ok(outcome), None) => self.count_outcome(outcome),
             (Ok(outcome), Some(mut queued)) => {
                 let is_new =
-                    |hold: &Arc<Hold>| !self.holds.iter().any(|held| Arc::ptr_eq(held, hold));
+                    |hold: &Arc<CommitHold>| !self.holds.iter().any(|held| Arc::ptr_eq(held, hold));
                 let hold = queued.hold.take().filter(is_new);
                 self.holds.extend(hold);
-                self.uncommitted.push_back(Uncommitted {
+                self.uncommitted.push_back(UncommittedStep {
                     step,
                     address: address.clone(),
                     outcome,
@@ -313,6 +313,8 @@ impl Applier<'_> {
 }
 
 /// Waits for the commit of the oldest result. Returns `None` if there is no result.
-async fn next_commit(uncommitted: &mut VecDeque<Uncommitted>) -> Option<Result<(), StateError>> {
+async fn next_commit(
+    uncommitted: &mut VecDeque<UncommittedStep>,
+) -> Option<Result<(), StateError>> {
     Some(uncommitted.front_mut()?.queued.receipt.durable().await)
 }

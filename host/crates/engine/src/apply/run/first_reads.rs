@@ -32,7 +32,7 @@ struct FirstRead<'a> {
     planned_location: Option<&'a Location>,
 }
 
-enum Finding {
+enum FirstReadOutcome {
     /// The object needs no change. The record has its current values and its location.
     Confirmed(Record),
     /// The object is gone or needs a change. The record is the stored one.
@@ -71,7 +71,7 @@ impl Applier<'_> {
         let mut reads = Vec::new();
         for record in records {
             let Some((slot, mut subject)) = self.provider_of(&record) else {
-                findings.push(Finding::Unreadable {
+                findings.push(FirstReadOutcome::Unreadable {
                     address: record.address,
                     diagnostics: Vec::new(),
                 });
@@ -90,7 +90,7 @@ impl Applier<'_> {
             };
             reads.push(read.run(&context));
         }
-        let finished: Vec<Finding> = stream::iter(reads)
+        let finished: Vec<FirstReadOutcome> = stream::iter(reads)
             .buffered(context.parallelism)
             .take_until(request.engine.interrupt.reached(1))
             .collect()
@@ -102,16 +102,19 @@ impl Applier<'_> {
 
     /// Commits what the first reads have found, and warns about the objects that differ from their
     /// records or could not be read.
-    async fn record_first_reads(&mut self, findings: Vec<Finding>) -> Result<(), Diagnostic> {
+    async fn record_first_reads(
+        &mut self,
+        findings: Vec<FirstReadOutcome>,
+    ) -> Result<(), Diagnostic> {
         let mut changes = Vec::new();
         let mut differing = Vec::new();
         let mut unreadable = Vec::new();
         let mut first_error = None;
         for finding in findings {
             match finding {
-                Finding::Confirmed(record) => changes.push(Change::Put(record.into())),
+                FirstReadOutcome::Confirmed(record) => changes.push(Change::Put(record.into())),
                 // The record keeps its values, so that the next plan can show the difference.
-                Finding::Differs(record) => {
+                FirstReadOutcome::Differs(record) => {
                     let head = Head {
                         fingerprint: None,
                         last_read: LastRead::Never,
@@ -120,7 +123,7 @@ impl Applier<'_> {
                     differing.push(record.address.clone());
                     changes.push(Change::Head(record.address, head.into()));
                 }
-                Finding::Unreadable {
+                FirstReadOutcome::Unreadable {
                     address,
                     diagnostics,
                 } => {
@@ -145,12 +148,12 @@ impl Applier<'_> {
 }
 
 impl FirstRead<'_> {
-    async fn run(self, context: &StepContext) -> Finding {
+    async fn run(self, context: &StepContext) -> FirstReadOutcome {
         let mut diagnostics = Vec::new();
         match self.confirm(context, &mut diagnostics).await {
-            Ok(Some(confirmed)) => Finding::Confirmed(confirmed),
-            Ok(None) => Finding::Differs(self.record),
-            Err(Failed) => Finding::Unreadable {
+            Ok(Some(confirmed)) => FirstReadOutcome::Confirmed(confirmed),
+            Ok(None) => FirstReadOutcome::Differs(self.record),
+            Err(Failed) => FirstReadOutcome::Unreadable {
                 address: self.record.address,
                 diagnostics,
             },

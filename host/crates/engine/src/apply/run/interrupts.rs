@@ -60,7 +60,7 @@ impl Applier<'_> {
         while let Ok(Some(finished)) =
             tokio::time::timeout_at(deadline, self.jobs.join_next()).await
         {
-            self.take(finished);
+            self.finish_job(finished);
         }
         self.jobs.shutdown().await;
         self.confirm_all().await;

@@ -11,7 +11,7 @@ use pravo_model::{Address, Value};
 
 use super::Applier;
 use crate::apply::ledger;
-use crate::apply::recheck::{Baseline, Reasons, merge, selection};
+use crate::apply::recheck::{AlterationBaseline, RecheckReasons, merge, selection};
 use crate::bodies::Body;
 use crate::diagnostics::some_of;
 use crate::providers::calls::{Calls, PlanInput, Verdict};
@@ -23,7 +23,7 @@ use crate::run::failure::state_diagnostic;
 
 /// What the reads have dealt with, so that no further round has to.
 #[derive(Default)]
-pub(in crate::apply) struct Verified {
+pub(in crate::apply) struct VerifiedRecords {
     /// The unverified records that the apply has taken up, whether or not it could read them.
     pub(in crate::apply) attempted: HashSet<Address>,
     /// The records that were read. Those that keep their marks have been reported.
@@ -34,7 +34,7 @@ pub(in crate::apply) struct Verified {
 }
 
 /// What a read has found, with the record that follows from it.
-enum Finding {
+enum RecheckOutcome {
     /// Only the head of the record changes.
     Unchanged(Record),
     /// The object has changed, but still is what its body asks for.
@@ -47,7 +47,7 @@ enum Finding {
 
 /// The objects that a user has to know about.
 #[derive(Default)]
-struct Surprises {
+struct UnexpectedChanges {
     changed: Vec<Address>,
     gone: Vec<Address>,
 }
@@ -57,7 +57,7 @@ impl Applier<'_> {
     /// may have affected in turn, and so on. Warns about the unexpected changes.
     pub(super) async fn recheck(&mut self) -> Result<(), Diagnostic> {
         let mut due = self.context.recheck.due.clone();
-        let mut surprises = Surprises::default();
+        let mut surprises = UnexpectedChanges::default();
         while !due.is_empty() && !self.context.turns.is_ending() {
             let findings = self.read_all(&due).await?;
             due = self
@@ -87,8 +87,8 @@ impl Applier<'_> {
     /// read has no finding, and keeps its mark. After an interrupt there are no findings at all.
     async fn read_all(
         &mut self,
-        due: &BTreeMap<Address, Reasons>,
-    ) -> Result<Vec<(Address, Finding)>, Diagnostic> {
+        due: &BTreeMap<Address, RecheckReasons>,
+    ) -> Result<Vec<(Address, RecheckOutcome)>, Diagnostic> {
         self.overlay.reopen();
         let intents = self.request.store.view().and_then(|view| view.intents());
         let intents = intents.map_err(|error| state_diagnostic(&error))?;
@@ -127,7 +127,7 @@ impl Applier<'_> {
                 altered.hide_secrets(&mut subject);
             }
             reads.push(async move {
-                let reading = Reading {
+                let reading = RecheckRead {
                     pool,
                     slot: &slot,
                     subject: &subject,
@@ -150,33 +150,34 @@ impl Applier<'_> {
     /// the further objects that have to be read because of those.
     async fn record_findings(
         &mut self,
-        findings: Vec<(Address, Finding)>,
-        all: &mut Surprises,
-    ) -> Result<BTreeMap<Address, Reasons>, StateError> {
+        findings: Vec<(Address, RecheckOutcome)>,
+        all: &mut UnexpectedChanges,
+    ) -> Result<BTreeMap<Address, RecheckReasons>, StateError> {
         let mut changes = Vec::new();
-        let mut surprises = Surprises::default();
+        let mut surprises = UnexpectedChanges::default();
         let mut affected = Vec::new();
         for (address, finding) in findings {
             self.verified.read.insert(address.clone());
             match finding {
-                Finding::Unchanged(record) => {
+                RecheckOutcome::Unchanged(record) => {
                     changes.push(Change::Head(address, record.head.into()))
                 }
-                Finding::Harmless(record) => {
+                RecheckOutcome::Harmless(record) => {
                     if self.schedule.producer(&address).is_none() {
                         affected.push(address);
                     }
                     changes.push(Change::Put(record.into()));
                 }
-                Finding::Changed => surprises.changed.push(address),
-                Finding::Gone => surprises.gone.push(address),
+                RecheckOutcome::Changed => surprises.changed.push(address),
+                RecheckOutcome::Gone => surprises.gone.push(address),
             }
         }
 
         let pool = &self.context.pool;
         let writer = &self.context.writer;
         let view = self.request.store.view()?;
-        let mut further = selection::further(&*view, pool, &surprises.changed, &surprises.gone)?;
+        let mut further =
+            selection::affected_in_turn(&*view, pool, &surprises.changed, &surprises.gone)?;
         further.retain(|address| !self.verified.attempted.contains(address));
         // The marks share the commit of the findings, so that a kill cannot separate them.
         changes.extend(selection::marks(
@@ -196,9 +197,9 @@ impl Applier<'_> {
         all.changed.extend(surprises.changed);
         all.gone.extend(surprises.gone);
         ledger::commit(&**writer, changes, annotations).await?;
-        let reasons = Reasons {
+        let reasons = RecheckReasons {
             update: true,
-            ..Reasons::default()
+            ..RecheckReasons::default()
         };
         Ok(further
             .into_iter()
@@ -208,17 +209,17 @@ impl Applier<'_> {
 }
 
 /// The read of one object.
-struct Reading<'a> {
+struct RecheckRead<'a> {
     pool: &'a Pool,
     slot: &'a Slot,
     subject: &'a Subject,
     body: Option<&'a Body>,
-    reasons: &'a Reasons,
+    reasons: &'a RecheckReasons,
 }
 
-impl Reading<'_> {
+impl RecheckRead<'_> {
     /// Reads the object of `record` and compares the two. Returns `None` if the read fails.
-    async fn read(&self, mut record: Record) -> Option<Finding> {
+    async fn read(&self, mut record: Record) -> Option<RecheckOutcome> {
         let Self {
             subject, reasons, ..
         } = *self;
@@ -227,24 +228,26 @@ impl Reading<'_> {
             // The object may have drifted before the apply, so this does not count as a refresh.
             record.head.last_read = altered.last_read().unwrap_or(record.head.last_read);
             let altered = self.with_alterations(&record, altered.baseline()).await;
-            return Some(altered.map_or(Finding::Unchanged(record), Finding::Harmless));
+            return Some(
+                altered.map_or(RecheckOutcome::Unchanged(record), RecheckOutcome::Harmless),
+            );
         }
 
         let (recorded, current) = self.refresh(&record).await?;
         if current.value.is_null() {
             // A service may take a moment to show a new object. So the record keeps its mark, and
             // is only dropped if a plan does not find the object either.
-            return Some(Finding::Gone);
+            return Some(RecheckOutcome::Gone);
         }
         if !subject.has_drifted(&recorded, &current.value) {
-            return Some(Finding::Unchanged(record));
+            return Some(RecheckOutcome::Unchanged(record));
         }
         // Without a location, only a plan can tell whether this was the right place to look.
         if record.lacks_location() && reasons.alteration.is_none() {
-            return Some(Finding::Changed);
+            return Some(RecheckOutcome::Changed);
         }
         let harmless = self.if_as_configured(&record, &recorded, current).await;
-        Some(harmless.map_or(Finding::Changed, Finding::Harmless))
+        Some(harmless.map_or(RecheckOutcome::Changed, RecheckOutcome::Harmless))
     }
 
     /// Returns the recorded and the current object, or `None` if the read fails. Errors are
@@ -265,14 +268,14 @@ impl Reading<'_> {
     async fn with_alterations(
         &self,
         record: &Record,
-        baseline: Option<&Baseline>,
+        baseline: Option<&AlterationBaseline>,
     ) -> Option<Record> {
         let subject = self.subject;
         self.body?;
         let baseline = match baseline? {
-            Baseline::AsRecorded => None,
-            Baseline::Read(value) => Some(value),
-            Baseline::Unreadable => return None,
+            AlterationBaseline::AsRecorded => None,
+            AlterationBaseline::Read(value) => Some(value),
+            AlterationBaseline::Unreadable => return None,
         };
 
         let (recorded, current) = self.refresh(record).await?;
@@ -327,7 +330,7 @@ impl Reading<'_> {
     }
 }
 
-impl Surprises {
+impl UnexpectedChanges {
     /// The warning about the objects that have changed or are gone, or `None` if there are none.
     fn warning(&self) -> Option<Diagnostic> {
         let lists = [("missing", &self.gone), ("changed", &self.changed)]

@@ -68,9 +68,8 @@ impl Applier<'_> {
                     None => Box::pin(self.rehearse(step, body)).await.err(),
                     difference => difference,
                 },
-                None => {
-                    is_evaluated.then(|| changed(address, "It is no longer declared.".to_owned()))
-                }
+                None => is_evaluated
+                    .then(|| changed_body_error(address, "It is no longer declared.".to_owned())),
             };
             if let Some(error) = error {
                 self.refuse(step, error);
@@ -169,7 +168,7 @@ impl Applier<'_> {
         let subject = target.subject(&self.context.pool)?;
         let names = known.differences(&self.context.key, subject.shape(), body);
         (!names.is_empty()).then(|| {
-            changed(
+            changed_body_error(
                 &body.address,
                 format!("The difference is in {}.", names.join(", ")),
             )
@@ -230,7 +229,7 @@ fn is_aborted(state: StepState) -> bool {
 }
 
 /// The error for a body that differs from the planned one.
-fn changed(address: &Address, detail: String) -> Diagnostic {
+fn changed_body_error(address: &Address, detail: String) -> Diagnostic {
     Diagnostic::error(
         "apply.changed",
         format!("{address}: its configuration differs from the one in the plan"),

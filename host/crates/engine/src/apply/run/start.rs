@@ -9,9 +9,9 @@ use pravo_model::front_end::provisioner::Provisioner;
 use pravo_model::plan::Action;
 use pravo_model::state::{Change, Status};
 
-use super::{Applier, FinishedStep};
-use crate::apply::overlay::Overlay;
-use crate::apply::results::Produced;
+use super::{Applier, FinishedJob};
+use crate::apply::overlay::StateOverlay;
+use crate::apply::results::ProducedObject;
 use crate::apply::schedule::{StepId, StepState};
 use crate::apply::step::{self, StepJob};
 use crate::behaviour::Behaviour;
@@ -23,7 +23,7 @@ use crate::records::Head;
 
 /// How many steps may be in progress for each concurrent provider call. While some write their
 /// intents and results, others are prepared.
-const AHEAD: usize = 32;
+const JOBS_PER_CALL: usize = 32;
 
 /// Why a queued step has no job.
 enum NotStarted {
@@ -42,7 +42,7 @@ impl From<Diagnostic> for NotStarted {
 impl Applier<'_> {
     /// Starts all jobs that are ready. No step starts before the replacements have been checked, or
     /// once the run is ending.
-    pub(super) fn start(&mut self) {
+    pub(super) fn start_jobs(&mut self) {
         self.notice_interrupt();
         if self.context.turns.is_ending() {
             // Functions change nothing, and outputs may apply them to the results that still
@@ -67,7 +67,7 @@ impl Applier<'_> {
             self.jobs.spawn(async move {
                 let mut diagnostics = Vec::new();
                 let result = functions::call(&context.pool, &call, &mut diagnostics).await;
-                FinishedStep::Call(call, result, diagnostics)
+                FinishedJob::Call(call, result, diagnostics)
             });
         }
     }
@@ -81,7 +81,7 @@ impl Applier<'_> {
                 .is_some()
             {}
             match steps.last().map(|step| (*step, self.schedule.state(*step))) {
-                None => self.open(body),
+                None => self.open_ephemeral(body),
                 Some((_, StepState::Failed | StepState::Skipped)) => {
                     self.results.resolve(&body.address, None)
                 }
@@ -91,7 +91,7 @@ impl Applier<'_> {
     }
 
     /// Starts the job that opens an ephemeral.
-    fn open(&mut self, body: Box<Body>) {
+    fn open_ephemeral(&mut self, body: Box<Body>) {
         let Some(provider) = self.instances.get(body.instance).cloned() else {
             return self.results.resolve(&body.address, None);
         };
@@ -101,19 +101,19 @@ impl Applier<'_> {
             let mut diagnostics = Vec::new();
             let subject = match provider.subject(pool, &body) {
                 Ok(subject) => subject,
-                Err(error) => return FinishedStep::Open(body.address, None, vec![error]),
+                Err(error) => return FinishedJob::Open(body.address, None, vec![error]),
             };
             let slot = instances::slot(pool, &provider);
             let ephemerals = &context.services.ephemerals;
             let value = ephemerals
                 .open(pool, &slot, &subject, &body.config, &mut diagnostics)
                 .await;
-            let opened = value.ok().map(|value| Produced {
+            let opened = value.ok().map(|value| ProducedObject {
                 subject,
                 value,
                 sensitive: Vec::new(),
             });
-            FinishedStep::Open(body.address, opened, diagnostics)
+            FinishedJob::Open(body.address, opened, diagnostics)
         });
     }
 
@@ -169,7 +169,7 @@ impl Applier<'_> {
     /// Starts queued steps until enough jobs are running. A step that still lacks something is
     /// parked until the address that it awaits is woken.
     fn start_steps(&mut self) {
-        while self.jobs.len() < self.context.parallelism.saturating_mul(AHEAD)
+        while self.jobs.len() < self.context.parallelism.saturating_mul(JOBS_PER_CALL)
             && let Some(step) = self.next_step()
         {
             let Some((work, target)) = self.schedule.task(step) else {
@@ -187,7 +187,7 @@ impl Applier<'_> {
                     self.retirements.push(step);
                     Err(NotStarted::Awaits(target.address.clone()))
                 }
-                Work::Delete | Work::DeleteDeposed(_) => self.deletion(step, work, target),
+                Work::Delete | Work::DeleteDeposed(_) => self.deletion_job(step, work, target),
                 Work::Create | Work::Update | Work::Read | Work::Invoke => {
                     self.job_with_body(step, work, target)
                 }
@@ -202,7 +202,7 @@ impl Applier<'_> {
                     self.jobs.spawn(async move {
                         context.recheck.before_step(&context, &job).await;
                         // Spawning copies a future several times, and this one is large.
-                        FinishedStep::Step(Box::new(Box::pin(step::run(context, job, holds)).await))
+                        FinishedJob::Step(Box::new(Box::pin(step::run(context, job, holds)).await))
                     });
                 }
                 Err(NotStarted::Awaits(address)) => {
@@ -298,7 +298,7 @@ impl Applier<'_> {
 
     /// Builds the job for a deletion. The type and the provider instance come from the record,
     /// since those of a replacing object may differ.
-    fn deletion(
+    fn deletion_job(
         &mut self,
         step: StepId,
         work: &Work,
@@ -351,7 +351,7 @@ impl Applier<'_> {
 /// Returns the changes that taint the resources which `target` replaces through
 /// `replace_triggered_by`. Once the target's own change is recorded, no later plan could detect the
 /// trigger.
-fn taints(overlay: &mut Overlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
+fn taints(overlay: &mut StateOverlay<'_>, target: &StepTarget) -> Result<Vec<Change>, Diagnostic> {
     let mut taints = Vec::new();
     for address in &target.replaces {
         if let Some(record) = overlay

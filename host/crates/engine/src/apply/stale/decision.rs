@@ -3,22 +3,24 @@
 use pravo_diag::Diagnostic;
 use pravo_model::Address;
 
-use super::facts::{Bodies, Changes, Collision, Facts, LoadedRecord, Run, Source};
+use super::facts::{
+    BodyComparison, Collision, LaterRun, LoadedRecord, PlannedChanges, RunSource, StalenessFacts,
+};
 use crate::plan::{Need, parent, stale};
 
 #[derive(Debug)]
-pub(super) enum Verdict {
+pub(super) enum Staleness {
     Valid,
     /// The plan can be applied, but the result may not be what the merged code asks for.
     ValidAfterOtherCode,
-    /// Only the [`Bodies`] can still make the plan stale.
+    /// Only the [`BodyComparison`] can still make the plan stale.
     NeedsEvaluation,
-    Stale(Reason),
+    Stale(StaleReason),
 }
 
 /// Why a plan is stale. In the messages, "it" is the plan.
 #[derive(Debug, thiserror::Error)]
-pub(super) enum Reason {
+pub(super) enum StaleReason {
     #[error("{}", .0.summary)]
     Mismatch(Box<Diagnostic>),
     #[error("the history of the runs that came after it has been pruned")]
@@ -60,55 +62,59 @@ pub(super) enum Reason {
 }
 
 /// Decides whether a plan is stale. If several rules apply, the first gives the reason.
-pub(super) fn decide(facts: &Facts) -> Verdict {
+pub(super) fn decide(facts: &StalenessFacts) -> Staleness {
     if let Some(mismatch) = &facts.mismatch {
-        return Verdict::Stale(Reason::Mismatch(Box::new(mismatch.clone())));
+        return Staleness::Stale(StaleReason::Mismatch(Box::new(mismatch.clone())));
     }
 
-    let in_any_run = |rule: fn(&Changes, &Run) -> Option<Reason>| {
+    let in_any_run = |rule: fn(&PlannedChanges, &LaterRun) -> Option<StaleReason>| {
         facts.runs.iter().find_map(|run| rule(&facts.changes, run))
     };
     let reason = any_change(facts)
         .or_else(|| facts.records.iter().find_map(unmet_need))
         .or_else(|| interruption(facts))
-        .or_else(|| facts.collision.clone().map(Reason::Collision))
+        .or_else(|| facts.collision.clone().map(StaleReason::Collision))
         .or_else(|| in_any_run(newer_dependent))
         .or_else(|| in_any_run(destruction))
         .or_else(|| in_any_run(outdated_read))
         .or_else(|| in_any_run(changed_sibling))
-        .or_else(|| facts.is_pruned.then_some(Reason::Pruned));
+        .or_else(|| facts.is_pruned.then_some(StaleReason::Pruned));
     if let Some(reason) = reason {
-        return Verdict::Stale(reason);
+        return Staleness::Stale(reason);
     }
 
     match &facts.bodies {
-        Bodies::Invalid => Verdict::Stale(Reason::Invalid),
-        Bodies::Keep(address) => Verdict::Stale(Reason::StillWanted(address.clone())),
-        Bodies::Differ(address) => Verdict::Stale(Reason::ValueChanged(address.clone())),
-        Bodies::NotEvaluated => Verdict::NeedsEvaluation,
-        Bodies::AsPlanned if facts.runs.iter().any(applies_other_code) => {
-            Verdict::ValidAfterOtherCode
+        BodyComparison::Invalid => Staleness::Stale(StaleReason::Invalid),
+        BodyComparison::Keep(address) => {
+            Staleness::Stale(StaleReason::StillWanted(address.clone()))
         }
-        Bodies::AsPlanned => Verdict::Valid,
+        BodyComparison::Differ(address) => {
+            Staleness::Stale(StaleReason::ValueChanged(address.clone()))
+        }
+        BodyComparison::NotEvaluated => Staleness::NeedsEvaluation,
+        BodyComparison::AsPlanned if facts.runs.iter().any(applies_other_code) => {
+            Staleness::ValidAfterOtherCode
+        }
+        BodyComparison::AsPlanned => Staleness::Valid,
     }
 }
 
-fn applies_other_code(run: &Run) -> bool {
-    run.source == Source::OtherCode && !run.is_empty
+fn applies_other_code(run: &LaterRun) -> bool {
+    run.source == RunSource::OtherCode && !run.is_empty
 }
 
 /// With `strict_plans`, any later run that has changed something makes the plan stale, as in
 /// Terraform.
-fn any_change(facts: &Facts) -> Option<Reason> {
+fn any_change(facts: &StalenessFacts) -> Option<StaleReason> {
     let run = facts.runs.iter().find(|run| !run.is_empty)?;
-    facts.is_strict.then_some(Reason::Strict(run.id))
+    facts.is_strict.then_some(StaleReason::Strict(run.id))
 }
 
 /// A plan is stale if a record that it has loaded no longer provides what the plan needs from it.
-fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<Reason> {
+fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<StaleReason> {
     let Some(now) = now else {
         let is_needed = !matches!(need, Need::Values | Need::Nothing);
-        return is_needed.then(|| Reason::RecordGone(address.clone()));
+        return is_needed.then(|| StaleReason::RecordGone(address.clone()));
     };
     let is_met = match need {
         Need::Values => true,
@@ -118,20 +124,20 @@ fn unmet_need(LoadedRecord { address, need, now }: &LoadedRecord) -> Option<Reas
         Need::Object => now.has_object,
         Need::Body(_) => now.has_same_values || now.matches_code,
     };
-    (!is_met).then(|| Reason::RecordChanged(address.clone()))
+    (!is_met).then(|| StaleReason::RecordChanged(address.clone()))
 }
 
 /// A plan is stale if a change has been interrupted since, or an interrupted change has been
 /// resolved. Such a change may have left any object behind, so it concerns every plan.
-fn interruption(facts: &Facts) -> Option<Reason> {
+fn interruption(facts: &StalenessFacts) -> Option<StaleReason> {
     let [then, now] = &facts.interrupted;
     let only_in = |one: &[(Address, u64)], other: &[(Address, u64)]| {
         let (address, _) = one.iter().find(|intent| !other.contains(intent))?;
         Some(address.clone())
     };
     only_in(then, now)
-        .map(Reason::Resolved)
-        .or_else(|| only_in(now, then).map(Reason::Interrupted))
+        .map(StaleReason::Resolved)
+        .or_else(|| only_in(now, then).map(StaleReason::Interrupted))
 }
 
 /// A plan is stale if `run` has applied or changed a dependent of an object that the plan updates
@@ -139,56 +145,62 @@ fn interruption(facts: &Facts) -> Option<Reason> {
 ///
 /// The dependent may have altered the object, which an update from older values would revert. The
 /// dependent may also have to follow the change, which the plan does not provide for.
-fn newer_dependent(changes: &Changes, run: &Run) -> Option<Reason> {
+fn newer_dependent(changes: &PlannedChanges, run: &LaterRun) -> Option<StaleReason> {
     for (used, dependent) in &run.used {
         if changes.destroyed.contains(used) {
-            return Some(Reason::DependsOnDestroyed(dependent.clone(), used.clone()));
+            return Some(StaleReason::DependsOnDestroyed(
+                dependent.clone(),
+                used.clone(),
+            ));
         }
         if changes.updated.contains(used) {
-            return Some(Reason::DependsOnUpdated(dependent.clone(), used.clone()));
+            return Some(StaleReason::DependsOnUpdated(
+                dependent.clone(),
+                used.clone(),
+            ));
         }
     }
     // A dependent that was deleted, or that now refers to something else, has left no edge.
     let referrer = changes.referrers.intersection(&run.changed).next()?;
-    (run.source != Source::Command).then(|| Reason::ReferrerChanged(referrer.clone()))
+    (run.source != RunSource::Command).then(|| StaleReason::ReferrerChanged(referrer.clone()))
 }
 
 /// A plan is stale if it destroys an object that `run` has protected, or if it loses data and `run`
 /// has applied other code. The records cannot tell whether the merged code keeps an object.
-fn destruction(changes: &Changes, run: &Run) -> Option<Reason> {
+fn destruction(changes: &PlannedChanges, run: &LaterRun) -> Option<StaleReason> {
     let mut going = changes.destroyed.iter().chain(&changes.at_risk);
     if let Some(protected) = going.find(|address| run.protected.contains(*address)) {
-        return Some(Reason::Protected(protected.clone(), run.id));
+        return Some(StaleReason::Protected(protected.clone(), run.id));
     }
     let valuable = changes.destroyed.difference(&changes.disposable);
     let lost = valuable.chain(&changes.retired).next()?;
-    applies_other_code(run).then(|| Reason::DestroysAfterOtherCode(lost.clone(), run.id))
+    applies_other_code(run).then(|| StaleReason::DestroysAfterOtherCode(lost.clone(), run.id))
 }
 
 /// A plan is stale if `run` has changed a dependency of a data source whose result the plan uses.
-fn outdated_read(changes: &Changes, run: &Run) -> Option<Reason> {
+fn outdated_read(changes: &PlannedChanges, run: &LaterRun) -> Option<StaleReason> {
     let readers = &changes.read_dependencies;
     run.changed.iter().find_map(|changed| {
         let reader = readers
             .get(changed)
             .or_else(|| readers.get(&parent(changed)?))?;
-        Some(Reason::OutdatedRead(reader.clone(), changed.clone()))
+        Some(StaleReason::OutdatedRead(reader.clone(), changed.clone()))
     })
 }
 
 /// A plan is stale if it adds an instance to a block or a loop in which other code has changed an
 /// instance. That code may have changed what all instances share, such as a right that they lose.
-fn changed_sibling(changes: &Changes, run: &Run) -> Option<Reason> {
+fn changed_sibling(changes: &PlannedChanges, run: &LaterRun) -> Option<StaleReason> {
     if !applies_other_code(run) {
         return None;
     }
     run.changed.iter().find_map(|sibling| {
         let added = changes.siblings.get(sibling)?;
-        Some(Reason::SiblingChanged(added.clone(), sibling.clone()))
+        Some(StaleReason::SiblingChanged(added.clone(), sibling.clone()))
     })
 }
 
-impl Reason {
+impl StaleReason {
     pub(super) fn into_error(self) -> Diagnostic {
         match self {
             Self::Mismatch(error) => *error,

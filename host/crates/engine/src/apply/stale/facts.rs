@@ -8,15 +8,15 @@ use pravo_model::Address;
 use crate::plan::Need;
 
 #[derive(Default)]
-pub(super) struct Facts {
+pub(super) struct StalenessFacts {
     /// Set if the plan is for other code or another version of the state, or has already been
     /// applied. Nothing else is looked at then.
     pub(super) mismatch: Option<Diagnostic>,
     /// `$settings.strict_plans`.
     pub(super) is_strict: bool,
-    pub(super) changes: Changes,
+    pub(super) changes: PlannedChanges,
     /// The transactions since the plan, oldest first.
-    pub(super) runs: Vec<Run>,
+    pub(super) runs: Vec<LaterRun>,
     /// Whether some of the later transactions are no longer in the history.
     pub(super) is_pruned: bool,
     /// The records that the plan has loaded.
@@ -24,12 +24,12 @@ pub(super) struct Facts {
     /// The interrupted changes with their transactions, at the time of the plan and now.
     pub(super) interrupted: [Vec<(Address, u64)>; 2],
     pub(super) collision: Option<Collision>,
-    pub(super) bodies: Bodies,
+    pub(super) bodies: BodyComparison,
 }
 
 /// What the plan does. Existing objects have the addresses of their records.
 #[derive(Default)]
-pub(super) struct Changes {
+pub(super) struct PlannedChanges {
     pub(super) updated: BTreeSet<Address>,
     /// The objects that are deleted or replaced.
     pub(super) destroyed: BTreeSet<Address>,
@@ -49,9 +49,9 @@ pub(super) struct Changes {
 
 /// A transaction that came after the plan.
 #[derive(Default)]
-pub(super) struct Run {
+pub(super) struct LaterRun {
     pub(super) id: u64,
-    pub(super) source: Source,
+    pub(super) source: RunSource,
     /// Whether the run has changed no object, address or output.
     pub(super) is_empty: bool,
     /// The objects that the run has created, updated, deleted, imported, moved or forgotten.
@@ -64,7 +64,7 @@ pub(super) struct Run {
 
 /// Where the changes of a run come from.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) enum Source {
+pub(super) enum RunSource {
     /// The plan's own code and variables, perhaps with other credentials.
     SameCode,
     /// This includes code that cannot be identified, because Terraform or an older pravo applied
@@ -118,7 +118,7 @@ pub(super) enum Collision {
 
 /// What the plan's code asks for with the current records.
 #[derive(Clone, Debug, Default)]
-pub(super) enum Bodies {
+pub(super) enum BodyComparison {
     #[default]
     AsPlanned,
     /// Values have changed, and only an evaluation can show whether that matters.

@@ -6,7 +6,7 @@ use pravo_model::Address;
 use pravo_model::specification::Kind;
 use pravo_model::state::{StateCommand, StateError, StateView, TransactionId, TransactionRecord};
 
-use super::facts::{Run, Source};
+use super::facts::{LaterRun, RunSource};
 use crate::plan::Content;
 use crate::records::ledger::Ledger;
 use crate::records::{Load, Record};
@@ -15,7 +15,7 @@ use crate::records::{Load, Record};
 pub(super) struct LaterRuns {
     /// The last transaction that the plan has seen all of.
     planned: TransactionId,
-    pub(super) runs: Vec<Run>,
+    pub(super) runs: Vec<LaterRun>,
     /// Whether the history lacks some of what the runs have done.
     pub(super) is_pruned: bool,
     /// All records in the current state.
@@ -81,9 +81,9 @@ impl LaterRuns {
         let mut ledger = Ledger::read(state, TransactionId(transaction.id))?.unwrap_or_default();
         let applied = ledger.code.take();
         let mut run = match ledger.into_changed_objects() {
-            Some(changed) => Run {
+            Some(changed) => LaterRun {
                 changed: changed.collect(),
-                ..Run::default()
+                ..LaterRun::default()
             },
             None => self.without_ledger(transaction, state)?,
         };
@@ -97,11 +97,11 @@ impl LaterRuns {
             run.used = applied.used;
             run.is_empty = applied.is_empty;
             if applied.digest == code {
-                run.source = Source::SameCode;
+                run.source = RunSource::SameCode;
             }
         } else {
             run.is_empty = run.changed.is_empty();
-            if run.source == Source::OtherCode && !run.is_empty {
+            if run.source == RunSource::OtherCode && !run.is_empty {
                 run.used = self.stored_dependencies(&run.changed);
             }
         }
@@ -115,7 +115,7 @@ impl LaterRuns {
         &self,
         transaction: &TransactionRecord,
         state: &dyn StateView,
-    ) -> Result<Run, StateError> {
+    ) -> Result<LaterRun, StateError> {
         let TransactionRecord {
             id,
             added,
@@ -126,12 +126,12 @@ impl LaterRuns {
         } = *transaction;
         let command = StateCommand::of(transaction);
         let has_steps = [added, changed, destroyed, imported] != [0; 4];
-        let mut run = Run::default();
+        let mut run = LaterRun::default();
         if !has_steps
             && transaction.command != "apply"
             && command != Some(StateCommand::ImportTfstate)
         {
-            run.source = Source::Command;
+            run.source = RunSource::Command;
         }
 
         let mut written = self
@@ -187,7 +187,10 @@ impl LaterRuns {
     /// Whether a later apply has changed the object at `address`. Commands such as `state rm` do
     /// not count.
     pub(super) fn have_applied(&self, address: &Address) -> bool {
-        let mut applies = self.runs.iter().filter(|run| run.source != Source::Command);
+        let mut applies = self
+            .runs
+            .iter()
+            .filter(|run| run.source != RunSource::Command);
         applies.any(|run| run.changed.contains(address))
     }
 

@@ -9,7 +9,7 @@ use pravo_model::{Address, Dependencies};
 
 use super::facts::Collision;
 use super::later_runs::LaterRuns;
-use super::records::Compared;
+use super::records::RecordComparison;
 use crate::objects::{Description, Index, Side, losses};
 use crate::plan::{Basis, Content};
 use crate::providers::pool::Pool;
@@ -23,7 +23,7 @@ pub(super) fn collision(
     state: &dyn StateView,
     pool: &Pool,
     later: Option<&LaterRuns>,
-    compared: &Compared<'_>,
+    compared: &RecordComparison<'_>,
 ) -> Result<Option<Collision>, StateError> {
     let records = later.map_or(&[][..], |later| &later.records);
     let is_newer = |record: &&Record| {

@@ -13,7 +13,7 @@ use crate::records::{LastRead, Load, Record};
 
 /// How the loaded records have fared.
 #[derive(Default)]
-pub(super) struct Compared<'c> {
+pub(super) struct RecordComparison<'c> {
     pub(super) loaded: Vec<LoadedRecord>,
     /// The records whose objects are as the plan has seen them.
     pub(super) current: HashSet<&'c Address>,
@@ -32,10 +32,10 @@ pub(super) fn compare<'c>(
     puts: &[Record],
     state: &dyn StateView,
     later: Option<&LaterRuns>,
-) -> Result<Compared<'c>, StateError> {
+) -> Result<RecordComparison<'c>, StateError> {
     let basis = &content.basis;
     let refreshed: HashMap<_, _> = puts.iter().map(|put| (&put.address, put)).collect();
-    let mut compared = Compared::default();
+    let mut compared = RecordComparison::default();
     for (index, (address, stamp)) in basis.records.iter().enumerate() {
         let (need, head) = match basis.needs.get(index) {
             Some((need, head)) => (*need, Some(*head)),

@@ -2,8 +2,10 @@
 
 use pravo_model::Address;
 
-use super::decision::{Verdict, decide};
-use super::facts::{Bodies, Collision, Facts, LoadedRecord, RecordNow, Run, Source};
+use super::decision::{Staleness, decide};
+use super::facts::{
+    BodyComparison, Collision, LaterRun, LoadedRecord, RecordNow, RunSource, StalenessFacts,
+};
 use crate::plan::{Need, stale};
 
 fn at(text: &str) -> Address {
@@ -11,16 +13,16 @@ fn at(text: &str) -> Address {
 }
 
 /// The name of the reason, or else of the verdict.
-fn outcome(facts: &Facts) -> String {
+fn outcome(facts: &StalenessFacts) -> String {
     let text = match decide(facts) {
-        Verdict::Stale(reason) => format!("{reason:?}"),
+        Staleness::Stale(reason) => format!("{reason:?}"),
         verdict => format!("{verdict:?}"),
     };
     text.split('(').next().unwrap().to_owned()
 }
 
-fn facts(plan: &str, source: Source, since: &str) -> Facts {
-    let mut facts = Facts::default();
+fn facts(plan: &str, source: RunSource, since: &str) -> StalenessFacts {
+    let mut facts = StalenessFacts::default();
     let changes = &mut facts.changes;
     for clause in plan.split(", ") {
         match clause.split_once(' ').unwrap() {
@@ -36,9 +38,9 @@ fn facts(plan: &str, source: Source, since: &str) -> Facts {
             _ => panic!("{clause}"),
         }
     }
-    let mut run = Run {
+    let mut run = LaterRun {
         source,
-        ..Run::default()
+        ..LaterRun::default()
     };
     for clause in since.split_terminator(", ") {
         match clause.split_once(' ').unwrap() {
@@ -55,7 +57,7 @@ fn facts(plan: &str, source: Source, since: &str) -> Facts {
 
 #[test]
 fn later_runs() {
-    use Source::{Command, OtherCode, SameCode};
+    use RunSource::{Command, OtherCode, SameCode};
     #[rustfmt::skip]
     let rows = [
         ("updates a", OtherCode, "changes b", "ValidAfterOtherCode"),
@@ -135,9 +137,9 @@ fn loaded_records() {
     for (row, (now, expected)) in rows.into_iter().enumerate() {
         let found = needs.map(|need| {
             let address = at("a");
-            let facts = Facts {
+            let facts = StalenessFacts {
                 records: vec![LoadedRecord { address, need, now }],
-                ..Facts::default()
+                ..StalenessFacts::default()
             };
             if outcome(&facts) == "Valid" { 'y' } else { 'n' }
         });
@@ -147,7 +149,7 @@ fn loaded_records() {
 
 #[test]
 fn other_facts() {
-    type Edit = fn(&mut Facts);
+    type Edit = fn(&mut StalenessFacts);
     #[rustfmt::skip]
     let rows: [(Edit, &str); 11] = [
         (|facts| facts.mismatch = Some(stale("main.cue changed")), "Mismatch"),
@@ -156,14 +158,14 @@ fn other_facts() {
         (|facts| facts.interrupted[1].push((at("a"), 1)), "Interrupted"),
         (|facts| facts.interrupted.fill(vec![(at("a"), 1)]), "Valid"),
         (|facts| facts.collision = Some(Collision::Occupied(at("a"))), "Collision"),
-        (|facts| facts.bodies = Bodies::NotEvaluated, "NeedsEvaluation"),
-        (|facts| (facts.bodies, facts.is_pruned) = (Bodies::NotEvaluated, true), "Pruned"),
-        (|facts| facts.bodies = Bodies::Invalid, "Invalid"),
-        (|facts| facts.bodies = Bodies::Keep(at("a")), "StillWanted"),
-        (|facts| facts.bodies = Bodies::Differ(at("a")), "ValueChanged"),
+        (|facts| facts.bodies = BodyComparison::NotEvaluated, "NeedsEvaluation"),
+        (|facts| (facts.bodies, facts.is_pruned) = (BodyComparison::NotEvaluated, true), "Pruned"),
+        (|facts| facts.bodies = BodyComparison::Invalid, "Invalid"),
+        (|facts| facts.bodies = BodyComparison::Keep(at("a")), "StillWanted"),
+        (|facts| facts.bodies = BodyComparison::Differ(at("a")), "ValueChanged"),
     ];
     for (edit, expected) in rows {
-        let mut facts = Facts::default();
+        let mut facts = StalenessFacts::default();
         edit(&mut facts);
         assert_eq!(outcome(&facts), expected);
     }

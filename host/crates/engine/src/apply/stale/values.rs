@@ -10,7 +10,7 @@ use pravo_model::Address;
 use pravo_model::plan::Action;
 use pravo_model::state::StateView;
 
-use super::facts::Bodies;
+use super::facts::BodyComparison;
 use crate::bodies::Body;
 use crate::engine::Engine;
 use crate::front_end::known_objects::{KnownObject, KnownObjects};
@@ -26,22 +26,22 @@ pub(super) async fn evaluate(
     plan: &Plan,
     state: &dyn StateView,
     pool: &Pool,
-) -> Result<Bodies, Failure> {
+) -> Result<BodyComparison, Failure> {
     let digests = body_digests(engine, plan, state, pool).await?;
     for target in &plan.content.targets {
         let address = &target.address;
         let now = digests.get(&target.address);
         if target.action == Action::Delete && now.is_some() {
-            return Ok(Bodies::Keep(address.clone()));
+            return Ok(BodyComparison::Keep(address.clone()));
         }
         if target.body.is_some_and(|planned| now != Some(&planned)) {
-            return Ok(Bodies::Differ(address.clone()));
+            return Ok(BodyComparison::Differ(address.clone()));
         }
     }
     let mut reads = plan.content.basis.reads.iter();
     let differing = reads.find(|(address, planned)| digests.get(address) != Some(planned));
-    Ok(differing.map_or(Bodies::AsPlanned, |(address, _)| {
-        Bodies::Differ(address.clone())
+    Ok(differing.map_or(BodyComparison::AsPlanned, |(address, _)| {
+        BodyComparison::Differ(address.clone())
     }))
 }
 

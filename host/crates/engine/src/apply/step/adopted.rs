@@ -26,7 +26,7 @@ impl RunningStep<'_> {
         let mut calls = Calls {
             provider,
             subject,
-            diagnostics: &mut self.done.diagnostics,
+            diagnostics: &mut self.step_result.diagnostics,
         };
         let (recorded, current) = calls.refresh(object).await?;
         let current = OwnerMark::of(subject, &current.value);

@@ -6,7 +6,7 @@ use std::time::Instant;
 use pravo_model::Value;
 use pravo_model::provider::{ApplyRequest, FailureKind, ObservedApply, ProviderFailure};
 
-use super::{RunningStep, STILL};
+use super::{PROGRESS_INTERVAL, RunningStep};
 use crate::compatible::assert_resource_compatible;
 use crate::diagnostics::{Failed, Phase};
 use crate::providers::calls::Calls;
@@ -46,7 +46,7 @@ impl RunningStep<'_> {
         Calls {
             provider,
             subject: &self.job.subject,
-            diagnostics: &mut self.done.diagnostics,
+            diagnostics: &mut self.step_result.diagnostics,
         }
         .admit(handle)
     }
@@ -62,10 +62,10 @@ impl RunningStep<'_> {
         request: &ApplyRequest,
         admitted: &Admitted,
     ) -> Result<ChangeReply, ProviderFailure> {
-        self.started(operation, id);
-        self.done.began = Instant::now();
+        self.report_started(operation, id);
+        self.step_result.began = Instant::now();
         let observer = Arc::clone(&self.context.observer);
-        let address = self.done.address.clone();
+        let address = self.step_result.address.clone();
         let progress = {
             let observer = Arc::clone(&observer);
             let reporter = self.job.subject.reporter.clone();
@@ -80,7 +80,10 @@ impl RunningStep<'_> {
         let callee = provider.at(&address);
         let call = callee.apply_observed(&self.job.subject.type_name, request, progress);
         tokio::pin!(call);
-        let mut interval = tokio::time::interval_at(tokio::time::Instant::now() + STILL, STILL);
+        let mut interval = tokio::time::interval_at(
+            tokio::time::Instant::now() + PROGRESS_INTERVAL,
+            PROGRESS_INTERVAL,
+        );
         let ObservedApply {
             reply,
             doubt,
@@ -91,11 +94,11 @@ impl RunningStep<'_> {
             tokio::select! {
                 biased;
                 called = &mut call => break called?,
-                _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.done.began.elapsed() }),
+                _ = interval.tick() => observer.event(RunEvent::Still { address: address.clone(), operation, elapsed: self.step_result.began.elapsed() }),
             }
         };
 
-        self.has_unplanned_files = has_input_files && self.done.files.is_none();
+        self.has_unplanned_files = has_input_files && self.step_result.files.is_none();
         let outcome = if reply.has_errors() || crash.is_some() {
             ChangeOutcome::Failed
         } else if doubt.is_some() {
@@ -125,7 +128,7 @@ impl RunningStep<'_> {
             .diagnostics
             .into_iter()
             .map(|reported| subject.reporter.convert(Phase::Apply, reported));
-        self.done
+        self.step_result
             .diagnostics
             .extend(doubt.into_iter().chain(crash).chain(reported));
 
@@ -141,7 +144,7 @@ impl RunningStep<'_> {
     ///
     /// Returns an error if the call has ended without a reply, so that the outcome is unknown. The
     /// caller must then leave the intent open.
-    pub(super) fn answer(
+    pub(super) fn check_reply(
         &mut self,
         provider: &Running,
         called: Result<ChangeReply, ProviderFailure>,
@@ -153,14 +156,14 @@ impl RunningStep<'_> {
             Err(failure) => {
                 let mut diagnostic = subject.reporter.failed(&failure);
                 if failure.kind == FailureKind::Unavailable {
-                    self.done.diagnostics.push(diagnostic);
+                    self.step_result.diagnostics.push(diagnostic);
                     return Ok((None, true));
                 }
                 diagnostic.help = format!(
                     "the outcome for {} is unknown; the next run checks it, or tells you how to",
                     subject.address()
                 );
-                self.done.diagnostics.push(diagnostic);
+                self.step_result.diagnostics.push(diagnostic);
                 return Err(Failed);
             }
         };
@@ -223,7 +226,7 @@ impl RunningStep<'_> {
     }
 
     /// Decodes a stored object, upgraded to the provider's current schema.
-    pub(super) async fn prior(
+    pub(super) async fn upgraded_object(
         &mut self,
         provider: &Running,
         object: &Object,
@@ -231,7 +234,7 @@ impl RunningStep<'_> {
         Calls {
             provider,
             subject: &self.job.subject,
-            diagnostics: &mut self.done.diagnostics,
+            diagnostics: &mut self.step_result.diagnostics,
         }
         .upgrade(object)
         .await

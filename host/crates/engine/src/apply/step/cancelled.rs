@@ -28,12 +28,12 @@ impl RunningStep<'_> {
 
     /// Fails the step without closing its intent.
     pub(super) fn leave_cancelled(&mut self) -> Failed {
-        let address = &self.done.address;
+        let address = &self.step_result.address;
         let summary = format!("{address}: its create was cancelled, so the object may exist");
         let error = Diagnostic::error("apply.cut_off", summary)
             .with_path(address.to_string())
             .with_help("run pravo plan, which looks for the object or tells you how to go on");
-        self.done.diagnostics.push(error);
+        self.step_result.diagnostics.push(error);
         Failed
     }
 }

@@ -48,9 +48,11 @@ impl RunningStep<'_> {
     /// Plans the recorded result once more, and adds the fingerprint if nothing is left to do.
     /// Otherwise the next plan reaches the resource, and reports whatever the provider says.
     async fn confirm(&mut self, provider: &Running, config: &Value) -> Result<(), Failed> {
-        let (Some(body), Some(produced), Some(Some(record))) =
-            (&self.job.body, &self.done.produced, &self.done.record)
-        else {
+        let (Some(body), Some(produced), Some(Some(record))) = (
+            &self.job.body,
+            &self.step_result.produced,
+            &self.step_result.record,
+        ) else {
             return Ok(());
         };
 
@@ -78,15 +80,18 @@ impl RunningStep<'_> {
             return Ok(());
         };
 
-        self.done.files = plan.files;
+        self.step_result.files = plan.files;
         let fingerprint = self.fingerprint(input.ignores_something(subject.shape()));
         let head = Head {
             fingerprint,
             ..record.head.clone()
         };
-        self.commit(vec![Change::Head(self.done.address.clone(), head.into())])
-            .await?;
-        if let Some(Some(record)) = &mut self.done.record {
+        self.commit(vec![Change::Head(
+            self.step_result.address.clone(),
+            head.into(),
+        )])
+        .await?;
+        if let Some(Some(record)) = &mut self.step_result.record {
             record.head.fingerprint = fingerprint;
         }
         Ok(())

@@ -9,7 +9,7 @@ use pravo_model::{Path, Value};
 
 use super::call::ChangeOutcome;
 use super::{RunningStep, StepOutcome, UnrecordedObject};
-use crate::apply::results::Produced;
+use crate::apply::results::ProducedObject;
 use crate::bodies::ignore_changes::ignore_changes;
 use crate::bodies::{Body, Role};
 use crate::diagnostics::{Failed, tolerate};
@@ -29,7 +29,10 @@ impl RunningStep<'_> {
     /// The fingerprint of the step's body and of the files that were last planned. `ignored` says
     /// whether `ignore_changes` has hidden a difference.
     pub(super) fn fingerprint(&self, ignored: bool) -> Option<Fingerprint> {
-        let fingerprints = self.job.fingerprints?.with_files(self.done.files.as_ref());
+        let fingerprints = self
+            .job
+            .fingerprints?
+            .with_files(self.step_result.files.as_ref());
         Some(fingerprints.select(ignored))
     }
 
@@ -146,7 +149,7 @@ impl RunningStep<'_> {
         if violations.is_empty() {
             return Ok(());
         }
-        self.done.diagnostics.extend(violations);
+        self.step_result.diagnostics.extend(violations);
         Err(Failed)
     }
 
@@ -173,7 +176,7 @@ impl RunningStep<'_> {
         let providers = self.context.pool.providers();
         let checked = guard.check(providers, &**provider, &object).await;
         checked.map_err(|refusal| {
-            self.done.diagnostics.push(refusal);
+            self.step_result.diagnostics.push(refusal);
             Failed
         })
     }
@@ -185,7 +188,7 @@ impl RunningStep<'_> {
         let provider = self
             .context
             .pool
-            .get(&job.slot, &mut self.done.diagnostics)
+            .get(&job.slot, &mut self.step_result.diagnostics)
             .await?;
         // An object is created only in the location for which it was planned.
         self.admit(&provider, &job.target.handle)?;
@@ -250,7 +253,7 @@ impl RunningStep<'_> {
             },
             ..base.clone()
         };
-        changes.push(self.open(IntentAction::Create, None, Some(intended)));
+        changes.push(self.open_intent(IntentAction::Create, None, Some(intended)));
         if !self
             .begin(&provider, changes, self.rollback(creates_first))
             .await?
@@ -258,8 +261,8 @@ impl RunningStep<'_> {
             return Ok(StepOutcome::NotStarted);
         }
         if let Some((key, waiting)) = deposed {
-            self.done.deposed = Some(key);
-            self.done.record = Some(Some(waiting));
+            self.step_result.deposed = Some(key);
+            self.step_result.record = Some(Some(waiting));
         }
 
         let operation = if creates_first {
@@ -285,7 +288,7 @@ impl RunningStep<'_> {
         let may_have_existed = called
             .as_ref()
             .is_ok_and(|reply| reply.has_configured_identity);
-        let (object, failed) = self.answer(&provider, called, &request.planned)?;
+        let (object, failed) = self.check_reply(&provider, called, &request.planned)?;
 
         // What a failure leaves in the state depends on whether an object may exist, and whose it
         // is.
@@ -311,8 +314,8 @@ impl RunningStep<'_> {
     /// current one again.
     async fn create_failed(&mut self, creates_first: bool) -> Result<StepOutcome, Failed> {
         if creates_first && let Some(record) = &self.job.record {
-            self.done.record = Some(Some(record.clone()));
-            self.done.deposed = None;
+            self.step_result.record = Some(Some(record.clone()));
+            self.step_result.deposed = None;
         }
         self.commit(self.rollback(creates_first)).await?;
         Err(Failed)
@@ -321,7 +324,7 @@ impl RunningStep<'_> {
     /// The changes that withdraw the intent of a create, and restore the object that was deposed
     /// for it.
     fn rollback(&self, creates_first: bool) -> Vec<Change> {
-        let mut changes = vec![self.close(None)];
+        let mut changes = vec![self.close_intent(None)];
         if creates_first && let Some(record) = &self.job.record {
             changes.push(Change::Put(record.clone().into()));
         }
@@ -346,7 +349,7 @@ impl RunningStep<'_> {
         let stored = match job.subject.store(&object, &sensitive) {
             Ok(stored) => stored,
             Err(diagnostic) => {
-                self.done.diagnostics.push(diagnostic);
+                self.step_result.diagnostics.push(diagnostic);
                 return Err(Failed);
             }
         };
@@ -358,7 +361,7 @@ impl RunningStep<'_> {
             record.head.fingerprint = None;
         }
         record.head.last_read = self.last_read(&record, failed);
-        let mut changes = vec![Change::Put(record.clone().into()), self.close(None)];
+        let mut changes = vec![Change::Put(record.clone().into()), self.close_intent(None)];
         if !failed {
             changes.extend(job.taints.iter().cloned());
         }
@@ -370,28 +373,28 @@ impl RunningStep<'_> {
             language: job.subject.language,
         };
         if is_last && !failed && self.may_queue_result() {
-            let completed = self.completed(operation, self.done.began, id);
+            let completed = self.completed_event(operation, self.step_result.began, id);
             self.queue_result(changes, completed, Some(unrecorded));
-            self.done.record = Some(Some(record));
+            self.step_result.record = Some(Some(record));
         } else {
             // Provisioners run within the step's turn, so this commit must not end it.
             let turn = self.turn.take_if(|_| !job.provisioners.is_empty());
             if let Err(Failed) = self.commit(changes).await {
-                self.done
+                self.step_result
                     .diagnostics
-                    .push(unrecorded.error(&self.done.address));
+                    .push(unrecorded.error(&self.step_result.address));
                 return Err(Failed);
             }
-            self.done.record = Some(Some(record));
+            self.step_result.record = Some(Some(record));
             if failed {
                 return Err(Failed);
             }
             self.turn = turn;
             self.provision_created(&object.value, &sensitive).await?;
-            self.event(self.completed(operation, self.done.began, id));
+            self.event(self.completed_event(operation, self.step_result.began, id));
         }
 
-        self.done.produced = Some(Produced {
+        self.step_result.produced = Some(ProducedObject {
             subject,
             value: object.value,
             sensitive,
@@ -408,9 +411,9 @@ impl RunningStep<'_> {
             .as_ref()
             .and_then(|record| Some((record, record.object.as_ref()?)))
         else {
-            self.done.diagnostics.push(Diagnostic::error(
+            self.step_result.diagnostics.push(Diagnostic::error(
                 "apply.record",
-                format!("{}: it has no record to update", self.done.address),
+                format!("{}: it has no record to update", self.step_result.address),
             ));
             return Err(Failed);
         };
@@ -418,9 +421,9 @@ impl RunningStep<'_> {
         let provider = self
             .context
             .pool
-            .get(&job.slot, &mut self.done.diagnostics)
+            .get(&job.slot, &mut self.step_result.diagnostics)
             .await?;
-        let prior = self.prior(&provider, object).await?;
+        let prior = self.upgraded_object(&provider, object).await?;
         let Some(body) = job.body.as_deref() else {
             return Err(Failed);
         };
@@ -449,9 +452,9 @@ impl RunningStep<'_> {
                 .await?;
         }
         self.check_not_adopted(&provider, object).await?;
-        let opened = self.open(IntentAction::Update, None, None);
+        let opened = self.open_intent(IntentAction::Update, None, None);
         if !self
-            .begin(&provider, vec![opened], vec![self.close(None)])
+            .begin(&provider, vec![opened], vec![self.close_intent(None)])
             .await?
         {
             return Ok(StepOutcome::NotStarted);
@@ -467,7 +470,7 @@ impl RunningStep<'_> {
         let called = self
             .call(&provider, Operation::Update, id, &request, &admitted)
             .await;
-        let (mut new, failed) = self.answer(&provider, called, &request.planned)?;
+        let (mut new, failed) = self.check_reply(&provider, called, &request.planned)?;
 
         // Some providers return the planned values after a failure, whether or not they were
         // applied.
@@ -492,9 +495,9 @@ impl RunningStep<'_> {
                 let mut record = record.clone();
                 record.head.fingerprint = None;
                 record.head.last_read = record.head.last_read.after_failure();
-                let changes = vec![Change::Put(record.clone().into()), self.close(None)];
+                let changes = vec![Change::Put(record.clone().into()), self.close_intent(None)];
                 self.commit(changes).await?;
-                self.done.record = Some(Some(record));
+                self.step_result.record = Some(Some(record));
                 Err(Failed)
             }
         }
@@ -523,7 +526,7 @@ impl RunningStep<'_> {
 
         let summary = format!(
             "{}: the service may have stored the new {} although the update failed",
-            self.done.address,
+            self.step_result.address,
             changed_secrets.join(" and ")
         );
         let warning = Diagnostic::warning("apply.unconfirmed_secret", summary)
@@ -535,7 +538,7 @@ impl RunningStep<'_> {
                 "apply this value again once the error is fixed; to go back to the old value, \
                  revert your code only after that",
             );
-        self.done.diagnostics.push(warning);
+        self.step_result.diagnostics.push(warning);
     }
 
     /// Handles an update that turned out to change nothing. Only the record's metadata is written.
@@ -556,8 +559,8 @@ impl RunningStep<'_> {
         record.head.last_read = self.last_read(&record, false);
         self.commit(vec![Change::Put(record.clone().into())])
             .await?;
-        self.done.record = Some(Some(record));
-        self.done.produced = Some(Produced {
+        self.step_result.record = Some(Some(record));
+        self.step_result.produced = Some(ProducedObject {
             subject: self.job.subject.clone(),
             value,
             sensitive,
@@ -572,7 +575,7 @@ impl RunningStep<'_> {
         // A read has no intent, so nothing else keeps it behind the report of its dependencies.
         self.holds.clear();
         self.context.turns.queued_results().await;
-        if !self.context.operations.try_begin(&self.done.address) {
+        if !self.context.operations.try_begin(&self.step_result.address) {
             return Ok(StepOutcome::NotStarted);
         }
 
@@ -593,7 +596,7 @@ impl RunningStep<'_> {
                     .as_ref()
                     .is_some_and(|body| body.role == Role::Check) =>
             {
-                tolerate(&mut self.done.diagnostics);
+                tolerate(&mut self.step_result.diagnostics);
                 Ok(StepOutcome::Unread)
             }
             Err(Failed) => Err(Failed),
@@ -606,18 +609,18 @@ impl RunningStep<'_> {
         let provider = self
             .context
             .pool
-            .get(&job.slot, &mut self.done.diagnostics)
+            .get(&job.slot, &mut self.step_result.diagnostics)
             .await?;
         let body = self.body()?;
         let base = Record {
             deposed: Vec::new(),
             ..self.new_record(body)
         };
-        self.started(Operation::Read, None);
+        self.report_started(Operation::Read, None);
         let value = Calls {
             provider: &provider,
             subject: &job.subject,
-            diagnostics: &mut self.done.diagnostics,
+            diagnostics: &mut self.step_result.diagnostics,
         }
         .read_data(&body.config)
         .await?;

@@ -172,20 +172,20 @@ impl RunningStep<'_> {
     ) -> Result<StepOutcome, Failed> {
         self.commit(vec![
             Change::Put(rest.clone().into()),
-            self.close(Some(key.to_owned())),
+            self.close_intent(Some(key.to_owned())),
         ])
         .await?;
-        self.done.record = Some(Some(rest));
+        self.step_result.record = Some(Some(rest));
         let identity = self.job.subject.schema().identity.join(", ");
         let text = format!(
             "{}: the previous object is not destroyed, since the new one has the same {identity}",
-            self.done.address
+            self.step_result.address
         );
-        self.done
+        self.step_result
             .diagnostics
             .push(Diagnostic::warning("apply.same_identity", text));
         if let (Some((began, id)), Operation::DeletePrevious) = (&self.job.replacing, operation) {
-            self.event(self.completed(operation, *began, id.clone()));
+            self.event(self.completed_event(operation, *began, id.clone()));
         }
         Ok(StepOutcome::Unchanged)
     }
@@ -214,33 +214,37 @@ impl RunningStep<'_> {
         let provider = self
             .context
             .pool
-            .get(&job.slot, &mut self.done.diagnostics)
+            .get(&job.slot, &mut self.step_result.diagnostics)
             .await?;
         let admitted = self.admit(&provider, &handle)?;
         self.check_not_adopted(&provider, object).await?;
         if let Err(mismatch) = provider.site.check_deletion(&handle) {
-            self.done
+            self.step_result
                 .diagnostics
-                .push(mismatch.about(&self.done.address));
+                .push(mismatch.about(&self.step_result.address));
             return Err(Failed);
         }
 
-        let prior = self.prior(&provider, object).await?;
-        let opened = self.open(intent, key.clone(), None);
+        let prior = self.upgraded_object(&provider, object).await?;
+        let opened = self.open_intent(intent, key.clone(), None);
         if !self
-            .begin(&provider, vec![opened], vec![self.close(key.clone())])
+            .begin(
+                &provider,
+                vec![opened],
+                vec![self.close_intent(key.clone())],
+            )
             .await?
         {
             return Ok(StepOutcome::NotStarted);
         }
         if self.provision(&prior, &object.sensitive).await.is_err() {
-            self.commit(vec![self.close(key)]).await?;
+            self.commit(vec![self.close_intent(key)]).await?;
             return Err(Failed);
         }
         // An interrupt during the provisioners saves the object, because its deletion has not
         // begun.
         if self.context.interrupt.level() > 0 {
-            self.commit(vec![self.close(key)]).await?;
+            self.commit(vec![self.close_intent(key)]).await?;
             return Ok(StepOutcome::NotStarted);
         }
 
@@ -251,7 +255,7 @@ impl RunningStep<'_> {
             config: Value::Null,
             private: admitted.private.clone(),
         };
-        let reported = self.done.diagnostics.len();
+        let reported = self.step_result.diagnostics.len();
         let called = self
             .call(&provider, operation, id.clone(), &request, &admitted)
             .await;
@@ -259,7 +263,7 @@ impl RunningStep<'_> {
         let reply = match called {
             Ok(reply) => reply,
             Err(failure) => {
-                self.done.diagnostics.push(reporter.failed(&failure));
+                self.step_result.diagnostics.push(reporter.failed(&failure));
                 return Err(Failed);
             }
         };
@@ -268,21 +272,21 @@ impl RunningStep<'_> {
         let left = reply.object.filter(|left| left.value.is_wholly_known());
         // No plan refreshes a deposed object, so one that is already gone would fail forever.
         if failed && key.is_some() && self.is_gone(&provider, request.prior, handle).await {
-            self.done.diagnostics.truncate(reported);
+            self.step_result.diagnostics.truncate(reported);
         } else if failed || left.is_some() {
             return self.not_deleted(object, left, failed, key, kept).await;
         }
 
         let record = match &rest {
             Some(record) => Change::Put(record.clone().into()),
-            None => Change::Remove(self.done.address.clone()),
+            None => Change::Remove(self.step_result.address.clone()),
         };
-        let changes = vec![record, self.close(key)];
+        let changes = vec![record, self.close_intent(key)];
         let completed = match (&job.replacing, operation) {
             (Some((began, new)), Operation::DeletePrevious) => {
-                self.completed(operation, *began, new.clone())
+                self.completed_event(operation, *began, new.clone())
             }
-            _ => self.completed(operation, self.done.began, id),
+            _ => self.completed_event(operation, self.step_result.began, id),
         };
         if self.may_queue_result() {
             self.queue_result(changes, completed, None);
@@ -290,7 +294,7 @@ impl RunningStep<'_> {
             self.commit(changes).await?;
             self.event(completed);
         }
-        self.done.record = Some(rest);
+        self.step_result.record = Some(rest);
         Ok(StepOutcome::Destroyed)
     }
 
@@ -325,9 +329,12 @@ impl RunningStep<'_> {
         }
         let stored = left.and_then(|left| self.job.subject.store(&left, &object.sensitive).ok());
         let record = kept(stored.unwrap_or_else(|| object.clone()));
-        self.commit(vec![self.close(key), Change::Put(record.clone().into())])
-            .await?;
-        self.done.record = Some(Some(record));
+        self.commit(vec![
+            self.close_intent(key),
+            Change::Put(record.clone().into()),
+        ])
+        .await?;
+        self.step_result.record = Some(Some(record));
         Err(Failed)
     }
 }

@@ -15,9 +15,10 @@ impl RunningStep<'_> {
         let provider = self
             .context
             .pool
-            .get(&self.job.slot, &mut self.done.diagnostics)
+            .get(&self.job.slot, &mut self.step_result.diagnostics)
             .await?;
-        if self.context.turns.is_ending() || !self.context.operations.try_begin(&self.done.address)
+        if self.context.turns.is_ending()
+            || !self.context.operations.try_begin(&self.step_result.address)
         {
             return Ok(StepOutcome::NotStarted);
         }
@@ -40,12 +41,13 @@ impl RunningStep<'_> {
             .invoke_action(&subject.type_name, &config, progress)
             .await;
 
-        let outcome = subject
-            .reporter
-            .optional(Phase::Action, called, &mut self.done.diagnostics);
+        let outcome =
+            subject
+                .reporter
+                .optional(Phase::Action, called, &mut self.step_result.diagnostics);
         if outcome.is_err() {
             if let Some(error) = self
-                .done
+                .step_result
                 .diagnostics
                 .iter_mut()
                 .rfind(|diagnostic| diagnostic.is_error())
@@ -61,7 +63,7 @@ impl RunningStep<'_> {
         observer.invocation(
             subject.address(),
             InvocationEvent::Completed {
-                elapsed: self.done.began.elapsed(),
+                elapsed: self.step_result.began.elapsed(),
             },
         );
         Ok(StepOutcome::Invoked)

@@ -25,11 +25,11 @@ impl RunningStep<'_> {
             return Ok(());
         }
         self.provision(object, sensitive).await?;
-        let mut record = self.done.record.clone().flatten().ok_or(Failed)?;
+        let mut record = self.step_result.record.clone().flatten().ok_or(Failed)?;
         record.head.status = Status::Ready;
         self.commit(vec![Change::Put(record.clone().into())])
             .await?;
-        self.done.record = Some(Some(record));
+        self.step_result.record = Some(Some(record));
         Ok(())
     }
 
@@ -115,7 +115,7 @@ impl RunningStep<'_> {
     /// observer.
     async fn run_command(&self, shell: &dyn Shell, command: &Command) -> Result<(), Diagnostic> {
         let observer = Arc::clone(&self.context.observer);
-        let address = self.done.address.clone();
+        let address = self.step_result.address.clone();
         let print = move |line: String| observer.provisioner(&address, &line);
         print(match command.visibility {
             Visibility::All => {
@@ -130,8 +130,8 @@ impl RunningStep<'_> {
     }
 
     fn report(&mut self, provisioner: &Provisioner, found: Diagnostic) {
-        self.done
+        self.step_result
             .diagnostics
-            .push(about(&self.done.address, provisioner, found));
+            .push(about(&self.step_result.address, provisioner, found));
     }
 }

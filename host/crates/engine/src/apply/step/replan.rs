@@ -31,7 +31,7 @@ impl<'a> RunningStep<'a> {
                 "{}: part of its configuration is still unknown",
                 body.address
             );
-            self.done.diagnostics.push(
+            self.step_result.diagnostics.push(
                 Diagnostic::error("apply.unknown", text)
                     .at(body.span, "")
                     .with_help(
@@ -105,7 +105,7 @@ impl<'a> RunningStep<'a> {
         let mut calls = Calls {
             provider,
             subject,
-            diagnostics: &mut self.done.diagnostics,
+            diagnostics: &mut self.step_result.diagnostics,
         };
         let config = calls.validate(&body.config).await?;
         let input = PlanInput {
@@ -117,7 +117,7 @@ impl<'a> RunningStep<'a> {
             tainted: false,
         };
         let plan = calls.plan(&input).await?;
-        self.done.files.clone_from(&plan.files);
+        self.step_result.files.clone_from(&plan.files);
         self.check_consent(&plan.planned)?;
 
         if plan.verdict == Verdict::NoOp {
@@ -160,7 +160,7 @@ impl<'a> RunningStep<'a> {
                 "its configuration differs from the one in the plan",
                 &problems,
             );
-            self.done.diagnostics.push(error.with_help(
+            self.step_result.diagnostics.push(error.with_help(
                 "a value that it reads turned out differently than predicted; plan and apply again",
             ));
             Err(Failed)
@@ -177,7 +177,7 @@ impl<'a> RunningStep<'a> {
     fn check_consent(&mut self, planned: &Value) -> Result<(), Failed> {
         let subject = &self.job.subject;
         let shown = &self.job.target.after;
-        let diagnostics = &mut self.done.diagnostics;
+        let diagnostics = &mut self.step_result.diagnostics;
         let allowed = consent::conflicts(subject, shown);
         let is_allowed = consent::conflicts(subject, planned)
             .iter()
@@ -204,7 +204,7 @@ impl<'a> RunningStep<'a> {
     /// Fails an update that has turned out to need a replacement, because of the attributes in
     /// `paths`.
     fn turned_into_replacement(&mut self, paths: &[Problem]) -> Failed {
-        let address = &self.done.address;
+        let address = &self.step_result.address;
         let (text, help) = if consent::has_unknown_conflicts(
             &self.job.subject,
             &self.job.target.after,
@@ -230,7 +230,7 @@ impl<'a> RunningStep<'a> {
             .iter()
             .map(|problem| format!("{}: {}", problem.path, problem.message))
             .collect();
-        self.done.diagnostics.push(
+        self.step_result.diagnostics.push(
             Diagnostic::error("apply.replacement", text)
                 .with_detail(detail.join("\n"))
                 .with_help(help),

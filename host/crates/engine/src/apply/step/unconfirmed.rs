@@ -24,7 +24,7 @@ impl RunningStep<'_> {
         let address = subject.address();
         let summary =
             format!("{address} is not recorded, because its object may have existed before");
-        self.done.diagnostics.push(
+        self.step_result.diagnostics.push(
             Diagnostic::warning("state.unconfirmed", summary)
                 .with_path(address.to_string())
                 .with_help("its create has failed halfway; the next run checks the object, and says how to go on"),
@@ -41,7 +41,11 @@ impl RunningStep<'_> {
         record.head.fingerprint = None;
         record.head.last_read = LastRead::Suspect;
         record.object = subject.store(object, &self.marks(&object.value)).ok();
-        self.commit(vec![self.open(IntentAction::Create, None, Some(record))])
-            .await
+        self.commit(vec![self.open_intent(
+            IntentAction::Create,
+            None,
+            Some(record),
+        )])
+        .await
     }
 }

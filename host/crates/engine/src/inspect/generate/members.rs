@@ -10,7 +10,7 @@ use crate::shape::{Shape, each};
 /// An optional attribute or block with one value. It stands for all elements of the lists around it
 /// that have this value, so that long lists need few attempts.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord)]
-pub(super) struct Member {
+pub(super) struct OptionalMember {
     /// The names that lead to it.
     pub(super) names: Vec<Name>,
     pub(super) value: Value,
@@ -26,7 +26,7 @@ pub(super) fn configuration(
     shape: Shape<'_>,
     object: &Value,
     above: &[Name],
-    keeps: &dyn Fn(Member) -> bool,
+    keeps: &dyn Fn(OptionalMember) -> bool,
 ) -> Value {
     if object.is_null() {
         return Value::Null;
@@ -38,7 +38,7 @@ pub(super) fn configuration(
         // Terraform's old SDK declares `id` as optional, but rejects it.
         let is_result = attribute.computed && (!attribute.optional || names == ["id"]);
         let is_kept = || {
-            keeps(Member {
+            keeps(OptionalMember {
                 names: names.clone(),
                 value: value.clone(),
                 looks_unset: is_empty(value) || attribute.deprecated.is_some(),
@@ -61,7 +61,7 @@ pub(super) fn configuration(
         let value = object.attribute(name);
         let names = below(above, name);
         let is_kept = || {
-            keeps(Member {
+            keeps(OptionalMember {
                 names: names.clone(),
                 value: value.clone(),
                 looks_unset: is_empty(value) || nested.block.deprecated.is_some(),
@@ -81,7 +81,12 @@ pub(super) fn configuration(
 /// Like [`configuration`], for the value of an attribute that has a type instead of a nested
 /// schema. A type does not say which attributes of its objects are required, so only empty values
 /// other than numbers may be left out.
-fn typed(kind: &Type, value: &Value, above: &[Name], keeps: &dyn Fn(Member) -> bool) -> Value {
+fn typed(
+    kind: &Type,
+    value: &Value,
+    above: &[Name],
+    keeps: &dyn Fn(OptionalMember) -> bool,
+) -> Value {
     match (kind, value) {
         (Type::List(element) | Type::Set(element), Value::List(elements)) => Value::List(
             elements
@@ -95,7 +100,7 @@ fn typed(kind: &Type, value: &Value, above: &[Name], keeps: &dyn Fn(Member) -> b
                 let names = below(above, name);
                 let may_be_unset = value.is_zero() && !matches!(value, Value::Number(_));
                 let is_kept = || {
-                    keeps(Member {
+                    keeps(OptionalMember {
                         names: names.clone(),
                         value: value.clone(),
                         looks_unset: true,
@@ -111,7 +116,7 @@ fn typed(kind: &Type, value: &Value, above: &[Name], keeps: &dyn Fn(Member) -> b
 }
 
 /// All optional members of an object, each before those inside it.
-pub(super) fn all(shape: Shape<'_>, object: &Value) -> BTreeSet<Member> {
+pub(super) fn all(shape: Shape<'_>, object: &Value) -> BTreeSet<OptionalMember> {
     let found = std::cell::RefCell::new(BTreeSet::new());
     configuration(shape, object, &[], &|member| {
         found.borrow_mut().insert(member);

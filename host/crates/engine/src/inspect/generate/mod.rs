@@ -14,7 +14,7 @@ use pravo_model::specification::{Instance, Kind};
 use pravo_model::state::StateView;
 use pravo_model::{Address, Value};
 
-use self::search::Search;
+use self::search::ConfigSearch;
 use crate::bodies::Body;
 use crate::diagnostics::{Failed, Phase, locate};
 use crate::engine::Engine;
@@ -226,7 +226,7 @@ async fn generate(
         .reporter
         .optional(Phase::Read, proposed, diagnostics)?
         .flatten();
-    Ok(Search::new(&provider, &subject, &object, body)
+    Ok(ConfigSearch::new(&provider, &subject, &object, body)
         .run(proposed.as_ref().unwrap_or(&object.value))
         .await)
 }

@@ -9,7 +9,7 @@ use pravo_model::specification::IgnoreChanges;
 use pravo_model::{Path, Value};
 
 use super::GeneratedConfig;
-use super::members::{self, Member};
+use super::members::{self, OptionalMember};
 use crate::bodies::Body;
 use crate::providers::calls::{Calls, PlanInput};
 use crate::providers::pool::Running;
@@ -28,16 +28,16 @@ struct Distance {
 }
 
 /// The search for the configuration of one imported object.
-pub(super) struct Search<'a> {
+pub(super) struct ConfigSearch<'a> {
     provider: &'a Running,
     subject: &'a Subject,
     object: &'a CurrentObject,
     body: &'a Body,
     /// The members that the best configuration so far has.
-    kept: BTreeSet<Member>,
+    kept: BTreeSet<OptionalMember>,
 }
 
-impl<'a> Search<'a> {
+impl<'a> ConfigSearch<'a> {
     pub(super) fn new(
         provider: &'a Running,
         subject: &'a Subject,
@@ -88,7 +88,7 @@ impl<'a> Search<'a> {
         config
     }
 
-    fn toggle(&mut self, member: &Member) {
+    fn toggle(&mut self, member: &OptionalMember) {
         if !self.kept.remove(member) {
             self.kept.insert(member.clone());
         }
@@ -97,7 +97,7 @@ impl<'a> Search<'a> {
     /// Adds and removes single members while that brings the configuration closer to the object.
     /// Returns the remaining distance. Going backwards keeps `name` rather than `name_prefix`,
     /// which excludes it.
-    async fn repair(&mut self, source: &Value, all: &BTreeSet<Member>) -> Distance {
+    async fn repair(&mut self, source: &Value, all: &BTreeSet<OptionalMember>) -> Distance {
         let mut config = self.config(source);
         let mut best = self.distance(&config, &IgnoreChanges::None).await;
         let mut since_improvement = 0;
@@ -186,9 +186,9 @@ impl<'a> Search<'a> {
                 continue;
             }
             let with_path = [ignored.clone(), vec![path.to_string()]].concat();
-            if self.distance(&candidate, &names(&ignored)).await <= best {
+            if self.distance(&candidate, &ignoring(&ignored)).await <= best {
                 tried = candidate;
-            } else if may_ignore && self.distance(&candidate, &names(&with_path)).await <= best {
+            } else if may_ignore && self.distance(&candidate, &ignoring(&with_path)).await <= best {
                 tried = candidate;
                 ignored = with_path;
             } else {
@@ -206,7 +206,7 @@ impl<'a> Search<'a> {
                 && self.object.value.attribute(name).is_null()
                 && tried.attribute(name).is_null()
                 && let with_name = [ignored.clone(), vec![name.to_string()]].concat()
-                && let distance = self.distance(&tried, &names(&with_name)).await
+                && let distance = self.distance(&tried, &ignoring(&with_name)).await
                 && distance < best
             {
                 ignored = with_name;
@@ -288,7 +288,7 @@ impl<'a> Search<'a> {
     }
 }
 
-fn names(ignored: &[String]) -> IgnoreChanges {
+fn ignoring(ignored: &[String]) -> IgnoreChanges {
     match ignored {
         [] => IgnoreChanges::None,
         names => IgnoreChanges::Names(names.to_vec()),

@@ -14,13 +14,13 @@ pub(super) struct Comparison {
 
 /// The position of a value in an object.
 #[derive(Clone)]
-struct Place<'a> {
+struct ValuePosition<'a> {
     kind: &'a Type,
     path: String,
     is_attribute: bool,
 }
 
-impl<'a> Place<'a> {
+impl<'a> ValuePosition<'a> {
     fn root(kind: &'a Type) -> Self {
         Self {
             kind,
@@ -63,20 +63,20 @@ impl<'a> Place<'a> {
 
 impl Comparison {
     pub(super) fn is_same(&self, kind: &Type, left: &Value, right: &Value) -> bool {
-        let place = Place::root(kind);
+        let place = ValuePosition::root(kind);
         self.canonical(&place, left) == self.canonical(&place, right)
     }
 
     /// `before`, with the values of `after` wherever the two mean the same. Elements keep their
     /// positions, because marks refer to those.
     pub(super) fn aligned(&self, kind: &Type, before: &Value, after: &Value) -> Value {
-        self.align(&Place::root(kind), before, after)
+        self.align(&ValuePosition::root(kind), before, after)
     }
 
     /// Converts a value to a form in which values that mean the same are equal. A key or an element
     /// counts even if its value is empty, because an empty block may be a rule that allows
     /// everything.
-    fn canonical(&self, place: &Place<'_>, value: &Value) -> Value {
+    fn canonical(&self, place: &ValuePosition<'_>, value: &Value) -> Value {
         let is_collection = matches!(place.kind, Type::List(_) | Type::Set(_) | Type::Map(_));
         if ((self.has_loose_values || is_collection) && value.is_zero())
             || self.ignored.contains(&place.path)
@@ -112,7 +112,7 @@ impl Comparison {
     }
 
     /// Does the work of [`Self::aligned`] for the values at one position.
-    fn align(&self, place: &Place<'_>, before: &Value, after: &Value) -> Value {
+    fn align(&self, place: &ValuePosition<'_>, before: &Value, after: &Value) -> Value {
         if before == after || self.canonical(place, before) == self.canonical(place, after) {
             return after.clone();
         }
@@ -150,7 +150,7 @@ impl Comparison {
 
     /// Pairs the elements that mean the same, and then the others in order. A wrong pair is
     /// harmless, since aligning never changes meaning.
-    fn align_elements(&self, place: &Place<'_>, old: &[Value], new: &[Value]) -> Value {
+    fn align_elements(&self, place: &ValuePosition<'_>, old: &[Value], new: &[Value]) -> Value {
         let mut unpaired: HashMap<Value, Vec<usize>> = HashMap::new();
         for (index, new) in new.iter().enumerate().rev() {
             unpaired

@@ -17,7 +17,7 @@ use crate::run::failure::Failure;
 
 /// How an instance logged in at the last apply.
 #[derive(PartialEq)]
-enum Login {
+enum EarlierLogin {
     /// With the credentials of its grants.
     Granted(BTreeSet<String>),
     /// By itself, with these settings. Those that select a location are left out, unless they
@@ -27,7 +27,7 @@ enum Login {
     Unknown,
 }
 
-impl Login {
+impl EarlierLogin {
     /// Finds out from its stored configuration how an instance logged in.
     fn of(providers: &dyn Providers, record: &InstanceRecord) -> Self {
         let granted: BTreeSet<_> = providers
@@ -62,16 +62,16 @@ impl Login {
 }
 
 /// An instance in the state, with the instances that its objects may now belong to.
-struct Holder<'a> {
+struct StoredInstance<'a> {
     record: &'a InstanceRecord,
-    before: Login,
+    before: EarlierLogin,
     /// The instance at the same address. If there is none, the stored instance may have been
     /// renamed, so these are all new instances of its provider. Each comes with the credentials
     /// that it is granted.
     successors: Vec<(&'a Instance, BTreeSet<String>)>,
 }
 
-impl Holder<'_> {
+impl StoredInstance<'_> {
     /// Returns the credential of the stored instance `other` that `successor` would use in place of
     /// this instance's earlier login, if there is such a credential.
     fn takes_from<'s>(
@@ -114,7 +114,7 @@ impl Holder<'_> {
                     .any(|(_, granted)| granted.contains(*credential))
         };
         let keeps_its_own =
-            matches!(&self.before, Login::Granted(before) if before.is_subset(granted));
+            matches!(&self.before, EarlierLogin::Granted(before) if before.is_subset(granted));
         if keeps_its_own {
             return None;
         }
@@ -169,9 +169,9 @@ pub(crate) fn check<'a>(
                 Some(same) => vec![*same],
                 None => specified.values().copied().filter(is_new).collect(),
             };
-            let holder = Holder {
+            let holder = StoredInstance {
                 record,
-                before: Login::of(providers, record),
+                before: EarlierLogin::of(providers, record),
                 successors: successors
                     .into_iter()
                     .map(|instance| (instance, granted(instance)))

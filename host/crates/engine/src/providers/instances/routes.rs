@@ -12,14 +12,14 @@ use crate::records::location::{addresses_of, is_reached_by};
 use crate::shape::clear;
 
 /// An instance that points to a server with several addresses.
-pub(super) struct Route {
+pub(super) struct ServerRoute {
     /// Its location, with the server's first address in place of its own.
     pub(super) location: Location,
     /// The attributes that select its own address.
     pub(super) settings: Vec<Path>,
 }
 
-impl Route {
+impl ServerRoute {
     /// Finds the route of an instance. Returns `None` unless the instance points to a server with
     /// several confirmed addresses.
     pub(super) fn of(pool: &Pool, instance: &Instance) -> Option<Self> {
@@ -33,7 +33,7 @@ impl Route {
         location.servers.clone_from(&server.addresses.servers);
         Some(Self {
             location,
-            settings: settings(pool.providers(), &instance.binding, &config),
+            settings: address_settings(pool.providers(), &instance.binding, &config),
         })
     }
 }
@@ -46,7 +46,7 @@ pub(crate) fn lasting_config(instance: &Instance) -> Option<Value> {
 
 /// Returns the attributes of a provider's configuration that select its address: those without
 /// which the address would differ, and those that spell out a default of it.
-pub(super) fn settings(
+pub(super) fn address_settings(
     providers: &dyn Providers,
     binding: &ProviderBinding,
     config: &Value,

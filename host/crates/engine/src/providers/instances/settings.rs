@@ -8,7 +8,7 @@ use pravo_model::settings::{Connection, SettingClasses};
 use pravo_model::specification::Instance;
 use pravo_model::{Location, Path, Value};
 
-use super::routes::{self, Route};
+use super::routes::{self, ServerRoute};
 use super::stored;
 use crate::providers::pool::Pool;
 use crate::records::fingerprint::{LoginDigest, digest, provider};
@@ -16,7 +16,7 @@ use crate::records::settings::{Digests, VERSION};
 use crate::shape::Shape;
 
 /// What an instance adds to the fingerprints of its bodies.
-pub(crate) struct Contribution {
+pub(crate) struct FingerprintContribution {
     pub(super) settings: Vec<u8>,
     /// `None` if the provider's settings have no classes.
     pub(super) login: Option<LoginDigest>,
@@ -26,14 +26,14 @@ pub(crate) struct Contribution {
 }
 
 /// The settings of an instance, wherever they come from.
-struct Settings {
+struct InstanceSettings {
     config: Value,
     selectors: Vec<(String, String)>,
     location: Option<Location>,
     connection: Connection,
 }
 
-impl Settings {
+impl InstanceSettings {
     /// Gathers the settings of an instance. Nothing in the result depends on the `hidden` parts of
     /// its configuration.
     fn of(pool: &Pool, instance: &Instance, hidden: &[Path]) -> Self {
@@ -41,7 +41,7 @@ impl Settings {
         let binding = &instance.binding;
         let config = routes::without(instance.config.clone(), hidden);
         let mut connection = providers.connection(binding, &config);
-        let Some(route) = Route::of(pool, instance) else {
+        let Some(route) = ServerRoute::of(pool, instance) else {
             return Self {
                 selectors: providers.selectors(binding),
                 location: providers.location(binding, &config),
@@ -71,7 +71,7 @@ pub(crate) fn fingerprint(
     key: &[u8; 32],
     pool: &Pool,
     instance: &Instance,
-) -> Result<Option<Contribution>, ProviderFailure> {
+) -> Result<Option<FingerprintContribution>, ProviderFailure> {
     let providers = pool.providers();
     let package = &instance.binding.package;
     let code = providers.hash(package)?;
@@ -81,7 +81,7 @@ pub(crate) fn fingerprint(
         return Ok(None);
     }
 
-    let settings = Settings::of(pool, instance, &instance.ephemeral);
+    let settings = InstanceSettings::of(pool, instance, &instance.ephemeral);
     // Credentials rotate while the objects stay the same.
     let credentials = providers.credentials(package);
     // Hashes the provider's code, and the settings whose names `counts` accepts.
@@ -110,12 +110,12 @@ pub(crate) fn fingerprint(
     // This is a closure so that `?` can give up on an unknown value.
     let contribution = || {
         let mut all = hash(&|_| true)?;
-        if Route::of(pool, instance).is_some() {
+        if ServerRoute::of(pool, instance).is_some() {
             all.extend(&login);
         }
         all.extend(&address);
         if classes == SettingClasses::NONE {
-            return Some(Contribution {
+            return Some(FingerprintContribution {
                 settings: all,
                 login: None,
                 earlier: None,
@@ -126,7 +126,7 @@ pub(crate) fn fingerprint(
         unclassed.extend(&address);
         unclassed.extend(hash_pairs(key, &settings.connection.endpoints));
         let login = digest(key, &[&hash(&|name| classes.is_login(name))?, &login], []);
-        Some(Contribution {
+        Some(FingerprintContribution {
             settings: unclassed,
             login: login.first_chunk().copied(),
             earlier: Some(all),
@@ -165,7 +165,7 @@ pub(crate) fn digests(pool: &Pool, instance: &Instance) -> Option<Digests> {
     let config = routes::lasting_config(instance)?;
     let mut hidden = stored::secrets(providers, package, &config, &instance.sensitive);
     hidden.extend_from_slice(&instance.ephemeral);
-    let settings = Settings::of(pool, instance, &hidden);
+    let settings = InstanceSettings::of(pool, instance, &hidden);
     let counts = |name: &str| !settings.connection.classes.contains(name);
 
     let mut digests = Digests::default();

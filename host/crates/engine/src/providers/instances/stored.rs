@@ -117,7 +117,7 @@ pub(super) fn differ_only_in_address(
 ) -> bool {
     let rest = |record: &InstanceRecord| {
         let config = decode(providers, record)?;
-        let settings = routes::settings(providers, &record.binding, &config);
+        let settings = routes::address_settings(providers, &record.binding, &config);
         let schema = providers.schema(&record.binding.package).ok()?;
         Some(Shape::from(&schema.provider).complete(&routes::without(config, &settings)))
     };

@@ -148,7 +148,7 @@ impl Subject {
 
         let mut found = Vec::new();
         for (name, value) in unmarked.as_map().into_iter().flatten() {
-            let search = Search {
+            let search = CopySearch {
                 copies: &copies,
                 for_names: for_names.as_ref().unwrap_or(&copies),
                 configured: texts(shown.attribute(name)).into_iter().collect(),
@@ -177,7 +177,7 @@ fn ordinary_words<'v>(name: &str, value: &'v Value) -> Vec<&'v str> {
 }
 
 /// The search for copies in one attribute.
-struct Search<'a> {
+struct CopySearch<'a> {
     copies: &'a Copies,
     /// Like `copies`, but without the [`ordinary_words`]. This is for attributes such as `id` and
     /// `name`.
@@ -186,7 +186,7 @@ struct Search<'a> {
     configured: HashSet<&'a str>,
 }
 
-impl Search<'_> {
+impl CopySearch<'_> {
     /// Adds the paths below `path` that hold a copy of a secret to `found`. A list is marked as a
     /// whole, because it may be a set, whose elements have no stable positions.
     fn find(&self, name: &str, value: &Value, path: Path, found: &mut Vec<Path>) {

@@ -34,18 +34,18 @@ const STALL: Duration = Duration::from_secs(2);
 const MOST_OPEN: usize = 16;
 
 /// Tracks which steps have a turn, which are waiting for one, and what the next commit writes.
-pub(super) struct Turns {
+pub(super) struct TurnQueue {
     writer: Arc<dyn StateWriter>,
     runtime: Handle,
     parallelism: usize,
-    inner: Mutex<Inner>,
+    inner: Mutex<TurnState>,
     /// The number of commits that have ended.
     commits: watch::Sender<u64>,
 }
 
-/// The state of [`Turns`] that its lock protects.
+/// The state of [`TurnQueue`] that its lock protects.
 #[derive(Default)]
-struct Inner {
+struct TurnState {
     /// Intents that are written or about to be, and whose calls have not ended.
     open: usize,
     /// Calls in progress.
@@ -53,10 +53,10 @@ struct Inner {
     /// Calls that ended since the last commit began.
     ended: usize,
     /// Steps whose intents are not written.
-    waiting: VecDeque<Waiting>,
+    waiting: VecDeque<PendingWrite>,
     /// Steps whose intents are durable, and whose calls have not begun.
-    written: VecDeque<Waiting>,
-    batch: Batch,
+    written: VecDeque<PendingWrite>,
+    batch: CommitBatch,
     /// Whether a commit is in progress. The next one waits for it.
     writing: bool,
     /// Whether that commit has taken longer than [`STALL`].
@@ -68,33 +68,33 @@ struct Inner {
 
 /// Changes that become durable together.
 #[derive(Default)]
-struct Batch {
+struct CommitBatch {
     number: u64,
-    intents: Vec<Waiting>,
-    results: Vec<Waiting>,
+    intents: Vec<PendingWrite>,
+    results: Vec<PendingWrite>,
     /// What to do once the results are durable, before any of the calls begins.
     announcements: Vec<Announcement>,
-    hold: Weak<Hold>,
-    gather: Delay,
-    linger: Delay,
+    hold: Weak<CommitHold>,
+    gather: TimerState,
+    linger: TimerState,
 }
 
 /// Tells the user about a result.
 pub(super) type Announcement = Box<dyn FnOnce() + Send>;
 
 /// Keeps a batch open while it exists, because the dependents of its results are being prepared.
-pub(super) struct Hold(Arc<Turns>);
+pub(super) struct CommitHold(Arc<TurnQueue>);
 
-impl Drop for Hold {
+impl Drop for CommitHold {
     fn drop(&mut self) {
-        self.0.change(|_| {});
+        self.0.update_state(|_| {});
     }
 }
 
 /// Tells when a result is durable.
-pub(super) struct Receipt(oneshot::Receiver<Result<Option<Turn>, StateError>>);
+pub(super) struct CommitReceipt(oneshot::Receiver<Result<Option<Turn>, StateError>>);
 
-impl Receipt {
+impl CommitReceipt {
     /// Waits until the result is durable. The wait can be cancelled, but this must not be called
     /// again once it has returned.
     pub(super) async fn durable(&mut self) -> Result<(), StateError> {
@@ -110,7 +110,7 @@ impl Receipt {
 
 /// The progress of one of the timers of a batch.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
-enum Delay {
+enum TimerState {
     #[default]
     NotStarted,
     Running,
@@ -118,14 +118,14 @@ enum Delay {
 }
 
 /// An intent or a result of a step that waits for its commit.
-struct Waiting {
+struct PendingWrite {
     changes: Vec<Change>,
     /// The changes that withdraw the intent.
     undo: Vec<Change>,
     reply: oneshot::Sender<Result<Option<Turn>, StateError>>,
 }
 
-impl Waiting {
+impl PendingWrite {
     /// Sends the answer, unless the step is no longer waiting for it.
     fn answer(self, answer: Result<Option<Turn>, StateError>) {
         let _ = self.reply.send(answer);
@@ -133,11 +133,11 @@ impl Waiting {
 }
 
 /// The right to call a provider. It ends when this is dropped.
-pub(super) struct Turn(Arc<Turns>);
+pub(super) struct Turn(Arc<TurnQueue>);
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        self.0.change(|inner| {
+        self.0.update_state(|inner| {
             inner.calling -= 1;
             inner.open -= 1;
             inner.ended += 1;
@@ -145,7 +145,7 @@ impl Drop for Turn {
     }
 }
 
-impl Turns {
+impl TurnQueue {
     /// Must be called within a Tokio runtime.
     pub(super) fn new(writer: Arc<dyn StateWriter>, parallelism: usize) -> Arc<Self> {
         Arc::new(Self {
@@ -159,7 +159,7 @@ impl Turns {
 
     /// Prevents any further call from beginning.
     pub(super) fn end(self: &Arc<Self>) {
-        self.change(|inner| inner.ending = true);
+        self.update_state(|inner| inner.ending = true);
     }
 
     pub(super) fn is_ending(&self) -> bool {
@@ -173,11 +173,11 @@ impl Turns {
         self: &Arc<Self>,
         intent: Vec<Change>,
         undo: Vec<Change>,
-        holds: Vec<Arc<Hold>>,
+        holds: Vec<Arc<CommitHold>>,
     ) -> Result<Option<Turn>, StateError> {
         let (reply, answer) = oneshot::channel();
-        self.change(|inner| {
-            inner.waiting.push_back(Waiting {
+        self.update_state(|inner| {
+            inner.waiting.push_back(PendingWrite {
                 changes: intent,
                 undo,
                 reply,
@@ -208,11 +208,11 @@ impl Turns {
         result: Vec<Change>,
         announcement: Option<Announcement>,
         has_dependents: bool,
-    ) -> (Receipt, Option<Arc<Hold>>) {
+    ) -> (CommitReceipt, Option<Arc<CommitHold>>) {
         let (reply, answer) = oneshot::channel();
         let mut inner = self.lock();
         let batch = &mut inner.batch;
-        batch.results.push(Waiting {
+        batch.results.push(PendingWrite {
             changes: result,
             undo: Vec::new(),
             reply,
@@ -220,7 +220,7 @@ impl Turns {
         batch.announcements.extend(announcement);
         let hold = has_dependents.then(|| {
             let hold = batch.hold.upgrade();
-            let hold = hold.unwrap_or_else(|| Arc::new(Hold(Arc::clone(self))));
+            let hold = hold.unwrap_or_else(|| Arc::new(CommitHold(Arc::clone(self))));
             batch.hold = Arc::downgrade(&hold);
             hold
         });
@@ -229,9 +229,9 @@ impl Turns {
         // Either way, the next commit is started if it is due.
         match turn {
             Some(turn) => drop(turn),
-            None => self.change(|_| {}),
+            None => self.update_state(|_| {}),
         }
-        (Receipt(answer), hold)
+        (CommitReceipt(answer), hold)
     }
 
     /// Waits for the commit of the results that have been queued so far.
@@ -247,7 +247,7 @@ impl Turns {
 
     /// Changes the state under the lock, and then hands out the turns and starts the commit that
     /// have become possible.
-    fn change(self: &Arc<Self>, change: impl FnOnce(&mut Inner)) {
+    fn update_state(self: &Arc<Self>, change: impl FnOnce(&mut TurnState)) {
         let mut inner = self.lock();
         change(&mut inner);
         let granted = self.grant(&mut inner);
@@ -259,12 +259,12 @@ impl Turns {
             .for_each(|step| step.answer(Ok(Some(Turn(Arc::clone(self))))));
     }
 
-    fn lock(&self) -> MutexGuard<'_, Inner> {
+    fn lock(&self) -> MutexGuard<'_, TurnState> {
         self.inner.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
     /// Takes the steps whose turn has come out of the queue, and counts them as calling.
-    fn grant(&self, inner: &mut Inner) -> Vec<Waiting> {
+    fn grant(&self, inner: &mut TurnState) -> Vec<PendingWrite> {
         if inner.ending {
             inner.cancel_waiting();
         }
@@ -281,7 +281,7 @@ impl Turns {
 
     /// Admits more intents and starts a commit: immediately if nothing else can join it, and
     /// otherwise after a delay.
-    fn advance(self: &Arc<Self>, inner: &mut Inner) {
+    fn advance(self: &Arc<Self>, inner: &mut TurnState) {
         // Expect as many calls to end before the next commit as have ended since the last one.
         // Admitting twice as many lets that number grow.
         let most = (self.parallelism + 2 * inner.ended).min(MOST_OPEN * self.parallelism);
@@ -299,33 +299,33 @@ impl Turns {
         // Choose the timer of the batch: the long one while dependents are being prepared and no
         // intent has arrived, and otherwise the short one.
         let is_held = inner.batch.hold.strong_count() > 0 && !inner.ending;
-        let (timer, duration): (fn(&mut Batch) -> &mut Delay, _) =
+        let (timer, duration): (fn(&mut CommitBatch) -> &mut TimerState, _) =
             if is_held && inner.batch.intents.is_empty() {
                 (|batch| &mut batch.linger, LINGER)
             } else {
                 (|batch| &mut batch.gather, GATHER)
             };
         let delay = timer(&mut inner.batch);
-        if (inner.calling == 0 && !is_held) || *delay == Delay::Elapsed {
-            let next = Batch {
+        if (inner.calling == 0 && !is_held) || *delay == TimerState::Elapsed {
+            let next = CommitBatch {
                 number: inner.batch.number + 1,
-                ..Batch::default()
+                ..CommitBatch::default()
             };
             let batch = std::mem::replace(&mut inner.batch, next);
             inner.writing = true;
             inner.ended = 0;
             self.runtime.spawn(Arc::clone(self).write(batch));
-        } else if *delay == Delay::NotStarted {
-            *delay = Delay::Running;
+        } else if *delay == TimerState::NotStarted {
+            *delay = TimerState::Running;
             // The timer must not keep the writer, and with it the lock, after the apply.
             let turns = Arc::downgrade(self);
             let number = inner.batch.number;
             self.runtime.spawn(async move {
                 tokio::time::sleep(duration).await;
                 let Some(turns) = turns.upgrade() else { return };
-                turns.change(|inner| {
+                turns.update_state(|inner| {
                     if inner.batch.number == number {
-                        *timer(&mut inner.batch) = Delay::Elapsed;
+                        *timer(&mut inner.batch) = TimerState::Elapsed;
                     }
                 });
             });
@@ -358,7 +358,7 @@ impl Turns {
 
     /// Commits a batch, tells the steps about their results, and queues the steps whose intents are
     /// now durable for their turns.
-    async fn write(self: Arc<Self>, mut batch: Batch) {
+    async fn write(self: Arc<Self>, mut batch: CommitBatch) {
         let all = batch.results.iter_mut().chain(&mut batch.intents);
         let changes = all
             .flat_map(|waiting| std::mem::take(&mut waiting.changes))
@@ -380,7 +380,7 @@ impl Turns {
         }
 
         self.commits.send_replace(batch.number + 1);
-        self.change(|inner| {
+        self.update_state(|inner| {
             inner.writing = false;
             inner.is_stalled = false;
             match written {
@@ -391,13 +391,13 @@ impl Turns {
     }
 }
 
-impl Inner {
+impl TurnState {
     /// Stops further calls. Steps that have an intent withdraw it, and the others are told that the
     /// run is ending.
     fn cancel_waiting(&mut self) {
         for written in std::mem::take(&mut self.written) {
             self.open -= 1;
-            self.batch.results.push(Waiting {
+            self.batch.results.push(PendingWrite {
                 changes: written.undo,
                 undo: Vec::new(),
                 reply: written.reply,
@@ -409,7 +409,7 @@ impl Inner {
     }
 
     /// Handles a failed commit. Intents cannot be withdrawn either, so that is left to a recovery.
-    fn fail(&mut self, intents: Vec<Waiting>, error: &StateError, writer: &dyn StateWriter) {
+    fn fail(&mut self, intents: Vec<PendingWrite>, error: &StateError, writer: &dyn StateWriter) {
         let uncalled = self.written.iter().chain(&intents);
         writer.keep(
             uncalled
@@ -499,7 +499,7 @@ mod tests {
     /// calls, the number of commits and the total time.
     async fn run(call: Duration, most: u64) -> (usize, usize, u64, Duration) {
         let disk = Disk::new(most);
-        let turns = Turns::new(disk.clone(), 10);
+        let turns = TurnQueue::new(disk.clone(), 10);
         let calling = Arc::new(Mutex::new((0, 0)));
         let begun = Instant::now();
         let mut steps = JoinSet::new();
@@ -548,7 +548,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_result_waits_for_other_calls_but_not_long() {
         let disk = Disk::new(u64::MAX);
-        let turns = Turns::new(disk, 2);
+        let turns = TurnQueue::new(disk, 2);
         let slow = turns
             .begin(Vec::new(), Vec::new(), Vec::new())
             .await
@@ -564,7 +564,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn a_result_waits_for_the_intent_of_a_dependent_but_not_for_ever() {
         let disk = Disk::new(u64::MAX);
-        let turns = Turns::new(disk.clone(), 1);
+        let turns = TurnQueue::new(disk.clone(), 1);
         let (mut receipt, hold) = turns.submit(None, Vec::new(), None, true);
         sleep(LINGER / 2).await;
         let turn = turns
@@ -582,7 +582,7 @@ mod tests {
     #[tokio::test(start_paused = true)]
     async fn an_intent_whose_call_does_not_begin_is_taken_back() {
         let disk = Disk::new(u64::MAX);
-        let turns = Turns::new(disk.clone(), 1);
+        let turns = TurnQueue::new(disk.clone(), 1);
         let first = turns
             .begin(Vec::new(), Vec::new(), Vec::new())
             .await
@@ -613,7 +613,7 @@ mod tests {
     async fn results_behind_a_stalled_commit_are_offered_once() {
         let disk = Disk::new(u64::MAX);
         disk.delay.store(60_000, Ordering::Relaxed);
-        let turns = Turns::new(disk.clone(), 1);
+        let turns = TurnQueue::new(disk.clone(), 1);
         let result = || vec![Change::Close("a".parse().unwrap(), None)];
         let later = async {
             sleep(2 * STALL).await;
@@ -626,7 +626,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn the_turn_of_a_cancelled_step_goes_to_the_next() {
-        let turns = Turns::new(Disk::new(u64::MAX), 1);
+        let turns = TurnQueue::new(Disk::new(u64::MAX), 1);
         // It is cancelled while its intent is being written.
         assert!(
             tokio::time::timeout(
@@ -647,7 +647,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn a_turn_that_is_dropped_is_free_again() {
-        let turns = Turns::new(Disk::new(u64::MAX), 1);
+        let turns = TurnQueue::new(Disk::new(u64::MAX), 1);
         for _ in 0..3 {
             assert!(
                 turns

@@ -13,7 +13,7 @@ use crate::front_end::FrontEnd;
 use crate::plan::Plan;
 use crate::run::failure::Failure;
 
-type Started = Result<Box<dyn Conversation>, Failure>;
+type StartedConversation = Result<Box<dyn Conversation>, Failure>;
 
 /// A front end that has already started the conversation for the apply of a plan.
 ///
@@ -22,7 +22,7 @@ type Started = Result<Box<dyn Conversation>, Failure>;
 pub struct EvaluatedAhead {
     front_end: Arc<dyn FrontEnd>,
     purpose: Purpose,
-    thread: Mutex<Option<JoinHandle<Started>>>,
+    thread: Mutex<Option<JoinHandle<StartedConversation>>>,
 }
 
 impl EvaluatedAhead {
@@ -34,9 +34,9 @@ impl EvaluatedAhead {
         let evaluate = {
             let front_end = Arc::clone(&front_end);
             let purpose = purpose.clone();
-            move || -> Started {
+            move || -> StartedConversation {
                 let mut conversation = FrontEnd::start(&*front_end, &purpose)?;
-                Ok(Box::new(Prefetched {
+                Ok(Box::new(PrefetchedConversation {
                     first: Some(conversation.advance()),
                     conversation,
                 }))
@@ -57,7 +57,7 @@ impl EvaluatedAhead {
 impl FrontEnd for EvaluatedAhead {
     /// Hands over the conversation that was started early, if it has this `purpose` and has not
     /// been taken yet. Otherwise starts a new conversation.
-    fn start(&self, purpose: &Purpose) -> Started {
+    fn start(&self, purpose: &Purpose) -> StartedConversation {
         let thread = self
             .thread
             .lock()
@@ -70,12 +70,12 @@ impl FrontEnd for EvaluatedAhead {
 }
 
 /// A conversation whose first batch is ready.
-struct Prefetched {
+struct PrefetchedConversation {
     first: Option<Result<Batch, Vec<Diagnostic>>>,
     conversation: Box<dyn Conversation>,
 }
 
-impl Conversation for Prefetched {
+impl Conversation for PrefetchedConversation {
     fn settings(&self) -> EngineSettings {
         self.conversation.settings()
     }
